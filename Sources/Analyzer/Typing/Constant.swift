@@ -32,6 +32,8 @@ struct ConstantReader {
                 (value, type) = (.integer(number), PostgresOID.int8)
             } else if let number = try? DecimalInput.value(text) {
                 (value, type) = (number, PostgresOID.numeric)
+            } else if let number = try? NumericInput.text(text) {
+                (value, type) = (.string(number), PostgresOID.numeric)
             } else {
                 return nil
             }
@@ -79,6 +81,7 @@ struct ConstantReader {
     /// A text without a type as a value of one. What dates and times may look like besides ISO 8601 the general way knows.
     func read(_ text: String, _ type: DataType) throws(LeibrixError) -> Value? {
         if type == .varchar { return .string(text) }
+        if type == .numeric { return try input.value(text, type) }
         switch type.base {
         case .smallInt, .integer, .bigInt, .real, .double, .decimal, .boolean, .uuid, .blob: return try input.value(text, type)
         default: return try? value(text, type)
@@ -106,6 +109,10 @@ struct ConstantReader {
 
     /// Numbers to numbers, and anything that is a constant to text.
     private func converted(_ value: Value, to type: DataType) throws(LeibrixError) -> Value? {
+        if type == .numeric {
+            guard let text = value.numericText else { return nil }
+            return .string(try NumericInput.text(text))
+        }
         switch (value, type.base) {
         case (.integer(let number), .smallInt): return try ranged(number, Int16.self, "smallint")
         case (.integer(let number), .integer): return try ranged(number, Int32.self, "integer")
@@ -117,12 +124,12 @@ struct ConstantReader {
         case (.decimal(let digits, _, let scale), .smallInt): return try ranged(Self.whole(digits, scale), Int16.self, "smallint")
         case (.decimal(let digits, _, let scale), .integer): return try ranged(Self.whole(digits, scale), Int32.self, "integer")
         case (.decimal(let digits, _, let scale), .bigInt): return try ranged(Self.whole(digits, scale), Int64.self, "bigint")
-        case (.decimal(let digits, _, let scale), .double): return Double(Self.text(digits, scale)).map { .double($0) }
-        case (.decimal(let digits, _, let scale), .real): return Float(Self.text(digits, scale)).map { .real($0) }
+        case (.decimal(let digits, _, let scale), .double): return Double(Value.decimalText(digits, scale: scale)).map { .double($0) }
+        case (.decimal(let digits, _, let scale), .real): return Float(Value.decimalText(digits, scale: scale)).map { .real($0) }
         case (.string, .varchar) where type == .varchar: return value
         case (.integer(let number), .varchar) where type == .varchar: return .string(String(number))
         case (.boolean(let flag), .varchar) where type == .varchar: return .string(flag ? "true" : "false")
-        case (.decimal(let digits, _, let scale), .varchar) where type == .varchar: return .string(Self.text(digits, scale))
+        case (.decimal(let digits, _, let scale), .varchar) where type == .varchar: return .string(Value.decimalText(digits, scale: scale))
         default: return nil
         }
     }
@@ -137,13 +144,6 @@ struct ConstantReader {
         let power = (0..<scale).reduce(Int128(1)) { power, _ in power * 10 }
         let (quotient, rest) = digits.quotientAndRemainder(dividingBy: power)
         return rest.magnitude * 2 < power.magnitude ? quotient : quotient + (digits < 0 ? -1 : 1)
-    }
-
-    private static func text(_ digits: Int128, _ scale: UInt8) -> String {
-        var text = String(digits.magnitude)
-        if text.utf8.count <= scale { text = String(repeating: "0", count: Int(scale) + 1 - text.utf8.count) + text }
-        let point = text.index(text.endIndex, offsetBy: -Int(scale))
-        return (digits < 0 ? "-" : "") + text[..<point] + (scale == 0 ? "" : "." + text[point...])
     }
 
     /// As messages name it.

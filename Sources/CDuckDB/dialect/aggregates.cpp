@@ -1,5 +1,5 @@
 // sum and avg with PostgreSQL's types: sum of integers is bigint, avg of whole and decimal numbers is numeric.
-#include "numeric.hpp"
+#include "open_type.hpp"
 
 #include "duckdb/common/types/decimal.hpp"
 
@@ -98,7 +98,7 @@ struct Average : public SumBase {
 			return;
 		}
 		int scale = data.input.bind_data ? data.input.bind_data->template Cast<AverageData>().scale : 0;
-		target = FromWide(Divide(state.value, state.count, std::max(NUMERIC_SCALE - scale, 0)));
+		target = Keep(data.result, OpenOf(state.value, scale) / OpenNumeric::Whole(static_cast<int64_t>(state.count)));
 	}
 };
 
@@ -118,29 +118,25 @@ struct WideAverage : public Average {
 
 template <class T>
 AggregateFunction AverageOf(const LogicalType &type) {
-	auto result = LogicalType::DECIMAL(NUMERIC_DIGITS, std::max(NUMERIC_SCALE, ScaleOf(type)));
-	return AggregateFunction::UnaryAggregate<SumState<Wide>, T, hugeint_t, Average>(type, result);
+	return AggregateFunction::UnaryAggregate<SumState<Wide>, T, string_t, Average>(type, OpenType());
 }
 
 unique_ptr<FunctionData> BindDecimalAverage(ClientContext &, AggregateFunction &function,
                                             vector<unique_ptr<Expression>> &arguments) {
 	auto type = arguments[0]->return_type;
-	auto name = function.name;
 	switch (type.InternalType()) {
 	case PhysicalType::INT16:
-		function = AverageOf<int16_t>(type);
+		Become(function, AverageOf<int16_t>(type));
 		break;
 	case PhysicalType::INT32:
-		function = AverageOf<int32_t>(type);
+		Become(function, AverageOf<int32_t>(type));
 		break;
 	case PhysicalType::INT64:
-		function = AverageOf<int64_t>(type);
+		Become(function, AverageOf<int64_t>(type));
 		break;
 	default:
-		function = AggregateFunction::UnaryAggregate<SumState<Wide>, hugeint_t, hugeint_t, WideAverage>(
-		    type, LogicalType::DECIMAL(NUMERIC_DIGITS, std::max(NUMERIC_SCALE, ScaleOf(type))));
+		Become(function, AggregateFunction::UnaryAggregate<SumState<Wide>, hugeint_t, string_t, WideAverage>(type, OpenType()));
 	}
-	function.name = name;
 	function.SetOrderDependent(AggregateOrderDependent::NOT_ORDER_DEPENDENT);
 	return make_uniq<AverageData>(ScaleOf(type));
 }
@@ -174,8 +170,7 @@ void AddAggregates(Functions &functions) {
 	AddAverage<int16_t>(functions, LogicalType::SMALLINT);
 	AddAverage<int32_t>(functions, LogicalType::INTEGER);
 	AddAverage<int64_t>(functions, LogicalType::BIGINT);
-	auto wide = AggregateFunction::UnaryAggregate<SumState<Wide>, hugeint_t, hugeint_t, WideAverage>(
-	    LogicalType::HUGEINT, LogicalType::DECIMAL(NUMERIC_DIGITS, NUMERIC_SCALE));
+	auto wide = AggregateFunction::UnaryAggregate<SumState<Wide>, hugeint_t, string_t, WideAverage>(LogicalType::HUGEINT, OpenType());
 	wide.name = "avg";
 	functions.Replace(wide);
 	AggregateFunction decimal({LogicalTypeId::DECIMAL}, LogicalTypeId::DECIMAL, nullptr, nullptr, nullptr, nullptr,

@@ -1,10 +1,11 @@
 // +, -, *, / and % of numbers. The engine fits a constant to the type beside it, so that smallint + 1 overflows; in PostgreSQL 1 is an integer, and the
 // wider type wins. A real beside any other number is double precision. The engine's functions do the work: it knows their bounds.
 #include "binding.hpp"
-#include "numeric.hpp"
+#include "open_type.hpp"
 
 #include "duckdb/catalog/catalog.hpp"
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
+#include "duckdb/common/types/decimal.hpp"
 #include "duckdb/common/vector_operations/binary_executor.hpp"
 
 #include <cmath>
@@ -49,9 +50,7 @@ static unique_ptr<FunctionData> BindNumbers(ClientContext &, ScalarFunction &fun
 	std::lock_guard<std::mutex> guard(known_lock);
 	auto &wanted = Known()[function.name][rank];
 	if (wanted) {
-		auto name = function.name;
-		function = *wanted;
-		function.name = name;
+		Become(function, *wanted);
 	}
 	return nullptr;
 }
@@ -61,17 +60,26 @@ static std::atomic<bind_scalar_function_t> engine_product{nullptr};
 
 static unique_ptr<FunctionData> BindProduct(ClientContext &context, ScalarFunction &function, vector<Bound> &arguments) {
 	int width = 0;
+	int widest = 0;
 	int scale = 0;
 	for (auto &argument : arguments) {
 		uint8_t own_width = 0;
 		uint8_t own_scale = 0;
 		if (argument->return_type.GetDecimalProperties(own_width, own_scale)) {
 			width += own_width;
+			widest = std::max<int>(widest, own_width);
 			scale += own_scale;
 		}
 	}
-	if (width > NUMERIC_DIGITS && scale > PRODUCT_SCALE) {
-		return BindNumericProduct(context, function, arguments);
+	// The engine keeps a product in the 64 or 128 bits of its sides, and fails beyond them. That is fast, and enough where many digits are left before
+	// the point. Rows that are found by key follow the same rule (ScalarBinder).
+	bool is_constant = arguments[0]->IsFoldable() && arguments[1]->IsFoldable();
+	if (width > NUMERIC_DIGITS && (NUMERIC_DIGITS - scale < 20 || is_constant)) {
+		return BindOpenOperator(context, function, arguments);
+	}
+	if (width > Decimal::MAX_WIDTH_INT64 && widest <= Decimal::MAX_WIDTH_INT64 && (Decimal::MAX_WIDTH_INT64 - scale < 12 || is_constant)) {
+		auto wide = LogicalType::DECIMAL(Decimal::MAX_WIDTH_INT64 + 1, ScaleOf(arguments[0]->return_type));
+		arguments[0] = CastTo(context, std::move(arguments[0]), wide);
 	}
 	return engine_product.load()(context, function, arguments);
 }
@@ -157,7 +165,32 @@ void AddNumeric(Functions &functions, ScalarFunction function, bool is_alone) {
 	}
 }
 
+// lbx_operate(a, b, operator) where a or b is a parameter. It is a number of the other side's type, a factor beside an interval, and an interval
+// that is added to a moment. The engine would leave it open, or give it the digits of the column beside it.
+static Bound BindOperands(FunctionBindExpressionInput &input) {
+	auto &sides = input.children;
+	auto name = KnownText(input.context, *sides[2]).value_or("");
+	sides.pop_back();
+	for (idx_t i = 0; i < 2; i++) {
+		auto type = sides[1 - i]->return_type;
+		if (type.id() == LogicalTypeId::DECIMAL || type.id() == LogicalTypeId::HUGEINT) {
+			type = OpenType();
+		} else if (type.id() == LogicalTypeId::INTERVAL) {
+			type = name == "+" || name == "-" ? type : LogicalType(LogicalType::DOUBLE);
+		} else if (name == "+" && (type.id() == LogicalTypeId::TIMESTAMP || type.id() == LogicalTypeId::TIMESTAMP_TZ)) {
+			type = LogicalType::INTERVAL;
+		} else if (!type.IsNumeric() && !IsOpen(type)) {
+			continue;
+		}
+		if (sides[i]->return_type.id() == LogicalTypeId::UNKNOWN) {
+			sides[i] = CastTo(input.context, std::move(sides[i]), type);
+		}
+	}
+	return OwnCall(input.context, name, std::move(sides));
+}
+
 void AddArithmetic(ClientContext &context, Functions &functions) {
+	functions.Add(Planned("lbx_operate", 3, BindOperands));
 	for (auto name : {"+", "-", "*"}) {
 		auto entry = Catalog::GetEntry(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, EntryLookupInfo(CatalogType::SCALAR_FUNCTION_ENTRY, name),
 		                               OnEntryNotFound::THROW_EXCEPTION);

@@ -4,6 +4,7 @@
 #include "duckdb/function/function_binder.hpp"
 #include "duckdb/planner/expression/bound_cast_expression.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
+#include "duckdb/planner/expression/bound_function_expression.hpp"
 
 namespace lbx {
 
@@ -40,6 +41,27 @@ Bound CastTo(ClientContext &context, Bound expression, const LogicalType &type) 
 
 Bound BoundText(const string &text) {
 	return make_uniq<BoundConstantExpression>(Value(text));
+}
+
+ScalarFunction Planned(const string &name, idx_t count, function_bind_expression_t replace) {
+	ScalarFunction function(name, vector<LogicalType>(count, LogicalType::ANY), LogicalType::ANY, nullptr);
+	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	function.SetBindExpressionCallback(replace);
+	return function;
+}
+
+ScalarFunction Marker(const char *name) {
+	ScalarFunction marker(name, {LogicalType::ANY}, LogicalType::ANY, ScalarFunction::NopFunction);
+	marker.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	marker.SetBindCallback([](ClientContext &, ScalarFunction &function, vector<Bound> &arguments) -> unique_ptr<FunctionData> {
+		function.SetReturnType(arguments[0]->return_type);
+		return nullptr;
+	});
+	return marker;
+}
+
+bool IsCallOf(const Expression &expression, const char *name) {
+	return expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION && expression.Cast<BoundFunctionExpression>().function.name == name;
 }
 
 LogicalType PostgresType(const Expression &expression) {

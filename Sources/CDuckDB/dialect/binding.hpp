@@ -17,6 +17,20 @@ Bound EngineCall(ClientContext &context, const string &name, vector<Bound> child
 Bound OwnCall(ClientContext &context, const string &name, vector<Bound> children);
 Bound CastTo(ClientContext &context, Bound expression, const LogicalType &type);
 Bound BoundText(const string &text);
+// A function of so many arguments of any types that has no body: `replace` makes what stands in its place.
+ScalarFunction Planned(const string &name, idx_t count, duckdb::function_bind_expression_t replace);
+// A function that gives its argument as it is: later steps know the value by its name.
+ScalarFunction Marker(const char *name);
+// Puts another function in the place of the one that is being bound. The optimizer copies parts of plans by the names of their functions: one that had
+// lost its schema would come back as the engine's own.
+template <class FUNCTION>
+void Become(FUNCTION &function, FUNCTION other) {
+	other.catalog_name = function.catalog_name;
+	other.schema_name = function.schema_name;
+	other.name = function.name;
+	function = std::move(other);
+}
+bool IsCallOf(const duckdb::Expression &expression, const char *name);
 
 template <class... T>
 vector<Bound> Arguments(T... expressions) {

@@ -1,6 +1,7 @@
 // ||: texts, arrays, an array and an element, and jsonb with jsonb. The engine's own function does the first two.
 #include "binding.hpp"
 #include "json.hpp"
+#include "open_type.hpp"
 
 #include "duckdb/catalog/catalog.hpp"
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
@@ -27,7 +28,7 @@ static bool MayBeJsonb(const Expression &argument) {
 // Joined as the text that PostgreSQL writes of it.
 static bool IsWritten(const Expression &argument) {
 	auto id = argument.return_type.id();
-	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL || id == LogicalTypeId::STRUCT;
+	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL || id == LogicalTypeId::STRUCT || IsOpen(argument.return_type);
 }
 
 static void JoinJsonb(DataChunk &input, ExpressionState &, Vector &result) {

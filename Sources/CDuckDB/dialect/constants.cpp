@@ -1,5 +1,6 @@
 // Casts: their constants as PostgreSQL reads them, written so that the engine does. What is invalid stays as it is, and the engine says so.
 #include "moments.hpp"
+#include "open_type.hpp"
 #include "rows.hpp"
 #include "shapes.hpp"
 
@@ -170,6 +171,24 @@ static void Replace(Tree &expression, const char *function, Tree argument) {
 	expression->SetAlias(alias);
 }
 
+// numeric(p, s) that no DECIMAL holds.
+static bool ShapeDigits(Tree &expression) {
+	auto &cast = expression->Cast<CastExpression>();
+	int precision = 0;
+	int scale = 0;
+	auto name = StringUtil::Replace(cast.cast_type.ToString(), "\"", "");
+	if (sscanf(name.c_str(), "DECIMAL(%5d,%5d", &precision, &scale) < 1 || name.back() != ')' || precision < 1 || std::max(precision, std::abs(scale)) > 1000 ||
+	    (precision <= NUMERIC_DIGITS && scale >= 0 && scale <= precision)) {
+		return false;
+	}
+	cast.cast_type = OpenType();
+	expression = Wrapped("lbx_digits", std::move(expression));
+	for (auto number : {precision, scale}) {
+		expression->Cast<FunctionExpression>().children.push_back(make_uniq<ConstantExpression>(Value::INTEGER(number)));
+	}
+	return true;
+}
+
 void ShapeCast(Tree &expression, lbx_day_order order) {
 	auto &cast = expression->Cast<CastExpression>();
 	if (cast.try_cast) {
@@ -181,6 +200,12 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	// The engine's DECIMAL without a precision has three digits behind the point, whatever they were.
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL") {
 		return Replace(expression, "lbx_numeric", std::move(cast.child));
+	}
+	if (ShapeDigits(expression)) {
+		return;
+	}
+	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL[]") {
+		cast.cast_type = LogicalType::LIST(OpenType());
 	}
 	bool is_char = false;
 	auto length = LengthOf(cast.cast_type, is_char);
@@ -219,7 +244,7 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	}
 }
 
-static void AddType(ClientContext &context, Catalog &catalog, const string &name, const LogicalType &type, bind_logical_type_function_t bind) {
+void AddType(ClientContext &context, Catalog &catalog, const string &name, const LogicalType &type, bind_logical_type_function_t bind) {
 	CreateTypeInfo info(name, type, bind);
 	info.catalog = SYSTEM_CATALOG;
 	info.schema = DEFAULT_SCHEMA;
@@ -234,6 +259,7 @@ void AddTypes(ClientContext &context, Catalog &catalog) {
 		AddType(context, catalog, name, LogicalType::VARCHAR, [](BindLogicalTypeInput &) { return LogicalType(LogicalType::VARCHAR); });
 	}
 	AddType(context, catalog, FLOAT_TYPE, LogicalType::FLOAT, nullptr);
+	AddType(context, catalog, OPEN_TYPE, OpenType(), nullptr);
 }
 
 void AddConstants(Functions &functions) {

@@ -292,7 +292,7 @@ void AddDates(Functions &functions) {
 	functions.Add(Each("lbx_to_timestamp", {TEXT, TEXT}, LogicalType::TIMESTAMP, ParsedTimestamp));
 	functions.Add(Each("lbx_to_number", {TEXT, TEXT}, TEXT, ParsedNumber));
 	functions.Macro("to_timestamp(seconds) AS system.main.to_timestamp(seconds), (t, pattern) AS lbx_to_timestamp(t, pattern)::TIMESTAMPTZ");
-	functions.Macro("to_number(t, pattern) AS lbx_to_number(t, pattern)::DECIMAL(38, 10)");
+	functions.Macro("to_number(t, pattern) AS lbx_to_number(t, pattern)::open_numeric");
 	ScalarFunction part("lbx_part", {TEXT, LogicalType::DOUBLE, LogicalType::BIGINT, LogicalType::BIGINT}, LogicalTypeId::DECIMAL, nullptr, BindPart);
 	functions.Add(part);
 	functions.Macro("\"extract\"(field, x) AS lbx_part(field, system.main.date_part(field, x), system.main.date_part('microseconds', x), epoch_us(x))");

@@ -87,9 +87,8 @@ namespace {
 
 class Translator {
 public:
-	Translator(bool is_postgres, lbx_day_order order, optional_ptr<ClientContext> context, bool keeps_sets)
-	    : is_postgres(is_postgres), order(order), context(context), keeps_sets(keeps_sets) {
-	}
+	Translator(bool is_postgres, lbx_day_order order, optional_ptr<ClientContext> context, bool keeps_sets, std::string_view source)
+		: is_postgres(is_postgres), order(order), context(context), keeps_sets(keeps_sets), source(source) {}
 
 	void Visit(QueryNode &node) {
 		NameColumns(node);
@@ -104,6 +103,8 @@ private:
 		}
 		if (is_postgres) {
 			Shape(expression);
+		} else {
+			ShapeDecimalParameter(*expression);
 		}
 		switch (expression->GetExpressionClass()) {
 		case ExpressionClass::FUNCTION: {
@@ -132,6 +133,9 @@ private:
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			MakeJson(expression);
 		}
+		if (!keeps_sets) {
+			ShapeNumericOrder(expression);
+		}
 	}
 
 	void Shape(unique_ptr<ParsedExpression> &expression) {
@@ -139,9 +143,13 @@ private:
 		case ExpressionClass::FUNCTION:
 			ShapeCall(expression->Cast<FunctionExpression>());
 			ShapeMatch(expression);
+			ShapeOperands(expression->Cast<FunctionExpression>());
 			break;
 		case ExpressionClass::CONSTANT:
 			ShapeNumber(expression);
+			if (!keeps_sets) {
+				ShapeExactNumber(expression, source);
+			}
 			break;
 		case ExpressionClass::COMPARISON:
 			ShapeRows(expression);
@@ -261,6 +269,7 @@ private:
 			}
 		} else if (node.type == QueryNodeType::RECURSIVE_CTE_NODE) {
 			NameColumns(*node.Cast<RecursiveCTENode>().left, names);
+			ShapeAnchor(*node.Cast<RecursiveCTENode>().left);
 			NameColumns(*node.Cast<RecursiveCTENode>().right, false);
 		} else if (node.type == QueryNodeType::SELECT_NODE) {
 			vector<string> hidden;
@@ -272,6 +281,7 @@ private:
 				NameItems(node.Cast<SelectNode>());
 			}
 			if (!keeps_sets) {
+				ShapeGroups(node.Cast<SelectNode>());
 				ShapeNumbering(node.Cast<SelectNode>());
 			}
 		}
@@ -392,6 +402,7 @@ private:
 	// nullptr where nothing can be looked up.
 	optional_ptr<ClientContext> context;
 	const bool keeps_sets;
+	const std::string_view source;
 	// The expressions of the query at hand were visited.
 	bool is_visited = false;
 	idx_t sets = 0;
@@ -399,8 +410,8 @@ private:
 
 } // namespace
 
-void Translate(QueryNode &node, bool is_postgres, lbx_day_order order, optional_ptr<ClientContext> context, bool keeps_sets) {
-	Translator(is_postgres, order, context, keeps_sets).Visit(node);
+void Translate(QueryNode &node, bool is_postgres) {
+	Translator(is_postgres, LBX_MONTH_FIRST, nullptr, false, {}).Visit(node);
 }
 
 static optional_ptr<QueryNode> QueryOf(SQLStatement &statement) {
@@ -422,7 +433,7 @@ bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dial
 		return dialect == LBX_DIALECT_POSTGRES;
 	}
 	bool is_postgres = dialect == LBX_DIALECT_POSTGRES || (dialect == LBX_DIALECT_AUTO && !ReadsDatasets(context, *node));
-	Translate(*node, is_postgres, order, &context, keeps_sets);
+	Translator(is_postgres, order, &context, keeps_sets, statement.query).Visit(*node);
 	return is_postgres;
 }
 

@@ -74,8 +74,7 @@ bool Translate(ClientContext &context, duckdb::SQLStatement &statement, lbx_dial
 // Whether a query names a dataset, also through views. Inside a transaction of the context.
 bool ReadsDatasets(ClientContext &context, duckdb::QueryNode &node);
 // Gives every call in a query PostgreSQL's meaning, or takes our spelling of operators back to DuckDB's.
-void Translate(duckdb::QueryNode &node, bool is_postgres, lbx_day_order order = LBX_MONTH_FIRST, duckdb::optional_ptr<ClientContext> context = nullptr,
-               bool keeps_sets = false);
+void Translate(duckdb::QueryNode &node, bool is_postgres);
 
 // Whether pg_catalog has a function of that name that stands before DuckDB's.
 bool IsPostgresFunction(const string &name);

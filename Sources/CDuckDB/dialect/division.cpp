@@ -1,7 +1,6 @@
-// Division as PostgreSQL has it: whole numbers truncate, numeric gives as many digits as PostgreSQL's would for constants
-// and 16 behind the point for all others, and a zero divisor is an error.
+// Division as PostgreSQL has it: whole numbers truncate, numeric gives as many digits as PostgreSQL's, and a zero divisor is an error.
 #include "functions.hpp"
-#include "numeric.hpp"
+#include "open_type.hpp"
 
 #include "duckdb/common/vector_operations/binary_executor.hpp"
 
@@ -148,10 +147,9 @@ void AddDivision(Functions &functions) {
 		AddOf<double, FloatRemainder>(functions, name, LogicalType::DOUBLE);
 	}
 	for (auto &type : {LogicalType(LogicalTypeId::DECIMAL), LogicalType(LogicalType::HUGEINT)}) {
-		functions.Add(ScalarFunction("/", {type, type}, type, nullptr, BindNumericDivision));
-		functions.Add(ScalarFunction("%", {type, type}, type, nullptr, BindNumericRemainder));
-		functions.Add(ScalarFunction("mod", {type, type}, type, nullptr, BindNumericRemainder));
-		functions.Add(ScalarFunction("div", {type, type}, type, nullptr, BindNumericQuotient));
+		for (auto name : {"/", "%", "mod", "div"}) {
+			functions.Add(ScalarFunction(name, {type, type}, OpenType(), nullptr, BindOpenOperator));
+		}
 	}
 }
 

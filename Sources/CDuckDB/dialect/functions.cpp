@@ -42,6 +42,13 @@ bool IsPostgresFunction(const string &name) {
 // Most of them refuse some value: the engine must not compute them for rows that an earlier condition has taken out.
 void Functions::Add(ScalarFunction function) {
 	function.SetFallible();
+	// The optimizer copies a part of a plan by binding its calls anew, to arguments that were cast already: a number would be written into JSON as
+	// a text. It leaves alone what refuses this.
+	if (function.HasBindCallback() && !function.HasSerializationCallbacks()) {
+		function.SetSerializeCallback(
+			[](Serializer &, const optional_ptr<FunctionData>, const ScalarFunction &) { throw NotImplementedException("the call is bound once"); });
+		function.SetDeserializeCallback([](Deserializer &, ScalarFunction &) -> unique_ptr<FunctionData> { throw NotImplementedException("the call is bound once"); });
+	}
 	auto name = function.name;
 	scalars.emplace(name, ScalarFunctionSet(name)).first->second.AddFunction(std::move(function));
 }
@@ -59,6 +66,17 @@ void Functions::Replace(ScalarFunction function) {
 void Functions::Replace(AggregateFunction function) {
 	keeps[function.name] = true;
 	Add(std::move(function));
+}
+
+void Functions::Overload(ScalarFunction function) {
+	function.SetFallible();
+	auto name = function.name;
+	scalar_overloads.emplace(name, ScalarFunctionSet(name)).first->second.AddFunction(std::move(function));
+}
+
+void Functions::Overload(AggregateFunction function) {
+	auto name = function.name;
+	aggregate_overloads.emplace(name, AggregateFunctionSet(name)).first->second.AddFunction(std::move(function));
 }
 
 void Functions::ReplaceInMain(ScalarFunction function) {
@@ -96,7 +114,37 @@ static void Internal(CreateInfo &info) {
 	info.on_conflict = OnCreateConflict::REPLACE_ON_CONFLICT;
 }
 
+template <class SET>
+static void AddTo(std::map<string, SET> &sets, const std::map<string, bool> &keeps, const std::map<string, SET> &overloads) {
+	for (auto &entry : overloads) {
+		auto own = sets.find(entry.first);
+		if (own != sets.end() && !keeps.count(entry.first)) {
+			for (auto &function : entry.second.functions) {
+				own->second.AddFunction(function);
+			}
+		}
+	}
+}
+
+// Puts functions beside those that the engine has of their names. What pg_catalog keeps of the engine's has them, too.
+template <class SET, class ENTRY, class INFO>
+static void AddBeside(ClientContext &context, Catalog &catalog, std::map<string, SET> &sets, CatalogType type) {
+	for (auto &entry : sets) {
+		KeepOthers<SET, ENTRY>(context, entry.second, type, entry.first);
+		INFO info(entry.second);
+		Internal(info);
+		info.schema = DEFAULT_SCHEMA;
+		catalog.CreateFunction(context, info);
+	}
+}
+
 void Functions::Install(ClientContext &context, Catalog &catalog) {
+	// Names that have nothing of the engine's in pg_catalog have these nevertheless.
+	AddTo(scalars, keeps, scalar_overloads);
+	AddTo(aggregates, keeps, aggregate_overloads);
+	AddBeside<ScalarFunctionSet, ScalarFunctionCatalogEntry, CreateScalarFunctionInfo>(context, catalog, scalar_overloads, CatalogType::SCALAR_FUNCTION_ENTRY);
+	AddBeside<AggregateFunctionSet, AggregateFunctionCatalogEntry, CreateAggregateFunctionInfo>(context, catalog, aggregate_overloads,
+	                                                                                            CatalogType::AGGREGATE_FUNCTION_ENTRY);
 	auto all = make_shared_ptr<case_insensitive_set_t>();
 	for (auto &entry : scalars) {
 		if (keeps.count(entry.first)) {

@@ -5,6 +5,7 @@
 #include "duckdb/function/aggregate_function.hpp"
 #include "duckdb/function/function_set.hpp"
 #include "duckdb/function/scalar_function.hpp"
+#include "duckdb/parser/parsed_data/create_type_info.hpp"
 
 #include <map>
 
@@ -28,6 +29,9 @@ public:
 	// Of another meaning in PostgreSQL than DuckDB's of the same name, whose other overloads it keeps.
 	void Replace(ScalarFunction function);
 	void Replace(AggregateFunction function);
+	// Beside DuckDB's of the same name, in both dialects: for types of ours.
+	void Overload(ScalarFunction function);
+	void Overload(AggregateFunction function);
 	// In the place of a function that the engine itself calls.
 	void ReplaceInMain(ScalarFunction function);
 	// "name(a, b) AS expression"; several bodies of one name are overloads.
@@ -39,10 +43,23 @@ private:
 	std::map<string, duckdb::ScalarFunctionSet> scalars;
 	std::map<string, duckdb::AggregateFunctionSet> aggregates;
 	std::map<string, bool> keeps;
+	std::map<string, duckdb::ScalarFunctionSet> scalar_overloads;
+	std::map<string, duckdb::AggregateFunctionSet> aggregate_overloads;
 	vector<ScalarFunction> engine;
 	vector<string> macros;
 };
 
+void AddOpenCasts(ClientContext &context);
+void AddOpenKeys(ClientContext &context, Functions &functions);
+void AddKeyedPlans(ClientContext &context);
+void AddMoments(Functions &functions);
+void AddFields(Functions &functions);
+void AddRounding(Functions &functions);
+void AddBytes(Functions &functions);
+void AddOpenOperators(Functions &functions);
+void AddOpenFunctions(Functions &functions);
+void AddOpenCalls(Functions &functions);
+void AddOpenAggregates(Functions &functions);
 void AddJsonPath(Functions &functions);
 void AddConstants(Functions &functions);
 void AddValues(Functions &functions);
@@ -71,6 +88,7 @@ void AddByteaCast(ClientContext &context);
 void AddReadings(ClientContext &context);
 void AddLabels(ClientContext &context);
 void AddArrays(ClientContext &context, Functions &functions);
+void AddType(ClientContext &context, duckdb::Catalog &catalog, const string &name, const LogicalType &type, duckdb::bind_logical_type_function_t bind = nullptr);
 void AddTypes(ClientContext &context, duckdb::Catalog &catalog);
 void AddConcatenation(ClientContext &context, Functions &functions);
 

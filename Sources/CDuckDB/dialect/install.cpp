@@ -33,6 +33,13 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddNumbers(functions);
 			AddNumberCasts(context);
 			AddAggregates(functions);
+			AddOpenCasts(context);
+			AddOpenKeys(context, functions);
+			AddKeyedPlans(context);
+			AddOpenOperators(functions);
+			AddOpenFunctions(functions);
+			AddOpenCalls(functions);
+			AddOpenAggregates(functions);
 			AddVariance(functions);
 			AddNetworks(context, functions);
 			AddText(functions);

@@ -298,13 +298,7 @@ static bool CastToJsonb(Vector &source, Vector &result, idx_t count, CastParamet
 }
 
 void AddJsonbType(ClientContext &context, Catalog &catalog) {
-	CreateTypeInfo info("jsonb", JsonbType());
-	info.catalog = SYSTEM_CATALOG;
-	info.schema = DEFAULT_SCHEMA;
-	info.temporary = true;
-	info.internal = true;
-	info.on_conflict = OnCreateConflict::REPLACE_ON_CONFLICT;
-	catalog.CreateType(context, info);
+	AddType(context, catalog, "jsonb", JsonbType());
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
 	auto jsonb = JsonbType();
 	casts.RegisterCastFunction(TEXT, jsonb, BoundCastInfo(CastToJsonb), 20);

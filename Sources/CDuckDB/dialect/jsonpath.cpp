@@ -2,7 +2,7 @@
 // missing is nothing; in strict mode each of them is an error. Predicates have three values.
 #include "jsonpath.hpp"
 
-#include "numeric.hpp"
+#include "open_numeric.hpp"
 
 #include <cmath>
 
@@ -22,27 +22,8 @@ struct PathError {
 	string message;
 };
 
-struct Decimal {
-	Wide digits = 0;
-	int scale = 0;
-};
-
-std::optional<Decimal> DecimalOf(const Json &value) {
-	if (value.kind != Json::NUMBER || value.text.size() > 36) {
-		return std::nullopt;
-	}
-	Decimal decimal;
-	bool is_behind = false;
-	for (auto letter : value.text) {
-		if (letter == '.') {
-			is_behind = true;
-		} else if (letter != '-') {
-			decimal.digits = decimal.digits * 10 + (letter - '0');
-			decimal.scale += is_behind;
-		}
-	}
-	decimal.digits *= value.text[0] == '-' ? -1 : 1;
-	return decimal;
+std::optional<OpenNumeric> DecimalOf(const Json &value) {
+	return value.kind == Json::NUMBER ? OpenNumeric::Read(value.text) : std::nullopt;
 }
 
 Json Number(const string &text) {
@@ -53,16 +34,8 @@ Json Number(const string &text) {
 	return json;
 }
 
-Json NumberOf(Decimal value) {
-	bool is_negative = value.digits < 0;
-	string digits;
-	for (auto rest = is_negative ? -value.digits : value.digits; rest > 0 || digits.size() <= static_cast<idx_t>(value.scale); rest /= 10) {
-		digits.insert(digits.begin(), static_cast<char>('0' + static_cast<int>(rest % 10)));
-	}
-	if (value.scale > 0) {
-		digits.insert(digits.size() - value.scale, ".");
-	}
-	return Number((is_negative ? "-" : "") + digits);
+Json NumberOf(const OpenNumeric &value) {
+	return Number(value.Text());
 }
 
 Json Boolean(Truth truth) {
@@ -327,16 +300,8 @@ private:
 			if (!value) {
 				throw PathError {"22036", "jsonpath item method ." + name + "() can only be applied to a numeric value"};
 			}
-			if (name == "abs") {
-				value->digits = value->digits < 0 ? -value->digits : value->digits;
-				found.push_back(NumberOf(*value));
-				return;
-			}
-			auto unit = PowerOfTen(value->scale);
-			auto whole = value->digits / unit;
-			auto rest = value->digits % unit;
-			whole += name == "ceiling" ? rest > 0 : -(rest < 0);
-			found.push_back(NumberOf({whole, 0}));
+			auto size = value->is_negative ? value->Negated() : *value;
+			found.push_back(NumberOf(name == "abs" ? size : name == "ceiling" ? value->Negated().Floor().Negated() : value->Floor()));
 		}
 	}
 
@@ -364,8 +329,7 @@ private:
 				if (!value) {
 					throw PathError {"2203B", "operand of unary jsonpath operator is not a numeric value"};
 				}
-				value->digits *= node.kind == PathNode::MINUS ? -1 : 1;
-				item = NumberOf(*value);
+				item = NumberOf(node.kind == PathNode::MINUS ? value->Negated() : *value);
 			}
 			return left;
 		}
@@ -378,29 +342,21 @@ private:
 		return {NumberOf(Computed(node.kind, *a, *b))};
 	}
 
-	static Decimal Computed(PathNode::Kind kind, Decimal a, Decimal b) {
-		if (kind == PathNode::MULTIPLY) {
-			Decimal product {0, a.scale + b.scale};
-			if (__builtin_mul_overflow(a.digits, b.digits, &product.digits)) {
-				FailRange("numeric");
-			}
-			return product;
-		}
-		auto scale = std::max(a.scale, b.scale);
-		a.digits = Rescaled(a.digits, a.scale, scale);
-		b.digits = Rescaled(b.digits, b.scale, scale);
-		if ((kind == PathNode::DIVIDE || kind == PathNode::MODULO) && b.digits == 0) {
+	static OpenNumeric Computed(PathNode::Kind kind, const OpenNumeric &a, const OpenNumeric &b) {
+		if ((kind == PathNode::DIVIDE || kind == PathNode::MODULO) && b.IsZero()) {
 			throw PathError {"22012", "division by zero"};
 		}
 		switch (kind) {
 		case PathNode::ADD:
-			return {a.digits + b.digits, scale};
+			return a + b;
 		case PathNode::SUBTRACT:
-			return {a.digits - b.digits, scale};
+			return a - b;
+		case PathNode::MULTIPLY:
+			return a * b;
 		case PathNode::MODULO:
-			return {a.digits % b.digits, scale};
+			return a % b;
 		default:
-			return {Divide(a.digits, b.digits, NUMERIC_SCALE), NUMERIC_SCALE};
+			return a / b;
 		}
 	}
 

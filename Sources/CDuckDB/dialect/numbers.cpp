@@ -1,6 +1,6 @@
 #include "binding.hpp"
 #include "dialect.hpp"
-#include "numeric.hpp"
+#include "open_type.hpp"
 #include "rows.hpp"
 
 #include "duckdb/common/vector_operations/unary_executor.hpp"
@@ -24,25 +24,12 @@ struct Nearest {
 
 } // namespace
 
-// The scale that a value brings along: a text's digits behind the point, if it is a constant.
-static int ScaleOfValue(ClientContext &context, const Expression &argument) {
-	if (argument.return_type.id() != LogicalTypeId::VARCHAR || !argument.IsFoldable()) {
-		return argument.return_type.IsIntegral() ? 0 : 10;
-	}
-	auto value = ExpressionExecutor::EvaluateScalar(context, argument);
-	auto text = value.IsNull() ? string() : value.ToString();
-	auto point = text.find('.');
-	if (text.find_first_of("eE") != string::npos) {
-		return 10;
-	}
-	return point == string::npos ? 0 : static_cast<int>(std::min<idx_t>(text.find_last_of("0123456789") - point, 20));
-}
-
-// CAST(x AS numeric): the engine casts to the type that is found out here.
+// CAST(x AS numeric): whole and decimal numbers keep their fixed size, all else may have any number of digits.
 static unique_ptr<FunctionData> BindNumeric(ClientContext &context, ScalarFunction &function, vector<unique_ptr<Expression>> &arguments) {
-	auto type = arguments[0]->return_type;
-	if (type.id() != LogicalTypeId::DECIMAL) {
-		type = LogicalType::DECIMAL(NUMERIC_DIGITS, type.id() == LogicalTypeId::UNKNOWN ? 10 : ScaleOfValue(context, *arguments[0]));
+	auto &given = arguments[0]->return_type;
+	LogicalType type = OpenType();
+	if (given.IsNumeric() && !given.IsFloating()) {
+		type = given.IsIntegral() ? LogicalType::DECIMAL(NUMERIC_DIGITS, 0) : given;
 	}
 	function.arguments[0] = type;
 	function.SetReturnType(type);
@@ -61,15 +48,9 @@ void AddNumbers(Functions &functions) {
 	// NULL has the type, too, which PREPARE asks for.
 	numeric.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
 	functions.Add(numeric);
-	ScalarFunction inexact("lbx_inexact", {LogicalType::ANY}, LogicalType::ANY, nullptr);
-	inexact.SetBindCallback([](ClientContext &, ScalarFunction &function, vector<Bound> &arguments) -> unique_ptr<FunctionData> {
-		function.arguments[0] = arguments[0]->return_type;
-		function.SetReturnType(arguments[0]->return_type);
-		return nullptr;
-	});
-	inexact.SetBindExpressionCallback([](FunctionBindExpressionInput &input) {
+	auto inexact = Planned("lbx_inexact", 1, [](FunctionBindExpressionInput &input) {
 		auto type = input.children[0]->return_type;
-		return CastTo(input.context, std::move(input.children[0]), type.IsNumeric() ? LogicalType(LogicalType::DOUBLE) : type);
+		return CastTo(input.context, std::move(input.children[0]), type.IsNumeric() || IsOpen(type) ? LogicalType(LogicalType::DOUBLE) : type);
 	});
 	functions.Add(inexact);
 	functions.Macro("\"|/\"(x) AS sqrt(x)");
@@ -86,9 +67,9 @@ void AddNumbers(Functions &functions) {
 	                "WHEN low < high THEN CASE WHEN x < low THEN 0 WHEN x >= high THEN n + 1 ELSE floor((x - low) * n / (high - low))::INTEGER + 1 END "
 	                "ELSE CASE WHEN x > low THEN 0 WHEN x <= high THEN n + 1 ELSE floor((low - x) * n / (low - high))::INTEGER + 1 END END, "
 	                "(x, bounds) AS len(list_filter(bounds, lambda b: b <= x))::INTEGER");
-	functions.Macro("scale(x) AS length(split_part(x::VARCHAR, '.', 2))::INTEGER");
-	functions.Macro("trim_scale(x) AS x::DECIMAL(38, 10)");
-	functions.Macro("min_scale(x) AS length(rtrim(split_part(x::VARCHAR, '.', 2), '0'))::INTEGER");
+	for (auto name : {"scale", "min_scale", "trim_scale"}) {
+		functions.Macro(string(name) + "(x) AS lbx_open_" + name + "(x::open_numeric)");
+	}
 	for (auto type : {"int2", "int4", "int8", "float4", "float8"}) {
 		functions.Macro("\"" + string(type) + "\"(x) AS x::" + type);
 	}

@@ -3,6 +3,7 @@
 #include "binding.hpp"
 #include "json.hpp"
 #include "network.hpp"
+#include "open_type.hpp"
 
 #include "duckdb/planner/collation_binding.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
@@ -135,17 +136,11 @@ interval_t Levelled(interval_t value) {
 void AddOrders(ClientContext &context, Functions &functions) {
 	functions.Add(Each("lbx_jsonb_key", {JsonbType()}, LogicalType::BLOB, [](const Row &row) { return KeyOf(row.Text(0)); }));
 	// count(DISTINCT x): the engine pushes no collation there.
-	ScalarFunction distinct("lbx_distinct", {LogicalType::ANY}, LogicalType::ANY, nullptr);
-	distinct.SetBindCallback([](ClientContext &, ScalarFunction &function, vector<Bound> &arguments) -> unique_ptr<FunctionData> {
-		function.arguments[0] = arguments[0]->return_type;
-		function.SetReturnType(arguments[0]->return_type);
-		return nullptr;
-	});
-	distinct.SetBindExpressionCallback([](FunctionBindExpressionInput &input) {
+	auto distinct = Planned("lbx_distinct", 1, [](FunctionBindExpressionInput &input) {
 		auto value = std::move(input.children[0]);
 		auto type = value->return_type;
-		if (!PushJsonb(input.context, value, type, CollationType::ALL_COLLATIONS)) {
-			PushNetwork(input.context, value, type);
+		if (!PushJsonb(input.context, value, type, CollationType::ALL_COLLATIONS) && !PushNetwork(input.context, value, type)) {
+			PushOpen(input.context, value, type);
 		}
 		return value;
 	});
@@ -154,6 +149,8 @@ void AddOrders(ClientContext &context, Functions &functions) {
 	CollationBinding::Get(context).RegisterCollation(CollationCallback(TrimBesideChar));
 	CollationBinding::Get(context).RegisterCollation(
 		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) { return PushNetwork(context, source, type); }));
+	CollationBinding::Get(context).RegisterCollation(
+		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) { return PushOpen(context, source, type); }));
 	// The engine looks for this function when it compares intervals.
 	functions.ReplaceInMain(Each("normalized_interval", {LogicalType::INTERVAL}, LogicalType::INTERVAL, [](const Row &row) { return Levelled(row.Get<interval_t>(0)); }));
 }

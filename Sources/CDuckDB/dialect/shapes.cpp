@@ -173,13 +173,6 @@ void ShapeMatch(Tree &expression) {
 	}
 }
 
-void ShapeNumber(Tree &expression) {
-	auto &value = expression->Cast<ConstantExpression>().value;
-	if (value.type().id() == LogicalTypeId::BIGINT && !value.IsNull() && value == Value::BIGINT(std::numeric_limits<int32_t>::min())) {
-		value = Value::INTEGER(std::numeric_limits<int32_t>::min());
-	}
-}
-
 void ShapeSubscript(Tree &expression) {
 	auto &access = expression->Cast<OperatorExpression>();
 	if (access.GetExpressionType() != ExpressionType::ARRAY_EXTRACT || access.children.size() != 2) {

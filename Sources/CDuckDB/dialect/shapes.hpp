@@ -39,6 +39,18 @@ void PlaceNulls(duckdb::vector<duckdb::OrderByNode> &orders);
 void ShapeMatch(Tree &expression);
 // -2147483648 is an integer: the engine's parser looks at the digits alone.
 void ShapeNumber(Tree &expression);
+// 1e3, and a number of more than 38 digits, are numeric: the engine's parser makes them double precision. `source` is the text that was parsed, or empty.
+void ShapeExactNumber(Tree &expression, std::string_view source);
+// A parameter beside a number in arithmetic has that number's type.
+void ShapeOperands(duckdb::FunctionExpression &call);
+// Aggregates and windows that would compare the bytes of a numeric without a precision, once their children were visited.
+void ShapeNumericOrder(Tree &expression);
+// GROUP BY an expression with a subquery, of which the engine would give the key in the place of the value.
+void ShapeGroups(duckdb::SelectNode &node);
+// The first part of a recursive query gives its columns their types: a numeric there must have room for what later rounds compute.
+void ShapeAnchor(duckdb::QueryNode &node);
+// A client's numeric in a query over datasets: DuckDB's own DECIMAL.
+void ShapeDecimalParameter(duckdb::ParsedExpression &expression);
 // x[i]: what it is depends on the type of x.
 void ShapeSubscript(Tree &expression);
 // (SELECT a + 1), which reads nothing: its expression, computed for each row.

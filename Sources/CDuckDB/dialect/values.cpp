@@ -5,7 +5,7 @@
 #include "values.hpp"
 
 #include "json.hpp"
-
+#include "open_type.hpp"
 
 #include <charconv>
 #include <cmath>
@@ -45,6 +45,9 @@ string WrittenFloat(double value, bool is_single) {
 namespace {
 
 bool IsNative(const LogicalType &type) {
+	if (IsOpen(type)) {
+		return false;
+	}
 	switch (type.id()) {
 	case LogicalTypeId::BOOLEAN:
 	case LogicalTypeId::FLOAT:
@@ -211,7 +214,7 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row) {
 	if (type.id() == LogicalTypeId::BOOLEAN) {
 		return text == "t" ? "true" : "false";
 	}
-	if (type.IsNumeric() && std::isdigit(static_cast<unsigned char>(text.back()))) {
+	if ((type.IsNumeric() || IsOpen(type)) && std::isdigit(static_cast<unsigned char>(text.back()))) {
 		return text;
 	}
 	bool has_zone = type.id() == LogicalTypeId::TIMESTAMP_TZ;
@@ -400,6 +403,9 @@ static std::optional<string> JoinedArray(const vector<LogicalType> &types, const
 
 // pg_typeof: a type by PostgreSQL's name.
 static string TypeName(const LogicalType &type) {
+	if (IsOpen(type)) {
+		return "numeric";
+	}
 	switch (type.id()) {
 	case LogicalTypeId::LIST:
 		return TypeName(ListType::GetChildType(type)) + "[]";
@@ -448,7 +454,9 @@ static unique_ptr<FunctionData> BindText(ClientContext &context, ScalarFunction 
 	auto id = type.id();
 	// int2vector and oidvector have a cast of their own.
 	bool is_vector = type.HasAlias() && StringUtil::EndsWith(type.GetAlias(), "vector");
-	bool is_ours = !is_vector && (id == LogicalTypeId::LIST || id == LogicalTypeId::STRUCT || id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::BLOB || id == LogicalTypeId::INTERVAL);
+	bool is_ours = !is_vector && !IsOpen(type) &&
+	               (id == LogicalTypeId::LIST || id == LogicalTypeId::STRUCT || id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::BLOB ||
+	                id == LogicalTypeId::INTERVAL);
 	if (is_ours) {
 		return Bind<Shown>(context, function, arguments);
 	}

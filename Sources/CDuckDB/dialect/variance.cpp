@@ -1,6 +1,6 @@
 // Spread: stddev, variance and their kinds. Of whole and decimal numbers PostgreSQL computes them exactly, as numeric; of reals by the sums that its
 // own algorithm keeps (Youngs and Cramer), whose last digits clients compare. And sums of intervals, which the engine lacks.
-#include "numeric.hpp"
+#include "open_type.hpp"
 
 #include <cmath>
 
@@ -39,17 +39,6 @@ Wide ToNumber(hugeint_t value) {
 template <class T>
 Wide ToNumber(T value) {
 	return value;
-}
-
-Wide RootOf(Wide value) {
-	auto root = static_cast<Wide>(std::sqrt(static_cast<long double>(value)));
-	for (int i = 0; i < 4 && root > 0; i++) {
-		root = (root + value / root) / 2;
-	}
-	while (root > 0 && root > value / root) {
-		root--;
-	}
-	return root;
 }
 
 // Whether the sample's spread is wanted, and its root.
@@ -104,34 +93,20 @@ struct Exact : public Spread<IS_SAMPLE, IS_ROOT> {
 			return data.ReturnNull();
 		}
 		int scale = data.input.bind_data ? data.input.bind_data->template Cast<SpreadData>().scale : 0;
-		Wide squares = 0;
-		Wide square = 0;
-		bool is_exact = !state.has_overflow && !__builtin_mul_overflow(Wide(state.squares), Wide(state.count), &squares) &&
-		                !__builtin_mul_overflow(Wide(state.sum), Wide(state.sum), &square);
-		auto limit = PowerOfTen(NUMERIC_DIGITS - 1);
-		auto whole = Wide(state.count) * divisor;
-		Wide variance;
-		if (is_exact && squares - square < limit && 2 * scale <= NUMERIC_SCALE) {
-			variance = Divide(squares - square, whole, NUMERIC_SCALE - 2 * scale);
-		} else {
-			auto spread = (static_cast<long double>(state.real_squares) * state.count - static_cast<long double>(state.real_sum) * state.real_sum) / whole;
-			auto shown = std::max(spread, 0.0L) * std::pow(10.0L, NUMERIC_SCALE - 2 * scale);
-			if (shown >= static_cast<long double>(limit)) {
-				FailRange("numeric");
-			}
-			variance = static_cast<Wide>(shown);
+		auto count = OpenNumeric::Whole(state.count);
+		auto sum = OpenOf(state.sum, scale);
+		auto spread = count * OpenOf(state.squares, 2 * scale) - sum * sum;
+		if (state.has_overflow) {
+			auto real =
+				(static_cast<long double>(state.real_squares) * state.count - static_cast<long double>(state.real_sum) * state.real_sum) / std::pow(10.0L, 2 * scale);
+			spread = OpenNumeric::Of(static_cast<double>(std::max(real, 0.0L)), 15);
 		}
-		if (IS_ROOT) {
-			// With as many digits again behind the point as fit, the root has all that are shown.
-			int digits = NUMERIC_SCALE;
-			while (digits > 0 && variance >= limit / PowerOfTen(digits)) {
-				digits -= 2;
-			}
-			auto next = RootOf(variance * PowerOfTen(digits));
-			auto rest = variance * PowerOfTen(digits) - next * next;
-			variance = Rescaled(next + (rest > next ? 1 : 0), (NUMERIC_SCALE + digits) / 2, NUMERIC_SCALE);
+		if (spread.Sign() <= 0) {
+			target = Keep(data.result, OpenNumeric());
+			return;
 		}
-		target = FromWide(variance);
+		auto variance = spread / (count * OpenNumeric::Whole(divisor));
+		target = Keep(data.result, IS_ROOT ? SquareRootAt(variance, variance.scale) : variance);
 	}
 };
 
@@ -178,27 +153,25 @@ struct Real : public Spread<IS_SAMPLE, IS_ROOT> {
 
 template <class T, class OP>
 AggregateFunction ExactOf(const LogicalType &type) {
-	return AggregateFunction::UnaryAggregate<ExactSpread, T, hugeint_t, OP>(type, LogicalType::DECIMAL(NUMERIC_DIGITS, NUMERIC_SCALE));
+	return AggregateFunction::UnaryAggregate<ExactSpread, T, string_t, OP>(type, OpenType());
 }
 
 template <class OP>
 unique_ptr<FunctionData> BindDecimals(ClientContext &, AggregateFunction &function, vector<unique_ptr<Expression>> &arguments) {
 	auto type = arguments[0]->return_type;
-	auto name = function.name;
 	switch (type.InternalType()) {
 	case PhysicalType::INT16:
-		function = ExactOf<int16_t, OP>(type);
+		Become(function, ExactOf<int16_t, OP>(type));
 		break;
 	case PhysicalType::INT32:
-		function = ExactOf<int32_t, OP>(type);
+		Become(function, ExactOf<int32_t, OP>(type));
 		break;
 	case PhysicalType::INT64:
-		function = ExactOf<int64_t, OP>(type);
+		Become(function, ExactOf<int64_t, OP>(type));
 		break;
 	default:
-		function = ExactOf<hugeint_t, OP>(type);
+		Become(function, ExactOf<hugeint_t, OP>(type));
 	}
-	function.name = name;
 	return make_uniq<SpreadData>(ScaleOf(type));
 }
 

@@ -26,6 +26,8 @@ char *lbx_dialect_macro(duckdb_connection connection, const char *statement);
 void lbx_connection_set_dialect(duckdb_connection connection, lbx_dialect dialect, lbx_day_order order);
 // What now() is in the transactions that the connection begins from now on, in microseconds since 1970; 0 is their own beginning.
 void lbx_connection_set_moment(duckdb_connection connection, int64_t micros);
+// A value of numeric without a precision; NULL for a text that is none.
+duckdb_value lbx_numeric_value(const char *text, idx_t length);
 // Whose statement runs, for functions that ask: lbx_session().
 void lbx_connection_set_session(duckdb_connection connection, int32_t number);
 // duckdb_prepare in the connection's dialect, with the same errors.

@@ -6,6 +6,7 @@
 #include "../dialect/labels.cpp"
 #include "../dialect/moment_casts.cpp"
 #include "../dialect/moments.cpp"
+#include "../dialect/number_shapes.cpp"
 #include "../dialect/readings.cpp"
 #include "../dialect/series.cpp"
 #include "../dialect/sets.cpp"

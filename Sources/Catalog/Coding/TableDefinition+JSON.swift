@@ -119,6 +119,7 @@ extension TypeModifier {
         case .length(let count): ["length": .integer(Int64(count))]
         case .fixedLength(let count): ["fixedLength": .integer(Int64(count))]
         case .precision(let digits): ["precision": .integer(Int64(digits))]
+        case .digits(let precision, let scale): ["digits": .integer(Int64(precision)), "scale": .integer(Int64(scale))]
         }
     }
 
@@ -128,6 +129,7 @@ extension TypeModifier {
         case "length": self = .length(Int(number))
         case "fixedLength": self = .fixedLength(Int(number))
         case "precision": self = .precision(Int(number))
+        case "digits": self = .digits(precision: Int(number), scale: Int(json["scale"]?.integer ?? 0))
         default: return nil
         }
     }

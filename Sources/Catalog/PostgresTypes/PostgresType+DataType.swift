@@ -27,6 +27,7 @@ extension DataType {
         case .list(let element), .array(let element, _): (element.postgresArrayOID, element.postgres.modifier)
         case .structure: (2249, -1)
         case .map: (114, -1)
+        case .numeric: (1700, -1)
         case .alias(let name, let type): type.postgresAlias(name)
         }
     }
@@ -56,7 +57,7 @@ extension PostgresType {
         case 20: .bigInt
         case 700: .real
         case 701: .double
-        case 1700: .decimal(width: 38, scale: 10)
+        case 1700: .numeric
         case 25, 1042, 1043: .varchar
         case 17: .blob
         case 1560, 1562: .bit

@@ -46,6 +46,20 @@ public enum TypeModifier: Sendable, Hashable {
     case fixedLength(Int)
     /// time(p), timestamp(p), interval(p): digits of a second's fraction.
     case precision(Int)
+    /// numeric(p, s) that no DECIMAL holds.
+    case digits(precision: Int, scale: Int)
+
+    /// pg_type's number and the modifier of a column of a type that is declared with this one; nil where the type tells them.
+    package func postgres(_ type: DataType) -> (oid: UInt32, modifier: Int32)? {
+        switch (self, type.base) {
+        case (.length(let length), .varchar): (1_043, Int32(length + 4))
+        case (.fixedLength(let length), .varchar): (1_042, Int32(length + 4))
+        case (.precision(let digits), .timestamp): (1_114, Int32(digits))
+        case (.precision(let digits), .timestampTZ): (1_184, Int32(digits))
+        case (.digits(let precision, let scale), .varchar): (1_700, Int32(precision << 16 | scale & 0x7FF) + 4)
+        default: nil
+        }
+    }
 }
 
 /// GENERATED … AS IDENTITY.

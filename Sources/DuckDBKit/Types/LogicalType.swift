@@ -22,6 +22,8 @@ package struct LogicalType: ~Copyable {
         defer { unsafe duckdb_free(text) }
         let alias = unsafe String(cString: text)
         if case .enumeration = plain { return plain }
+        // Its values are texts in the engine's bytes.
+        if DataType.numeric == .alias(alias, .varchar) { return .numeric }
         return alias.isEmpty ? plain : .alias(alias, plain)
     }
 
@@ -116,7 +118,7 @@ extension LogicalType {
         case .structure(let fields): unsafe self.init(taking: Self.makeMembers(fields, duckdb_create_struct_type))
         case .union(let fields): unsafe self.init(taking: Self.makeMembers(fields, duckdb_create_union_type))
         case .alias(let name, let base):
-            self.init(base)
+            self.init(type == .numeric ? .blob : base)
             unsafe duckdb_logical_type_set_alias(handle, name)
         default: unsafe self.init(taking: duckdb_create_logical_type(DUCKDB_TYPE_VARCHAR))
         }

@@ -11,7 +11,8 @@ extension BoundValue {
     }
 
     private static func make(_ value: Value, _ type: DataType) -> duckdb_value? {
-        switch (value, type.base) {
+        if type == .numeric { return unsafe numeric(value) }
+        return switch (value, type.base) {
         case (.integer(let number), let base): unsafe make(number, base)
         case (.unsigned(let number), let base):
             unsafe Int64(exactly: number).flatMap { unsafe make($0, base) }
@@ -20,6 +21,11 @@ extension BoundValue {
             unsafe duckdb_create_decimal(duckdb_decimal(width: width, scale: scale, value: duckdb_hugeint(digits)))
         default: nil
         }
+    }
+
+    private static func numeric(_ value: Value) -> duckdb_value? {
+        guard let text = value.numericText else { return nil }
+        return unsafe lbx_numeric_value(text, idx_t(text.utf8.count))
     }
 
     private static func power(_ width: UInt8) -> UInt128 { (0..<width).reduce(1) { power, _ in power * 10 } }

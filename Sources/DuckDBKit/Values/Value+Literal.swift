@@ -36,16 +36,6 @@ extension Value {
         "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'"
     }
 
-    /// Digits with the point where the scale puts it.
-    public static func decimalText(_ digits: Int128, scale: UInt8) -> String {
-        guard scale > 0 else { return String(digits) }
-        var text = String(digits.magnitude)
-        let missing = Int(scale) + 1 - text.count
-        if missing > 0 { text = String(repeating: "0", count: missing) + text }
-        text.insert(".", at: text.index(text.endIndex, offsetBy: -Int(scale)))
-        return digits < 0 ? "-" + text : text
-    }
-
     public static func uuidText(_ bits: UInt128) -> String {
         let digits = hex(UInt64(truncatingIfNeeded: bits >> 64), digits: 16) + hex(UInt64(truncatingIfNeeded: bits), digits: 16)
         var text = ""

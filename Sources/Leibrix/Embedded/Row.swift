@@ -27,8 +27,12 @@ public struct Row: Sendable {
     public var columns: [DataType.Field] { names.columns }
     public var values: [Value] { columns.indices.map { self[$0] } }
 
-    /// A column by its place. The place must be there.
-    public subscript(_ column: Int) -> Value { batch.columns[column].value(at: index) }
+    /// A column by its place, which must be there. A numeric of more than 38 digits, NaN and the infinities are texts.
+    public subscript(_ column: Int) -> Value {
+        let value = batch.columns[column].value(at: index)
+        guard batch.columns[column].type == .numeric, case .string(let text) = value else { return value }
+        return Value.decimal(numeric: text) ?? value
+    }
 
     /// A column by its name; nil when there is none of it.
     public subscript(_ name: String) -> Value? { names.find(name).map { self[$0] } }

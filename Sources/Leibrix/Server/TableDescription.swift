@@ -83,14 +83,8 @@ struct TableDescription {
 
     private func column(_ column: TableColumn, _ table: TableDefinition) -> CatalogSnapshot.Column {
         var described = CatalogSnapshot.Column(column.name, column.type, isNotNull: column.isNotNull, comment: column.comment)
-        switch (column.modifier, column.type.base) {
-        case (.length(let length)?, .varchar): described.declared = (1_043, Int32(length + 4))
-        case (.fixedLength(let length)?, .varchar): described.declared = (1_042, Int32(length + 4))
-        case (.precision(let digits)?, .timestamp): described.declared = (1_114, Int32(digits))
-        case (.precision(let digits)?, .timestampTZ): described.declared = (1_184, Int32(digits))
-        case (nil, let type) where type.isOpenNumeric: described.declared = (1_700, -1)
-        default: break
-        }
+        described.declared = column.modifier?.postgres(column.type)
+        if column.modifier == nil, column.type.isEarlierNumeric { described.declared = (1_700, -1) }
         if let type = column.userType { described.declared = (type.rawValue, -1) }
         described.defaultSQL = column.generatedSQL ?? column.defaultSQL
         described.isGenerated = column.generatedSQL != nil

@@ -30,6 +30,7 @@ struct ValueBinary {
         if let width = column.type.oidWidth { return appendNumber(column, row, width: width, to: out) }
         switch column.type.base {
         case .varchar:
+            if column.type == .numeric { return NumericBinary.append(text: column.bytes(at: row), to: out) }
             if case .alias(let name, _) = column.type {
                 if name.lowercased() == "jsonb" { out.append(UInt8(1)) }
                 if ["inet", "cidr"].contains(name), let address = NetworkBinary(text: column.text(at: row)) { return address.append(isCIDR: name == "cidr", to: out) }

@@ -14,7 +14,7 @@ struct ParameterBinary {
         case 23: return .integer(try integer(bytes, 4, "integer"))
         case 700: return .real(Float(bitPattern: UInt32(truncatingIfNeeded: try integer(bytes, 4, "real"))))
         case 701: return .double(Double(bitPattern: UInt64(bitPattern: try integer(bytes, 8, "double precision"))))
-        case 1700: return try numeric(bytes, type)
+        case 1700: return type == .numeric ? .string(try NumericBinary.text(bytes)) : try numeric(bytes, type)
         case 17: return .blob(bytes)
         case 1560, 1562: return .string(try bits(bytes))
         case 1082, 1083, 1114, 1184, 1186, 1266: return try temporal(bytes, oid)

@@ -1,7 +1,6 @@
 // Decimal digits into memory that has room. Pairs of digits come from a table, groups of four from one division.
 
 internal import Columnar
-internal import Doorway
 
 typealias Bytes = UnsafeMutablePointer<UInt8>
 
@@ -104,7 +103,7 @@ struct DecimalPoint {
 
     init(scale: UInt8, width: UInt8 = 0) {
         self.scale = Int(scale)
-        isOpen = width == 38 && DataType.openScales.contains(scale)
+        isOpen = DataType.decimal(width: width, scale: scale).isEarlierNumeric
         power = scale <= 19 ? Digits.power(Int(scale)) : 0
         power128 = Digits.power128(Int(scale))
     }

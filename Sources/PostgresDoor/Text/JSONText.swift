@@ -21,9 +21,16 @@ struct JSONText {
             ValueText(context: context).append(column, row, to: out)
         case .real where column.load(row, as: Float.self).isFinite, .double where column.load(row, as: Double.self).isFinite:
             ValueText(context: context).append(column, row, to: out)
+        case .varchar where column.type == .numeric && !hasExactTexts && isFinite(column, row): out.append(bytes: column.bytes(at: row))
         case .varchar where column.type.isJSON: out.append(bytes: column.bytes(at: row))
         default: appendString(column, row, to: out)
         }
+    }
+
+    /// NaN and the infinities are no numbers in JSON.
+    private func isFinite(_ numeric: Column, _ row: Int) -> Bool {
+        let text = numeric.bytes(at: row)
+        return text.count > 0 && (48...57).contains(text[text.count - 1])
     }
 
     private func appendMap(_ column: Column, _ row: Int, to out: ByteBuffer) {

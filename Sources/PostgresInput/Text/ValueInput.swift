@@ -17,6 +17,7 @@ package struct ValueInput {
         if case .alias(let name, let base) = type, base != .varchar, name.lowercased().hasPrefix("reg"), Int64(trimmed(text)) == nil {
             return .string(text)
         }
+        if type == .numeric { return .string(try NumericInput.text(text)) }
         switch type.base {
         case .null, .varchar, .enumeration, .other: return .string(text)
         case .boolean: return .boolean(try boolean(text))
@@ -70,17 +71,20 @@ package struct ValueInput {
         switch type {
         case .real:
             guard let value = Float(floatText(digits)) else { throw .invalidText("real", text) }
-            if value.isInfinite && !isInfinity(digits) { throw .outOfRange("real", text) }
+            if isBeyond(value, digits) { throw .outOfRange("real", text) }
             return .real(value)
         case .double:
             guard let value = Double(floatText(digits)) else { throw .invalidText("double precision", text) }
-            if value.isInfinite && !isInfinity(digits) { throw .outOfRange("double precision", text) }
+            if isBeyond(value, digits) { throw .outOfRange("double precision", text) }
             return .double(value)
         default: return try DecimalInput.value(digits)
         }
     }
 
-    private func isInfinity(_ text: String) -> Bool { text.lowercased().contains("inf") }
+    /// Whether a number became infinite or zero because its type has no room for it.
+    private func isBeyond(_ value: some BinaryFloatingPoint, _ text: String) -> Bool {
+        (value.isInfinite || value.isZero) && text.utf8.prefix { $0 | 0x20 != UInt8(ascii: "e") }.contains { (49...57).contains($0) }
+    }
 
     /// Swift reads hexadecimal and `nan(..)` too, PostgreSQL does not.
     private func floatText(_ text: String) -> String {
@@ -148,7 +152,9 @@ package struct ValueInput {
     private func uuid(_ text: String) throws(LeibrixError) -> UInt128 {
         var bits: UInt128 = 0
         var count = 0
-        for byte in trimmed(text).utf8 where byte != UInt8(ascii: "-") && byte != UInt8(ascii: "{") && byte != UInt8(ascii: "}") {
+        let given = trimmed(text)
+        // Hyphens stand between groups of four digits.
+        for byte in (given.first == "{" && given.last == "}" ? given.dropFirst().dropLast() : given).utf8 where byte != UInt8(ascii: "-") || count % 4 != 0 {
             guard let digit = hexDigit(byte), count < 32 else { throw .invalidText("uuid", text) }
             bits = bits << 4 | UInt128(digit)
             count += 1

@@ -35,6 +35,7 @@ extension QueryDecoder {
         let modifiers = info?["user_type_modifiers"]?.array ?? []
         if let schema = name(info?["schema"]) { return .other("\(schema).\(text)") }
         if text.lowercased() == "json" { return .json }
+        if .alias(text, .varchar) == DataType.numeric { return .numeric }
         if text == "lbx_float" { return .double }
         if text.lowercased() == "enum" { return .enumeration(modifiers.compactMap { $0["value"]?.string }) }
         return .other(text)

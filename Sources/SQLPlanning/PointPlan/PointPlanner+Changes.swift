@@ -192,7 +192,7 @@ extension TableColumn {
     /// Whether its modifier can be kept on a value that has the column's type.
     var isFittedAsStored: Bool {
         switch (modifier, type) {
-        case (.length, .varchar), (.fixedLength, .varchar), (.precision, .timestamp), (.precision, .timestampTZ): true
+        case (.length, .varchar), (.fixedLength, .varchar), (.precision, .timestamp), (.precision, .timestampTZ), (.digits, _): true
         default: false
         }
     }

@@ -2,12 +2,15 @@
 // half to even. What does not fit raises `outOfRange` (22003).
 
 internal import Base
+internal import Columnar
 
 enum ScalarCast {
     /// Whether the evaluator does this cast for every value of the type. Text is read only where it is a constant.
     static func isKnown(from: ScalarType, to: ScalarType) -> Bool {
         if from == to || from.kind == .null { return true }
         switch (from.kind, to.kind) {
+        case (_, .open): return from.isExact
+        case (.open, _): return to.kind == .decimal || to.kind == .varchar
         case (.boolean, _): return to.isInteger || to.kind == .varchar
         case (.decimal, _): return to.isNumeric || to.kind == .varchar
         case (_, .boolean): return from.isInteger
@@ -19,7 +22,7 @@ enum ScalarCast {
 
     static func cast(_ value: Scalar, from: ScalarType, to: ScalarType) throws(LeibrixError) -> Scalar {
         if value.isNull || from == to { return value }
-        if to.kind == .varchar { return .string(ScalarText.text(value, from)) }
+        if to.kind == .varchar || to.kind == .open { return .string(ScalarText.text(value, from)) }
         switch (value, to.kind) {
         case (.boolean(let flag), _): return .integer(flag ? 1 : 0)
         case (.integer(let x), .boolean): return .boolean(x != 0)
@@ -40,6 +43,9 @@ enum ScalarCast {
         case (.wide(let x), _):
             guard let number = Int64(exactly: rescale(x, by: Int(from.scale), .round)) else { throw ScalarProgram.outOfRange(to) }
             return .integer(try ranged(number, to))
+        case (.string(let text), .decimal):
+            guard let digits = OpenNumeric(text).decimal(width: Int(to.width), scale: Int(to.scale)) else { throw ScalarProgram.outOfRange(to) }
+            return .wide(digits)
         default: throw LeibrixError(.internal, "no cast from \(from.name) to \(to.name)")
         }
     }

@@ -1,6 +1,7 @@
 // Scalars as DuckDB writes them in a cast to text.
 
 internal import Base
+internal import Columnar
 
 enum ScalarText {
     static func text(_ value: Scalar, _ type: ScalarType) -> String {
@@ -10,17 +11,10 @@ enum ScalarText {
         case (.integer(let micros), .timestamp): timestamp(micros)
         case (.integer(let micros), .time): time(micros)
         case (.integer(let number), _): String(number)
-        case (.wide(let digits), _): decimal(digits, Int(type.scale))
+        case (.wide(let digits), _): Value.decimalText(digits, scale: type.scale)
         case (.string(let text), _): text
         default: ""
         }
-    }
-
-    private static func decimal(_ digits: Int128, _ scale: Int) -> String {
-        guard scale > 0 else { return String(digits) }
-        let text = String(digits.magnitude)
-        let padding = String(repeating: "0", count: max(0, scale + 1 - text.count)) + text
-        return (digits < 0 ? "-" : "") + padding.dropLast(scale) + "." + padding.suffix(scale)
     }
 
     private static func infinity(_ number: Int64) -> String { number < 0 ? "-infinity" : "infinity" }

@@ -5,6 +5,8 @@ struct ScalarType: Hashable, Sendable {
     enum Kind: UInt8, Sendable {
         case null, boolean, tinyInt, smallInt, integer, bigInt, decimal, real, double, varchar, date, time, timestamp, timestampTZ
         case interval
+        /// numeric without a precision, as its text.
+        case open
     }
 
     var kind: Kind
@@ -40,6 +42,7 @@ struct ScalarType: Hashable, Sendable {
         case .timestamp: self.init(kind: .timestamp)
         case .timestampTZ: self.init(kind: .timestampTZ)
         case .interval: self.init(kind: .interval)
+        case .numeric: self.init(kind: .open)
         default: return nil
         }
     }
@@ -61,6 +64,7 @@ struct ScalarType: Hashable, Sendable {
         case .timestamp: .timestamp
         case .timestampTZ: .timestampTZ
         case .interval: .interval
+        case .open: .numeric
         }
     }
 }
@@ -68,6 +72,8 @@ struct ScalarType: Hashable, Sendable {
 extension ScalarType {
     var isInteger: Bool { kind.rawValue >= Kind.tinyInt.rawValue && kind.rawValue <= Kind.bigInt.rawValue }
     var isFloating: Bool { kind == .real || kind == .double }
+    var isExact: Bool { isInteger || kind == .decimal || kind == .open }
+    /// Of a fixed size.
     var isNumeric: Bool { isInteger || isFloating || kind == .decimal }
 
     /// The bounds of an integer type.
@@ -97,7 +103,7 @@ extension ScalarType {
         case .tinyInt, .smallInt: "smallint"
         case .integer: "integer"
         case .bigInt: "bigint"
-        case .decimal: "numeric"
+        case .decimal, .open: "numeric"
         case .real: "real"
         case .double: "double precision"
         default: "\(dataType)".lowercased()
@@ -109,6 +115,7 @@ extension ScalarType {
         if a == b || b.kind == .null { return a }
         if a.kind == .null { return b }
         if a.isNumeric, b.isNumeric { return commonNumber(a, b) }
+        if a.isExact, b.isExact { return ScalarType(kind: .open) }
         if (a.kind == .date && b.kind == .timestamp) || (a.kind == .timestamp && b.kind == .date) { return ScalarType(kind: .timestamp) }
         return nil
     }

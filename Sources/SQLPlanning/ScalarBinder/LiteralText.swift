@@ -2,6 +2,7 @@
 // DuckDB reads it or words the error.
 
 internal import Base
+internal import Columnar
 
 enum LiteralText {
     static func value(_ text: String, _ type: ScalarType) -> Scalar? {
@@ -10,6 +11,7 @@ enum LiteralText {
         case .boolean: boolean(text)
         case .tinyInt, .smallInt, .integer, .bigInt: integer(text, type)
         case .decimal: decimal(text, type)
+        case .open: plainNumeric(text)
         case .date: date(text).map { .integer($0) }
         case .timestamp: timestamp(text)
         default: nil
@@ -40,6 +42,9 @@ enum LiteralText {
         else { return nil }
         return .wide(digits)
     }
+
+    /// A text that is the number's own.
+    private static func plainNumeric(_ text: String) -> Scalar? { Value.decimal(numeric: text)?.numericText == text ? .string(text) : nil }
 
     /// YYYY-MM-DD.
     private static func date(_ text: some StringProtocol) -> Int64? {

@@ -63,6 +63,7 @@ extension ScalarBinder {
 
     private mutating func binary(_ name: String, _ a: Operand, _ b: Operand) -> Operand? {
         guard let left = a.type, let right = b.type else { return nil }
+        if left.kind == .open || right.kind == .open { return open(name, a, b) }
         guard left.isNumeric, right.isNumeric else { return temporal(name, a, b) }
         guard var common = commonType([a, b]) else { return nil }
         // A constant is an integer, also beside a smallint.
@@ -87,6 +88,12 @@ extension ScalarBinder {
         return emit(.arithmetic(operation, type, left.register, right.register), type)
     }
 
+    /// The product of two numbers of any size may take seconds, so it is left to the engine, as quotients are.
+    private mutating func open(_ name: String, _ a: Operand, _ b: Operand) -> Operand? {
+        guard name == "+" || name == "-" || name == "*" && a.type != b.type else { return nil }
+        return arithmetic(name == "+" ? .add : name == "-" ? .subtract : .multiply, a, b, ScalarType(kind: .open))
+    }
+
     /// DuckDB's widths: a sum has one digit more than its wider side, a product the digits of both; what fits 64 bits stays there.
     private mutating func decimal(_ name: String, _ a: Operand, _ b: Operand) -> Operand? {
         guard let left = a.type?.asDecimal, let right = b.type?.asDecimal else { return nil }
@@ -95,6 +102,9 @@ extension ScalarBinder {
             let scale = Int(left.scale) + Int(right.scale)
             guard scale <= 38, let x = cast(a, to: left), let y = cast(b, to: right) else { return nil }
             let type = ScalarType(width: capped(Int(left.width) + Int(right.width), widest), scale: scale)
+            // With too few digits before the point the engine takes a wider type.
+            let isCapped = Int(type.width) < Int(left.width) + Int(right.width)
+            if isCapped, Int(type.width) - scale < (type.width == 18 ? 12 : 20) { return open(name, a, b) }
             return type.width >= type.scale ? emit(.arithmetic(.multiply, type, x.register, y.register), type) : nil
         }
         let scale = Int(max(left.scale, right.scale))

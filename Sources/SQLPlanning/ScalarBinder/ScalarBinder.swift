@@ -17,7 +17,7 @@ extension ScalarProgram {
     /// where the cast is not ours.
     public static func bind(_ expression: Expression, in scope: ScalarScope, assignedTo type: DataType) -> ScalarProgram? {
         var binder = ScalarBinder(scope: scope)
-        guard let operand = binder.bind(expression), let target = ScalarType(type.base) else {
+        guard let operand = binder.bind(expression), let target = ScalarType(type) ?? ScalarType(type.base) else {
             return moved(expression, in: scope, to: type)
         }
         guard let cast = binder.assign(operand, to: target) else { return nil }
@@ -169,8 +169,9 @@ struct ScalarBinder {
         }
         guard let type = operand.type else { return nil }
         let isLiteral = operand.literal != nil && type.kind == .varchar
-        guard type == target || type.kind == .null || isLiteral || type.isNumeric && target.isNumeric
-            || type.kind == .date && target.kind == .timestamp || target.kind == .varchar
+        guard
+            type == target || type.kind == .null || isLiteral || type.isNumeric && target.isNumeric || type.isExact && target.isExact
+                || type.kind == .date && target.kind == .timestamp || target.kind == .varchar
         else { return nil }
         if operand.literal != nil, type.isNumeric, target.isNumeric, type != target {
             return ScalarCast.isKnown(from: type, to: target) ? emit(.cast(operand.register, from: type, to: target), target) : nil

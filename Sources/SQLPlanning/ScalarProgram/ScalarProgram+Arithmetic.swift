@@ -1,6 +1,7 @@
 // Arithmetic on operands of one type. Integers and decimals that do not fit raise, as does a division by zero.
 
-internal import Base
+package import Base
+internal import Columnar
 
 extension ScalarProgram {
     static func arithmetic(_ operation: Arithmetic, _ type: ScalarType, _ a: Scalar, _ b: Scalar) throws(LeibrixError) -> Scalar {
@@ -9,8 +10,15 @@ extension ScalarProgram {
         case (.double(let x), .double(let y)):
             return .double(type.kind == .real ? Double(try floating(operation, Float(x), Float(y))) : try floating(operation, x, y))
         case (.wide(let x), .wide(let y)): return .wide(try wide(operation, type, x, y))
+        case (.string(let x), .string(let y)): return .string(try open(operation, OpenNumeric(x), OpenNumeric(y)).text)
         default: return .null
         }
+    }
+
+    private static func open(_ operation: Arithmetic, _ x: OpenNumeric, _ y: OpenNumeric) throws(LeibrixError) -> OpenNumeric {
+        let result = operation == .multiply ? x.multiplied(by: y) : x.adding(operation == .add ? y : y.negated)
+        guard result.wholeCount <= OpenNumeric.wholeMax else { throw LeibrixError(.outOfRange, "value overflows numeric format") }
+        return result
     }
 
     private static func integer(
@@ -108,10 +116,15 @@ extension ScalarProgram {
     static var divisionByZero: LeibrixError { LeibrixError(.divisionByZero, "division by zero", hint: "NULLIF(divisor, 0) gives NULL instead.") }
 
     static func outOfRange(_ type: ScalarType) -> LeibrixError {
-        type.kind == .decimal
-            ? LeibrixError(
-                .outOfRange, "numeric field overflow",
-                detail: "A field with precision \(type.width), scale \(type.scale) must round to an absolute value less than 10^\(type.width - type.scale).")
-            : LeibrixError(.outOfRange, "\(type.name) out of range")
+        type.kind == .decimal ? .numericOverflow(precision: Int(type.width), scale: Int(type.scale)) : LeibrixError(.outOfRange, "\(type.name) out of range")
+    }
+}
+
+extension LeibrixError {
+    package static func numericOverflow(precision: Int, scale: Int) -> LeibrixError {
+        LeibrixError(
+            .outOfRange, "numeric field overflow",
+            detail: "A field with precision \(precision), scale \(scale) must round to an absolute value less than 10^\(precision - scale).",
+            hint: "Give a smaller number, or widen the type.")
     }
 }

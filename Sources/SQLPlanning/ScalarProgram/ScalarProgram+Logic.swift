@@ -1,4 +1,5 @@
 // Comparisons and three-valued logic.
+internal import Columnar
 
 extension ScalarProgram {
     static func and(_ a: Scalar, _ b: Scalar) -> Scalar {
@@ -43,7 +44,7 @@ extension ScalarProgram {
         case (.double(let x), .double(let y)): order(x, y)
         case (.wide(let x), .wide(let y)): x < y ? -1 : x > y ? 1 : 0
         case (.boolean(let x), .boolean(let y)): (x ? 1 : 0) - (y ? 1 : 0)
-        case (.string(let x), .string(let y)): TextMatch.order(x, y)
+        case (.string(let x), .string(let y)): type.kind == .open ? OpenNumeric.order(OpenNumeric(x), OpenNumeric(y)) : TextMatch.order(x, y)
         case (.interval(let m, let d, let u), .interval(let n, let e, let v)): Temporals.order((m, d, u), (n, e, v))
         default: 0
         }

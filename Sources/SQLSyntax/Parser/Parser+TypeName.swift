@@ -49,8 +49,8 @@ extension Parser {
     private mutating func typeModifiers() throws(LeibrixError) -> [Int] {
         let range = try balanced()
         var numbers: [Int] = []
-        for token in text.tokens where token.start >= range.lowerBound && token.end <= range.upperBound && token.kind == .integer {
-            numbers.append(Int(text.string(token)) ?? 0)
+        for (place, token) in text.tokens.enumerated() where token.start >= range.lowerBound && token.end <= range.upperBound && token.kind == .integer {
+            numbers.append((Int(text.string(token)) ?? 0) * (text.isSymbol(text.tokens[place - 1], "-") ? -1 : 1))
         }
         return numbers
     }

@@ -158,6 +158,7 @@ extension TableColumn {
         case (.length?, .bit), (.fixedLength?, .bit): "lbx_bits(CAST(("
         case (.precision?, .timestamp): "lbx_round(CAST(("
         case (.precision?, .timestampTZ): "lbx_round_tz(CAST(("
+        case (.digits?, _): "lbx_digits(CAST(("
         default: "CAST(("
         }
     }
@@ -172,6 +173,7 @@ extension TableColumn {
         case (.fixedLength(let length)?, .bit): return cast + ", \(length), true)"
         case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ):
             return cast + ", \((0..<(6 - digits)).reduce(1) { unit, _ in unit * 10 }))"
+        case (.digits(let precision, let scale)?, _): return cast + ", \(precision), \(scale))"
         default: return cast
         }
     }

@@ -4,6 +4,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import PostgresInput
 internal import SQLPlanning
 internal import SQLSyntax
 internal import TableEngine
@@ -88,6 +89,7 @@ struct ConstantRows: Sendable {
     private static func number(_ token: Token, _ sign: String, _ text: SQLText, _ type: DataType) -> Value? {
         guard token.kind == .integer || token.kind == .number else { return nil }
         let digits = sign + text.string(token)
+        if type == .numeric { return (try? NumericInput.text(digits)).map { .string($0) } }
         switch type {
         case .double: return Double(digits).map { .double($0) }
         case .real: return Float(digits).map { .real($0) }
@@ -99,6 +101,7 @@ struct ConstantRows: Sendable {
 
     private static func read(_ string: String, _ type: DataType) -> Value? {
         switch type {
+        case .numeric: (try? NumericInput.text(string)).map { .string($0) }
         case .varchar, .jsonb: .string(string)
         case .smallInt, .integer, .bigInt, .decimal, .boolean, .date, .timestamp: literalValue(string, type)
         default: nil

@@ -9,17 +9,13 @@ extension SQLSession {
     /// Runs INSERT, UPDATE, DELETE or MERGE.
     func change(_ planned: ChangePlan, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
         try refuseReadOnly(planned.statement.command)
-        var plan = try await current(planned)
-        if case .insert = plan.statement, !parameters.isEmpty, try await widenOpenNumerics(plan.table, for: parameters) {
-            plan = try await makeChangePlan(plan.parsed, plan.text, plan.clientTypes, plan.statement)
-        }
-        let chosen = plan
+        let plan = try await current(planned)
         if plan.table.isSource { return try await insertRows(plan, parameters) }
         try requirePrivileges(plan)
         let result = try await recorded(plan.parsed, route: "local") { (control) async throws(LeibrixError) -> ChangeResult in
             try await atomically(control) { (tables) async throws(LeibrixError) in
                 // It may have waited for somebody who has altered the table.
-                try await attempt(try await current(chosen), parameters, tables, control)
+                try await attempt(try await current(plan), parameters, tables, control)
             }
         }
         return SQLExecution(columns: plan.returned ?? [], batches: result.returned, tag: Self.tag(plan.statement, result.rows))

@@ -2,6 +2,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import SQLPlanning
 internal import SQLSyntax
 internal import Platform
 internal import TableEngine
@@ -318,6 +319,9 @@ extension TableColumn {
             return .string(trimmed)
         case (.precision(let digits), .timestamp(let micros)): return .timestamp(Self.rounded(micros, digits))
         case (.precision(let digits), .timestampTZ(let micros)): return .timestampTZ(Self.rounded(micros, digits))
+        case (.digits(let precision, let scale), .string(let text)):
+            guard let number = OpenNumeric(text).fitted(precision: precision, scale: scale) else { throw .numericOverflow(precision: precision, scale: scale) }
+            return .string(number.text)
         default: return value
         }
     }
@@ -359,12 +363,7 @@ extension TableColumn {
             digits *= 10
             shift -= 1
         }
-        guard digits.magnitude < limit.magnitude else {
-            throw LeibrixError(
-                .outOfRange, "numeric field overflow",
-                detail: "A field with precision \(width), scale \(scale) must round to an absolute value less than 10^\(Int(width) - Int(scale)).",
-                hint: "Widen the column.", sqlState: "22003")
-        }
+        guard digits.magnitude < limit.magnitude else { throw .numericOverflow(precision: Int(width), scale: Int(scale)) }
         return .decimal(digits, width: width, scale: scale)
     }
 

@@ -29,7 +29,7 @@ extension SQLSession {
             }
             // NULL alone is a text.
             let isNull = plan.description.output?[index].isNull ?? false
-            let type = isNull ? DataType.varchar : plan.columns[index].tableOID == 0 ? field.type.open : field.type
+            let type = isNull ? DataType.varchar : plan.columns[index].tableOID == 0 || field.type.isEarlierNumeric ? field.type.open : field.type
             table.columns.append(TableColumn(attributeNumber: Int16(index + 1), name: column, type: type.stored))
         }
         if table.columns.map(\.type) != plan.description.columns.map(\.type.stored) {
@@ -74,8 +74,7 @@ extension SQLSession {
 extension DataType {
     /// What an expression computes is a numeric without a precision: later rows may have more digits than those at hand.
     fileprivate var open: DataType {
-        guard case .decimal(_, let scale) = base else { return self }
-        return .decimal(width: 38, scale: max(scale, 10))
+        if case .decimal = base { .numeric } else { self }
     }
 
     /// As a column holds it: NULL alone is a text, and the name of an enumeration is no part of it.

@@ -276,6 +276,6 @@ extension DataType {
 extension DataType {
     var isDecimal: Bool {
         if case .decimal = base { return true }
-        return false
+        return self == .numeric
     }
 }

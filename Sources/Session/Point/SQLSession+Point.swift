@@ -5,6 +5,7 @@ internal import Catalog
 internal import Columnar
 internal import ControlStore
 internal import Platform
+internal import PostgresInput
 internal import SQLPlanning
 internal import SQLSyntax
 internal import TableEngine
@@ -58,7 +59,6 @@ extension SQLSession {
         // A block with a snapshot takes it with its first query, whatever that is.
         if statement.plan.table == nil, transaction.holdsSnapshot { return nil }
         if !user.isAdministrator { try requirePrivileges(statement) }
-        if case .insert = statement.plan, parameters.contains(where: { $0.fractionDigits > 0 }) { return nil }
         if parameters.contains(where: \.endsWithBlank), statement.plan.table?.hasFixedLengths == true { return nil }
         guard let scalars = statement.scalars(parameters) else { return nil }
         let start = PointStart(micros: server.clock.wallMicros(), nanos: server.clock.monotonicNanos())
@@ -185,6 +185,11 @@ extension PointStatement {
     func scalars(_ parameters: [Value]) -> [Scalar]? {
         var scalars: [Scalar] = []
         for (value, type) in zip(parameters, parameterTypes) {
+            if type == .numeric, !value.isNull {
+                guard let given = value.numericText, let text = try? NumericInput.text(given) else { return nil }
+                scalars.append(.string(text))
+                continue
+            }
             guard case .decimal(let digits, _, let scale) = value else {
                 scalars.append(Scalar(value))
                 continue

@@ -176,7 +176,7 @@ extension SQLSession {
             let plan = try await enginePlan(try server.parsed.parse("SELECT CAST(NULL AS \(name))"), [], tag: "SELECT")
             let type = plan.description.columns.first?.type
             // numeric has no digits of its own: each value brings them.
-            if case .decimal(_, let scale)? = type { types.append(.decimal(width: 38, scale: max(scale, 10))) } else { types.append(type) }
+            types.append(type?.isDecimal == true ? .numeric : type)
         }
         return types
     }

@@ -218,7 +218,7 @@ extension SQLSession {
         var plans: [EnginePlan] = []
         for (range, type) in zip(arguments, statement.parameterTypes) {
             // A numeric keeps the digits that it is given here.
-            let name = type.isDecimal ? "DECIMAL" : "\(type)"
+            let name = type.isDecimal && type != .numeric ? "DECIMAL" : "\(type)"
             plans.append(try await enginePlan(parsed, [], range: range, prefix: "SELECT CAST((", suffix: ") AS \(name))", tag: "SELECT"))
         }
         return PreparedStatement(

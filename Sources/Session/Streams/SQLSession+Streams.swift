@@ -213,13 +213,13 @@ extension SQLSession {
     }
 
     func field(_ column: CreateSource.Column, _ parsed: ParsedQuery) throws(LeibrixError) -> DataType.Field {
-        guard let type = try ColumnType(column.type), !type.isSerial, type.modifier == nil else {
+        guard let type = try ColumnType(column.type), !type.isSerial, type.modifier == nil || type.type.isEarlierNumeric else {
             throw LeibrixError(
                 .streamNotSupported, "a source's column cannot be of type \(parsed.text.string(column.type.range))",
                 hint: "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, DATE, TIME, TIMESTAMP and TIMESTAMPTZ can, without a length.",
                 position: column.type.position)
         }
-        return DataType.Field(column.name.name, type.type)
+        return DataType.Field(column.name.name, type.type.followed)
     }
 
     /// WITH (…) of a source.

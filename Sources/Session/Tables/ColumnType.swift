@@ -43,9 +43,6 @@ extension ColumnType {
         "int4range", "int8range", "numrange", "tsrange", "tstzrange", "daterange", "pg_lsn", "hstore", "citext",
     ]
 
-    /// numeric with so many digits behind the point that may be there: what ALTER TABLE is told when rows want more (`SQLSession+OpenNumeric`).
-    static let openNumeric = "lbx_numeric"
-
     private static func element(_ name: TypeName) throws(LeibrixError) -> ColumnType? {
         if let type = serials[name.name] { return ColumnType(type: type, modifier: nil, isSerial: true) }
         if let type = plain[name.name] {
@@ -53,11 +50,7 @@ extension ColumnType {
             return ColumnType(type: type, modifier: nil)
         }
         switch name.name {
-        case "numeric", "decimal", "dec":
-            let type = try decimal(name)
-            // Told apart from numeric, which is stored alike.
-            return ColumnType(type: type, modifier: type.isOpenNumeric && !name.modifiers.isEmpty ? .length(38) : nil)
-        case Self.openNumeric: return ColumnType(type: .decimal(width: 38, scale: UInt8(clamping: name.modifiers.first ?? 10)), modifier: nil)
+        case "numeric", "decimal", "dec": return try numeric(name)
         case "float":
             let digits = name.modifiers.first ?? 53
             guard (1...53).contains(digits) else { throw outOfRange("precision for type float must be between 1 and 53 bits", name) }
@@ -94,14 +87,17 @@ extension ColumnType {
         return ColumnType(type: type, modifier: precision == 6 ? nil : .precision(precision))
     }
 
-    private static func decimal(_ name: TypeName) throws(LeibrixError) -> DataType {
-        guard let width = name.modifiers.first else { return .decimal(width: 38, scale: DataType.openScales[0]) }
+    private static func numeric(_ name: TypeName) throws(LeibrixError) -> ColumnType {
+        guard let width = name.modifiers.first else { return ColumnType(type: .numeric, modifier: nil) }
         let scale = name.modifiers.count > 1 ? name.modifiers[1] : 0
-        guard (1...38).contains(width) else {
-            throw outOfRange("NUMERIC precision \(width) must be between 1 and 38", name)
-        }
-        guard (0...width).contains(scale) else { throw outOfRange("NUMERIC scale \(scale) must be between 0 and precision \(width)", name) }
-        return .decimal(width: UInt8(width), scale: UInt8(scale))
+        // Nothing fits the elements of an array to a modifier.
+        let (widths, scales) = name.dimensions == 0 ? (1...1_000, -1_000...1_000) : (1...38, 0...max(width, 0))
+        guard widths.contains(width) else { throw outOfRange("NUMERIC precision \(width) must be between 1 and \(widths.upperBound)", name) }
+        guard scales.contains(scale) else { throw outOfRange("NUMERIC scale \(scale) must be between \(scales.lowerBound) and \(scales.upperBound)", name) }
+        guard width <= 38, (0...width).contains(scale) else { return ColumnType(type: .numeric, modifier: .digits(precision: width, scale: scale)) }
+        let type = DataType.decimal(width: UInt8(width), scale: UInt8(scale))
+        // Told apart from numeric as earlier releases stored it.
+        return ColumnType(type: type, modifier: type.isEarlierNumeric ? .length(38) : nil)
     }
 
     private static func length(_ name: TypeName) throws(LeibrixError) -> Int? {
@@ -145,7 +141,8 @@ extension DataType {
 
     /// The type as PostgreSQL names it in messages.
     var postgresName: String {
-        switch base {
+        if self == .numeric { return "numeric" }
+        return switch base {
         case .boolean: "boolean"
         case .smallInt, .tinyInt, .unsignedTinyInt: "smallint"
         case .integer, .unsignedSmallInt: "integer"

@@ -103,7 +103,7 @@ extension Value {
         case .real(let number): return number.description
         case .double(let number): return number.description
         case .string(let text): return text
-        case .decimal(let digits, _, let scale): return Self.decimalText(digits, Int(scale))
+        case .decimal(let digits, _, let scale): return Value.decimalText(digits, scale: scale)
         case .list(let items): return "{" + items.map(\.shownText).joined(separator: ",") + "}"
         case .date(.max), .timestamp(.max), .timestampTZ(.max): return "infinity"
         case .date(...(-Int32.max)), .timestamp(...(-Int64.max)), .timestampTZ(...(-Int64.max)): return "-infinity"
@@ -112,13 +112,6 @@ extension Value {
         case .timestampTZ(let micros): return Self.timestampText(micros) + "+00"
         default: return "…"
         }
-    }
-
-    private static func decimalText(_ digits: Int128, _ scale: Int) -> String {
-        guard scale > 0 else { return String(digits) }
-        let text = String(digits.magnitude)
-        let padded = String(repeating: "0", count: max(0, scale + 1 - text.count)) + text
-        return (digits < 0 ? "-" : "") + padded.dropLast(scale) + "." + padded.suffix(scale)
     }
 
     private static func dateText(_ days: Int64) -> String {

@@ -268,6 +268,7 @@ extension DataType {
         func isInteger(_ type: DataType) -> Bool {
             [.tinyInt, .smallInt, .integer, .bigInt].contains(type)
         }
+        if self == .numeric || other == .numeric { return self == other }
         return base == other.base || isInteger(base) && isInteger(other.base)
     }
 }

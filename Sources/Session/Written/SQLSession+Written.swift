@@ -40,7 +40,6 @@ extension SQLSession {
         try refuseReadOnly(statement.command)
         for privilege in statement.privileges { try require(privilege, on: statement.table) }
         try requireSequences(statement)
-        if case .insert(let insert) = statement.change, try await widenOpenNumerics(statement.table, for: insert.values) { return try await again(statement) }
         let rows = try await recorded(statement.parsed, route: "point") { (control) async throws(LeibrixError) -> [[Value]]? in
             try await atomically(control) { (tables) async throws(LeibrixError) -> Attempt<[[Value]]?> in
                 // Who was waited for may have altered the table.
@@ -167,12 +166,6 @@ extension ChangeStatement {
         case .delete(let delete): return delete.with == nil && delete.using == nil
         case .merge: return false
         }
-    }
-}
-
-extension WrittenRows {
-    fileprivate var values: some Sequence<Value> {
-        rows.lazy.joined().compactMap { written -> Value? in if case .value(let value) = written { value } else { nil } }
     }
 }
 

@@ -224,13 +224,15 @@ extension CheckpointRecord {
 extension TableFollowing {
     var json: JSON {
         [
-            "members": .array(members.sorted().map { .integer($0) }), "reader": .string(reader), "position": .string(String(position)),
+            "members": .array(members.sorted().map { .integer($0) }), "refused": .array(refused.sorted().map { .integer($0) }), "reader": .string(reader),
+            "position": .string(String(position)),
             "commit": .string(String(commit)), "tables": .array(tables.map { .integer(Int64($0)) }),
         ]
     }
 
     init(json: JSON) {
         members = Set(json["members"]?.array?.compactMap(\.integer) ?? [])
+        refused = Set(json["refused"]?.array?.compactMap(\.integer) ?? [])
         reader = json["reader"]?.string ?? ""
         position = json["position"]?.string.flatMap { UInt64($0) } ?? 0
         commit = json["commit"]?.string.flatMap { UInt64($0) } ?? 0

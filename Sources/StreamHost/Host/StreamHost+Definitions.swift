@@ -368,6 +368,7 @@ extension StreamHost {
             clear(object)
             state.withLock { state in
                 state.following.members.remove(object.number)
+                state.following.refused.remove(object.number)
                 state.objects[object.name] = nil
                 state.intakes[object.name] = nil
             }

@@ -27,8 +27,10 @@ final class EngineFunctions: FunctionLibrary {
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression {
         try refusals.check(functions)
         let made = try queried(sql, types)
+        // Streams compute with decimals. Checkpoints hold quotients with 16 digits behind the point.
+        if made.type == .numeric { return try queried("CAST(\(sql) AS \(sql.contains("/") ? .decimal(width: 38, scale: 16) : made.type.followed))", types) }
         // A list goes as JSON.
-        return made.type.isList ? try queried("CAST(to_json(\(sql)) AS VARCHAR)", types, as: made.type) : made
+        return made.type.isList ? try queried("CAST(to_json(\(sql)) AS VARCHAR)", types, as: made.type.followed) : made
     }
 
     private func queried(_ sql: String, _ types: [DataType], as type: DataType? = nil) throws(LeibrixError) -> QueriedExpression {

@@ -32,7 +32,11 @@ final class RelationLookup: LookupSource {
             conditions.append("r.\(Self.quoted(columns[column].name)) = k.k\(place)")
             parameters.append(.list((0..<keys.rowCount).map { keys.value(row: $0, column: place) }))
         }
-        let list = columns.map { "r.\(Self.quoted($0.name))" }.joined(separator: ", ")
+        let list = columns.map { column in
+            let name = "r.\(Self.quoted(column.name))"
+            // A numeric of any size is a decimal to a stream.
+            return if case .decimal = column.type { "CAST(\(name) AS \(column.type))" } else { name }
+        }.joined(separator: ", ")
         let rows = try connection.rows(
             "SELECT k.i, \(list) FROM (SELECT \(unnested.joined(separator: ", "))) k JOIN \(relation) r ON \(conditions.joined(separator: " AND ")) ORDER BY ALL",
             parameters)

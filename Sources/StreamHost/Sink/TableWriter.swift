@@ -62,7 +62,8 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
                     .streamSchema, "table \"\(table.name)\" has no column \"\(column.name)\"", hint: "Name the stream's columns as the table's: SELECT x AS \"…\".")
             }
             let wanted = table.columns[place].type.base
-            guard wanted == column.type.base || Self.widens(column.type.base, wanted) else {
+            let fits = table.columns[place].type == .numeric ? Self.isExact(column.type) : wanted == column.type.base || Self.widens(column.type.base, wanted)
+            guard fits else {
                 throw LeibrixError(
                     .streamSchema, "column \"\(column.name)\" of table \"\(table.name)\" is \(wanted), the stream's is \(column.type)",
                     hint: "CAST it in the stream.")
@@ -70,6 +71,8 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
         }
         return table.columns.map { column in columns.firstIndex { $0.name.lowercased() == column.name.lowercased() } }
     }
+
+    private static func isExact(_ type: DataType) -> Bool { if case .decimal = type.base { true } else { wholeRange(type.base) != nil } }
 
     /// Whether a column's values go into another type as they are, or are refused one by one.
     private static func widens(_ from: DataType, _ to: DataType) -> Bool {
@@ -96,6 +99,7 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
 
     /// A value as the table's column holds it. Throws `outOfRange`: the sink says so, and waits for a table that can.
     private static func stored(_ value: Value, _ column: TableColumn) throws(LeibrixError) -> Value {
+        if column.type == .numeric { return value.numericText.map { Value.string($0) } ?? value }
         let number: Int128
         var scale: UInt8 = 0
         switch value {

@@ -20,7 +20,7 @@ struct ChangedRows: Sendable {
     var table: UInt32
     var isAdded: Bool
     var rowCount: Int
-    /// By place in the table.
+    /// By place in the table. Without those that have a number which streams do not hold.
     var columns: [Int: Column]
     /// Keeps the columns' memory.
     var owner: any AnyObject & Sendable
@@ -30,13 +30,15 @@ struct ChangedRows: Sendable {
     }
 
     init(_ table: UInt32, isAdded: Bool, _ rows: Batch, _ places: [Int]) {
-        let batch = rows.carried
+        let (batch, places) = rows.carried(places)
         self.table = table
         self.isAdded = isAdded
         rowCount = batch.rowCount
         columns = Dictionary(uniqueKeysWithValues: zip(places, batch.columns))
         owner = batch
     }
+
+    func has(_ input: TableInput) -> Bool { input.places.allSatisfy { columns[$0] != nil } }
 
     /// The columns that a stream wants; nil where one is not there.
     func batch(_ input: TableInput) -> Batch? {
@@ -128,7 +130,7 @@ struct ChangeRecord {
                 }
                 offset = end
             }
-            if !places.isEmpty { rows.append(ChangedRows(table, isAdded: isAdded, columns.batch, places)) }
+            if types[table] != nil { rows.append(ChangedRows(table, isAdded: isAdded, columns.batch, places)) }
         }
     }
 

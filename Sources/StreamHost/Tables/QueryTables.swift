@@ -156,7 +156,7 @@ extension StreamHost {
     private static func lookup(_ table: TableDefinition) -> LookupInput {
         LookupInput(
             schema: table.schema, name: table.name, table: table.id.rawValue,
-            columns: table.columns.filter { $0.type.canStream && !$0.type.isList }.map { DataType.Field($0.name, $0.type) })
+            columns: table.columns.filter { $0.type.canStream && !$0.type.isList }.map { DataType.Field($0.name, $0.type.followed) })
     }
 
     /// nil where there is none: the engine says so, with what there is.
@@ -168,7 +168,7 @@ extension StreamHost {
     private static func input(_ table: TableDefinition, _ mentioned: MentionedNames) throws(LeibrixError) -> TableInput {
         var input = TableInput(id: table.id.rawValue, schema: table.schema, name: table.name, columns: [], places: [])
         func add(_ place: Int) {
-            input.columns.append(DataType.Field(table.columns[place].name, table.columns[place].type))
+            input.columns.append(DataType.Field(table.columns[place].name, table.columns[place].type.followed))
             input.places.append(place)
         }
         for (place, column) in table.columns.enumerated() where mentioned.contains(column.name) {

@@ -105,6 +105,8 @@ extension StreamHost {
     }
 
     func tell(_ record: ChangeRecord) throws(LeibrixError) -> (number: Int64, end: LSN?) {
+        // Who is being made is not made.
+        if record.object != 0, state.withLock({ !$0.refusing(record).isEmpty }) { throw .notStreamed }
         let payload = log == nil ? [] : record.encoded(state.withLock { $0.followedPlaces(record.object) })
         return try told(payload, InputRecord.changesKind, urgency: .now) { () in self.take(record) }
     }
@@ -112,7 +114,13 @@ extension StreamHost {
     /// Gives the engine a record's rows. In the log's order.
     func take(_ record: ChangeRecord) {
         let targets = state.withLock { state -> [(SourceHandle, TableInput)] in
-            if record.object == 0 { (state.following.commit, state.following.position) = (record.commit, record.position) }
+            if record.object == 0 {
+                (state.following.commit, state.following.position) = (record.commit, record.position)
+                // Who does not hold a row stays behind alone, here and when the log is told again.
+                let refusing = state.refusing(record)
+                state.following.members.subtract(refusing)
+                state.following.refused.formUnion(refusing)
+            }
             return state.followers(record.object)
         }
         if record.object == 0 { follower.clock.mark(moment.position, record.commit) }
@@ -164,7 +172,7 @@ extension StreamHost {
         case .wait: break
         }
         if bell.wait(milliseconds: configuration.viewWaitMS) {
-            if let error = follower.state.withLock({ $0.error }) { throw Self.stopped(error) }
+            if let error = stopReason(roots) { throw Self.stopped(error) }
             return
         }
         follower.state.withLock { $0.waiting.removeAll { $0.bell === bell } }
@@ -189,7 +197,8 @@ extension StreamHost {
 
     /// Why a stream over these objects gets no commits; nil where it does.
     func stopReason(_ roots: Set<Int64>) -> LeibrixError? {
-        let isFollowing = state.withLock { roots.isSubset(of: $0.following.members) }
+        let (isFollowing, isRefused) = state.withLock { (roots.isSubset(of: $0.following.members), !roots.isDisjoint(with: $0.following.refused)) }
+        if isRefused { return .notStreamed }
         let error = follower.state.withLock { $0.error }
         if isFollowing { return error }
         return error ?? ChangesLost.before
@@ -219,6 +228,13 @@ extension StreamHost.State {
 
     private func following(_ number: Int64) -> [StreamObject] {
         objects.values.filter { number == 0 ? following.members.contains($0.number) : $0.number == number }.sorted { $0.number < $1.number }
+    }
+
+    /// Whose columns have a number in a record that streams do not hold.
+    func refusing(_ record: ChangeRecord) -> [Int64] {
+        following(record.object).filter { object in
+            object.tables.contains { input in record.rows.contains { $0.table == input.id && !$0.has(input) } }
+        }.map(\.number)
     }
 
     /// The columns that somebody wants, by table.

@@ -14,6 +14,8 @@ internal import TableEngine
 struct TableFollowing: Sendable, Hashable {
     /// Numbers of the objects that get every commit.
     var members: Set<Int64> = []
+    /// Those who were members until a commit had a number that they do not hold.
+    var refused: Set<Int64> = []
     /// The feed's name, tables, and where it goes on.
     var reader = ""
     var tables: [UInt32] = []

@@ -3,6 +3,7 @@
 //   every part   01 not NULL, followed by the value; FF NULL (NULLs last)
 //   integers     the type's width, big end first, sign bit turned
 //   floats       IEEE bits, big end first; negative ones complemented, others with the sign bit turned; -0 as 0; NaN above all
+//   numeric      `NumericKey`, as a blob
 //   text, blobs  the bytes, 00 as 00 FF, then 00 00 (so a prefix sorts before what it begins)
 //   intervals    microseconds when a month has 30 days and a day 24 hours, as 16 bytes
 //   timetz       the instant's microseconds, then the offset
@@ -13,7 +14,7 @@ internal import ColumnStore
 
 /// One column of a key.
 struct KeyPart: Sendable {
-    enum Kind: Sendable { case signed, unsigned, real, double, text, interval, timeTZ }
+    enum Kind: Sendable { case signed, unsigned, real, double, text, numeric, interval, timeTZ }
 
     let column: Int
     let type: DataType
@@ -28,6 +29,7 @@ struct KeyPart: Sendable {
         self.isDescending = isDescending
         width = type.physicalWidth
         switch (type.base, try type.requiredForm()) {
+        case _ where type == .numeric: kind = .numeric
         case (.timeTZ, _): kind = .timeTZ
         case (_, .real): kind = .real
         case (_, .double): kind = .double
@@ -45,8 +47,11 @@ struct KeyPart: Sendable {
         }
     }
 
+    /// Whether cells hold it as bytes.
+    var isText: Bool { kind == .text || kind == .numeric }
+
     /// Whether a word holds the value.
-    var isWord: Bool { kind != .text && kind != .interval && kind != .timeTZ && width <= 8 }
+    var isWord: Bool { !isText && kind != .interval && kind != .timeTZ && width <= 8 }
 
     /// The word whose order is the value's, from the stored bits.
     @inline(__always)
@@ -107,9 +112,14 @@ struct KeyWriter {
     }
 
     mutating func append(_ part: KeyPart, text: UnsafeRawBufferPointer) {
+        if part.kind == .numeric { return unsafe appendEscaped(part, NumericKey.bytes(text)) }
+        unsafe appendEscaped(part, text)
+    }
+
+    private mutating func appendEscaped(_ part: KeyPart, _ text: some Sequence<UInt8>) {
         bytes.append(1)
         let start = bytes.count
-        for unsafe byte in unsafe text {
+        for byte in text {
             bytes.append(byte)
             if byte == 0 { bytes.append(0xFF) }
         }

@@ -72,7 +72,7 @@ extension TableIndex {
             if value.isNull {
                 if usesWords || (isUnique && !definition.nullsNotDistinct) { return nil }
                 writer.appendNull()
-            } else if part.kind == .text {
+            } else if part.isText {
                 try append(value, part, &writer)
             } else {
                 guard let bits = value.physicalBits(part.type) else { throw mismatch(value, part) }
@@ -133,7 +133,7 @@ extension TableIndex {
             if cell.isNull(slot) {
                 hasNull = true
                 writer.appendNull()
-            } else if part.kind == .text {
+            } else if part.isText {
                 unsafe writer.append(part, text: cell.bytes(slot))
             } else {
                 writer.append(part, bits: cell.bits(slot, width: part.width))

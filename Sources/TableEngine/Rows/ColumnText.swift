@@ -28,7 +28,7 @@ enum ColumnText {
         case .unsignedHugeInt(let number): return String(number)
         case .real(let number): return number == number.rounded() && abs(number) < 1e6 ? String(Int(number)) : String(number)
         case .double(let number): return number == number.rounded() && abs(number) < 1e15 ? String(Int(number)) : String(number)
-        case .decimal(let digits, _, let scale): return decimal(digits, Int(scale))
+        case .decimal(let digits, _, let scale): return Value.decimalText(digits, scale: scale)
         case .string(let text): return text
         case .blob(let bytes): return "\\x" + bytes.map { hex(UInt64($0), 2) }.joined()
         case .date(let days): return date(Int(days))
@@ -43,13 +43,6 @@ enum ColumnText {
         case .structure(let fields): return "(" + fields.map { text($0.value) }.joined(separator: ",") + ")"
         case .map(let entries): return "{" + entries.map { text($0.key) + "=" + text($0.value) }.joined(separator: ",") + "}"
         }
-    }
-
-    private static func decimal(_ digits: Int128, _ scale: Int) -> String {
-        guard scale > 0 else { return String(digits) }
-        var text = String(digits.magnitude)
-        if text.count <= scale { text = String(repeating: "0", count: scale + 1 - text.count) + text }
-        return (digits < 0 ? "-" : "") + text.dropLast(scale) + "." + text.suffix(scale)
     }
 
     private static func padded(_ number: Int, _ width: Int = 2) -> String {

@@ -19,9 +19,6 @@ struct Restriction {
         Restriction("parameters of jsonb are described as text", ["jsonb parameter"]),
         Restriction("of ten parameters and more the last may be described as text", ["ten parameters"]),
         Restriction(
-            "a parameter beside an integer in arithmetic has another type",
-            ["{int2} % [int2]", "{int4} % [int4]", "{int4} / [int4]", "{int8} % [int8]", "{int8} / [int8]"]),
-        Restriction(
             "small whole numbers beside a smallint are smallints",
             [
                 "coalesce({int4}, {int2}, 0)", "{int2} + {int4}", "{int4} - {int2}", "pg_typeof({int4} + {int2})::text", "CASE WHEN {bool} THEN {int4} ELSE {int2} END",
@@ -35,10 +32,6 @@ struct Restriction {
     ]
 
     private static let numbers = [
-        Restriction("numeric without a precision has ten digits behind the point", ["column numeric", "{float8}::numeric"]),
-        Restriction(
-            "quotients and means have 16 digits behind the point",
-            ["avg({int4})", "avg({int8})", "stddev({int4})", "var_pop({int4})", "avg({numeric})", "{int4} / 2.0", "{numeric} / {int4}", "{numeric} / {numeric}"]),
         Restriction(
             "all rows have the scale of the expression, not each its own",
             ["CASE WHEN {bool} THEN {numeric} ELSE {int4} END", "greatest({numeric}, {int4})", "round({numeric}, 1)", "trunc({numeric}, 1)", "coalesce({numeric}, 0)"]),

@@ -5,7 +5,10 @@ import Testing
 @Suite struct PostgresAgreementTests {
     /// Files in which nothing is this product's own.
     static let files =
-        ["tables_errors", "tables_views", "tables_ddl", "applications", "written_changes", "as_postgres", "programs", "kinds", "partitions"].map { "tables/\($0).slt" }
+        ["tables_errors", "tables_views", "tables_ddl", "applications", "written_changes", "as_postgres", "programs", "kinds", "partitions", "numeric", "numeric_keys"]
+        .map {
+            "tables/\($0).slt"
+        }
         + ["expressions", "json", "numbers", "patterns", "time", "unknowns"].map { "postgres/\($0).slt" }
 
     @Test(.enabled(if: PostgresServer.isInstalled, "PostgreSQL 15 is not installed")) func postgresAnswersTheSame() throws {

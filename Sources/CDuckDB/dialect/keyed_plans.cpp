@@ -1,0 +1,183 @@
+// Values that are compared by a key (order.cpp, open_keys.cpp), in a plan that was just bound: keys are put where the engine has left them out, and taken
+// out where a number of a fixed size can be compared as it is.
+#include "open_type.hpp"
+
+#include "duckdb/common/type_visitor.hpp"
+#include "duckdb/execution/expression_executor.hpp"
+#include "duckdb/main/config.hpp"
+#include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_binder.hpp"
+#include "duckdb/planner/logical_operator_visitor.hpp"
+#include "duckdb/planner/operator/logical_comparison_join.hpp"
+#include "duckdb/planner/operator/logical_distinct.hpp"
+#include "duckdb/planner/operator/logical_set_operation.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+namespace {
+
+class KeyPlacer final : public LogicalOperatorVisitor {
+public:
+	explicit KeyPlacer(ClientContext &context) : context(context) {}
+
+	void Visit(unique_ptr<LogicalOperator> &plan) {
+		for (auto &child : plan->children) {
+			Visit(child);
+		}
+		VisitOperatorExpressions(*plan);
+		switch (plan->type) {
+		case LogicalOperatorType::LOGICAL_COMPARISON_JOIN:
+			for (auto &condition : plan->Cast<LogicalComparisonJoin>().conditions) {
+				CompareDirectly({&condition.left, &condition.right});
+			}
+			break;
+		case LogicalOperatorType::LOGICAL_UNION:
+		case LogicalOperatorType::LOGICAL_EXCEPT:
+		case LogicalOperatorType::LOGICAL_INTERSECT:
+			return DropEqualRows(plan);
+		default:
+			break;
+		}
+	}
+
+	void VisitExpression(Bound *place) override {
+		auto &expression = **place;
+		VisitExpressionChildren(expression);
+		if (expression.GetExpressionClass() == ExpressionClass::BOUND_COMPARISON) {
+			auto &comparison = expression.Cast<BoundComparisonExpression>();
+			CompareDirectly({&comparison.left, &comparison.right});
+		} else if (expression.GetExpressionClass() == ExpressionClass::BOUND_BETWEEN) {
+			auto &between = expression.Cast<BoundBetweenExpression>();
+			CompareDirectly({&between.input, &between.lower, &between.upper});
+		} else if (expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
+			KeyArguments(*place);
+		} else if (expression.GetExpressionClass() == ExpressionClass::BOUND_CAST) {
+			// For x IN (SELECT …) and lag's default the engine takes one of its built-in casts, which do not know the type.
+			auto &cast = expression.Cast<BoundCastExpression>();
+			if (TypeVisitor::Contains(cast.return_type, IsOpen) || IsOpen(cast.child->return_type)) {
+				*place = BoundCastExpression::AddCastToType(context, std::move(cast.child), cast.return_type, cast.try_cast);
+			}
+		}
+	}
+
+private:
+	// UNION and its kin drop only rows of equal bytes.
+	void DropEqualRows(unique_ptr<LogicalOperator> &plan) {
+		if (plan->Cast<LogicalSetOperation>().setop_all) {
+			return;
+		}
+		plan->ResolveOperatorTypes();
+		auto bindings = plan->GetColumnBindings();
+		vector<Bound> keys;
+		bool has_keys = false;
+		for (idx_t i = 0; i < bindings.size(); i++) {
+			keys.push_back(make_uniq<BoundColumnRefExpression>(plan->types[i], bindings[i]));
+			bool is_ours = TypeVisitor::Contains(plan->types[i], [](const LogicalType &part) { return part.HasAlias(); });
+			has_keys |= is_ours && ExpressionBinder::PushCollation(context, keys.back(), plan->types[i]);
+		}
+		if (has_keys) {
+			auto distinct = make_uniq<LogicalDistinct>(std::move(keys), DistinctType::DISTINCT);
+			distinct->AddChild(std::move(plan));
+			plan = std::move(distinct);
+		}
+	}
+
+	// The engine's functions that look for a value, or for the greatest one.
+	void KeyArguments(Bound &expression) {
+		static const case_insensitive_set_t searches = {"list_contains",
+		                                                "array_contains",
+		                                                "list_has",
+		                                                "array_has",
+		                                                "contains",
+		                                                "list_position",
+		                                                "array_position",
+		                                                "list_indexof",
+		                                                "array_indexof",
+		                                                "list_has_all",
+		                                                "array_has_all",
+		                                                "list_has_any",
+		                                                "array_has_any",
+		                                                "@>",
+		                                                "<@",
+		                                                "&&"};
+		auto &call = expression->Cast<BoundFunctionExpression>();
+		if (call.children.empty() || !TypeVisitor::Contains(call.children[0]->return_type, IsOpen)) {
+			return;
+		}
+		auto name = call.function.name;
+		if (IsOpen(call.return_type) && (name == "greatest" || name == "least")) {
+			expression = OwnCall(context, OPEN_PREFIX + name, std::move(call.children));
+		} else if (searches.count(name)) {
+			for (auto &child : call.children) {
+				PushOpen(context, child, LogicalType(child->return_type));
+			}
+			expression = EngineCall(context, name, std::move(call.children));
+		} else if (name == "list_sort" || name == "array_sort" || name == "list_reverse_sort" || name == "array_reverse_sort") {
+			call.children[0] = OwnCall(context, "lbx_ranked", Arguments(std::move(call.children[0])));
+			expression = OwnCall(context, "lbx_unranked", Arguments(EngineCall(context, name, std::move(call.children))));
+		}
+	}
+
+	// The number that a key is made of, before it was made a numeric for the comparison's sake; null for anything else.
+	static Bound *NumberOf(Expression &key) {
+		if (!IsCallOf(key, OPEN_KEY) || key.return_type.IsNested()) {
+			return nullptr;
+		}
+		auto &made = *key.Cast<BoundFunctionExpression>().children[0];
+		if (made.GetExpressionClass() != ExpressionClass::BOUND_CAST) {
+			return nullptr;
+		}
+		auto &number = made.Cast<BoundCastExpression>().child;
+		auto inner = number->GetExpressionClass() == ExpressionClass::BOUND_CAST ? &number->Cast<BoundCastExpression>().child : nullptr;
+		return inner && (*inner)->return_type.IsNumeric() ? inner : &number;
+	}
+
+	bool IsExactIn(const Expression &number, const LogicalType &type) {
+		if (number.return_type == type) {
+			return true;
+		}
+		auto own = number.IsFoldable() ? KnownText(context, *CastTo(context, CastTo(context, number.Copy(), OpenType()), TEXT)) : std::nullopt;
+		auto cast = own ? KnownText(context, *CastTo(context, number.Copy(), type)) : std::nullopt;
+		return cast && CompareOpen(string_t(*own), string_t(*cast)) == 0;
+	}
+
+	// Beside a floating number a numeric is double precision. Beside a whole or decimal column a constant gets its type where it loses nothing by that, so
+	// that the scan can filter.
+	void CompareDirectly(const vector<Bound *> &sides) {
+		vector<Bound *> numbers;
+		LogicalType type;
+		for (auto side : sides) {
+			numbers.push_back(NumberOf(**side));
+			if (!numbers.back()) {
+				return;
+			}
+			auto &number = **numbers.back();
+			if (number.return_type.IsFloating()) {
+				type = LogicalType::DOUBLE;
+			} else if (number.return_type.IsNumeric() && !number.IsFoldable() && !type.IsFloating()) {
+				type = number.return_type;
+			}
+		}
+		auto is_exact = [&](Bound *number) { return IsExactIn(**number, type); };
+		if (type.IsFloating() || (type.IsNumeric() && std::all_of(numbers.begin(), numbers.end(), is_exact))) {
+			for (idx_t i = 0; i < sides.size(); i++) {
+				*sides[i] = CastTo(context, std::move(*numbers[i]), type);
+			}
+		}
+	}
+
+	ClientContext &context;
+};
+
+} // namespace
+
+void AddKeyedPlans(ClientContext &context) {
+	OptimizerExtension extension;
+	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { KeyPlacer(input.context).Visit(plan); };
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+}
+
+} // namespace lbx

@@ -1,0 +1,166 @@
+// Numbers in a parsed tree: the types of constants and parameters, and the places where a numeric without a precision needs more than its key.
+#include "open_type.hpp"
+#include "shapes.hpp"
+#include "values.hpp"
+
+#include "duckdb/parser/expression/cast_expression.hpp"
+#include "duckdb/parser/expression/columnref_expression.hpp"
+#include "duckdb/parser/expression/constant_expression.hpp"
+#include "duckdb/parser/parsed_expression_iterator.hpp"
+#include "duckdb/parser/tableref/expressionlistref.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+void ShapeNumber(Tree &expression) {
+	auto &value = expression->Cast<ConstantExpression>().value;
+	if (value.type().id() == LogicalTypeId::BIGINT && !value.IsNull() && value == Value::BIGINT(std::numeric_limits<int32_t>::min())) {
+		value = Value::INTEGER(std::numeric_limits<int32_t>::min());
+	}
+}
+
+// The digits of a constant as they were written, or else the fewest that give its value.
+static string WrittenDigits(const ConstantExpression &constant, std::string_view source) {
+	auto value = constant.value.GetValue<double>();
+	auto place = constant.GetQueryLocation();
+	auto begin = place.IsValid() ? source.find_first_of("0123456789.", place.GetIndex()) : string::npos;
+	if (begin != string::npos) {
+		string digits(source.substr(begin, source.find_first_not_of("0123456789.eE+-", begin) - begin));
+		char *end = nullptr;
+		if (std::strtod(digits.c_str(), &end) == std::abs(value)) {
+			return (std::signbit(value) ? "-" : "") + digits.substr(0, end - digits.c_str());
+		}
+	}
+	return WrittenFloat(value, false);
+}
+
+void ShapeExactNumber(Tree &expression, std::string_view source) {
+	auto &constant = expression->Cast<ConstantExpression>();
+	if (constant.value.IsNull() || constant.value.type().id() != LogicalTypeId::DOUBLE) {
+		return;
+	}
+	auto number = OpenNumeric::Read(WrittenDigits(constant, source));
+	if (!number) {
+		return;
+	}
+	auto width = std::max(number->digits.Count(), number->scale + 1);
+	if (number->IsFinite() && width <= NUMERIC_DIGITS) {
+		constant.value = Value(number->Text()).DefaultCastAs(LogicalType::DECIMAL(width, number->scale));
+	} else {
+		constant.value = Value(number->Text());
+		expression = Wrapped("lbx_numeric", std::move(expression));
+	}
+}
+
+static bool IsParameter(const Tree &expression) {
+	return expression->GetExpressionClass() == ExpressionClass::PARAMETER;
+}
+
+void ShapeOperands(FunctionExpression &call) {
+	auto &name = call.function_name;
+	if (name.size() == 1 && strchr("+-*/%", name[0]) && call.children.size() == 2 && IsParameter(call.children[0]) != IsParameter(call.children[1])) {
+		call.children.push_back(Text(name));
+		name = "lbx_operate";
+		call.is_operator = false;
+	}
+}
+
+static bool IsDistance(WindowBoundary boundary) {
+	return boundary == WindowBoundary::EXPR_PRECEDING_RANGE || boundary == WindowBoundary::EXPR_FOLLOWING_RANGE;
+}
+
+static void ShapeDistances(WindowExpression &call) {
+	if ((IsDistance(call.start) || IsDistance(call.end)) && call.orders.size() == 1) {
+		for (auto part : {&call.orders[0].expression, &call.start_expr, &call.end_expr}) {
+			if (*part && !IsParameter(*part)) {
+				*part = Wrapped("lbx_measured", std::move(*part));
+			}
+		}
+	}
+}
+
+void ShapeNumericOrder(Tree &expression) {
+	if (expression->GetExpressionClass() == ExpressionClass::WINDOW) {
+		return ShapeDistances(expression->Cast<WindowExpression>());
+	}
+	if (expression->GetExpressionClass() != ExpressionClass::FUNCTION) {
+		return;
+	}
+	auto &call = expression->Cast<FunctionExpression>();
+	auto &name = call.function_name;
+	auto order = call.order_bys && call.order_bys->orders.size() == 1 ? &call.order_bys->orders[0].expression : nullptr;
+	if (order && (name == "quantile_disc" || name == "mode")) {
+		*order = Wrapped("lbx_ranked", std::move(*order));
+		expression = Wrapped("lbx_unranked", std::move(expression));
+	} else if (call.distinct && call.children.size() == 1 && !order && (name == "sum" || name == "avg" || name == "count")) {
+		call.children[0] = Wrapped("lbx_alike", std::move(call.children[0]));
+	}
+}
+
+// What GROUP BY 1 and GROUP BY alias stand for.
+static const ParsedExpression &Grouped(const SelectNode &node, const ParsedExpression &group) {
+	for (idx_t i = 0; i < node.select_list.size(); i++) {
+		auto &item = *node.select_list[i];
+		if (group.Equals(ConstantExpression(Value::INTEGER(i + 1))) || (item.HasAlias() && group.Equals(ColumnRefExpression(item.GetAlias())))) {
+			return item;
+		}
+	}
+	return group;
+}
+
+static void MarkGroup(Tree &expression, const ParsedExpression &group) {
+	if (expression->Equals(group)) {
+		expression = Wrapped("lbx_grouped", std::move(expression));
+	} else {
+		ParsedExpressionIterator::EnumerateChildren(*expression, [&](Tree &child) { MarkGroup(child, group); });
+	}
+}
+
+void ShapeGroups(SelectNode &node) {
+	auto has_subquery = [](const Tree &expression) { return expression->HasSubquery(); };
+	auto &groups = node.groups.group_expressions;
+	if (groups.empty() || std::none_of(node.select_list.begin(), node.select_list.end(), has_subquery)) {
+		return;
+	}
+	for (auto &written : groups) {
+		auto group = Grouped(node, *written).Copy();
+		if (group->HasSubquery()) {
+			auto mark = [&](Tree &expression) { MarkGroup(expression, *group); };
+			std::for_each(node.select_list.begin(), node.select_list.end(), mark);
+			std::for_each(groups.begin(), groups.end(), mark);
+			ParsedExpressionIterator::EnumerateQueryNodeModifiers(node, mark);
+			if (node.having) {
+				mark(node.having);
+			}
+		}
+	}
+}
+
+void ShapeAnchor(QueryNode &node) {
+	if (node.type != QueryNodeType::SELECT_NODE) {
+		return;
+	}
+	auto widen = [](Tree &item) {
+		auto kind = item->GetExpressionClass();
+		if (kind != ExpressionClass::STAR && kind != ExpressionClass::COLUMN_REF && kind != ExpressionClass::PARAMETER) {
+			item = Wrapped("lbx_widened", std::move(item));
+		}
+	};
+	auto &select = node.Cast<SelectNode>();
+	std::for_each(select.select_list.begin(), select.select_list.end(), widen);
+	if (select.from_table && select.from_table->type == TableReferenceType::EXPRESSION_LIST) {
+		for (auto &row : select.from_table->Cast<ExpressionListRef>().values) {
+			std::for_each(row.begin(), row.end(), widen);
+		}
+	}
+}
+
+void ShapeDecimalParameter(ParsedExpression &expression) {
+	auto cast = expression.GetExpressionClass() == ExpressionClass::CAST ? &expression.Cast<CastExpression>() : nullptr;
+	if (cast && IsParameter(cast->child) && cast->cast_type.ToString() == OPEN_TYPE) {
+		cast->cast_type = LogicalType::DECIMAL(NUMERIC_DIGITS, 10);
+	}
+}
+
+} // namespace lbx

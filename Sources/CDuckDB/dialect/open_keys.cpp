@@ -1,0 +1,143 @@
+// The order of numeric without a precision. The engine compares bytes, so it is given a key, the same for 1.0 and 1.00:
+//
+//   1 -Infinity, 2 a number below zero, 3 zero, 4 a number above zero, 5 Infinity, 6 NaN
+//   of a number: the place of its first digit in three bytes, then its digits, two a byte, plus 1, without zeros at the end; then 0
+//   below zero all behind the first byte is complemented
+//
+// Keys are made by a cast, which the engine carries into arrays and rows. What gives back one of the values that it has sorted gets them ranked: the
+// key, a blank, and the number's own text.
+#include "open_type.hpp"
+
+#include "duckdb/catalog/catalog.hpp"
+#include "duckdb/common/type_visitor.hpp"
+#include "duckdb/common/vector_operations/unary_executor.hpp"
+#include "duckdb/function/cast/cast_function_set.hpp"
+#include "duckdb/main/config.hpp"
+#include "duckdb/planner/expression/bound_cast_expression.hpp"
+#include "duckdb/planner/expression/bound_function_expression.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+static void WriteKey(std::string_view text, string &key) {
+	bool is_negative = text[0] == '-';
+	text.remove_prefix(is_negative);
+	auto first = text.find_first_not_of("0.");
+	if (first == string::npos || text[0] > '9') {
+		key.assign(1, first == string::npos ? '\3' : text[0] == 'N' ? '\6' : is_negative ? '\1' : '\5');
+		return;
+	}
+	key.assign(1, is_negative ? '\2' : '\4');
+	auto put = [&](size_t byte) { key += static_cast<char>(is_negative ? ~byte : byte); };
+	auto point = std::min(text.find('.'), text.size());
+	auto place = (1 << 23) + point - first - (first < point);
+	for (int shift = 16; shift >= 0; shift -= 8) {
+		put(place >> shift);
+	}
+	auto last = text.find_last_not_of("0.");
+	auto next = [&] {
+		first += first == point;
+		return first <= last ? text[first++] - '0' : 0;
+	};
+	while (first <= last) {
+		auto tens = next();
+		put(tens * 10 + next() + 1);
+	}
+	put(0);
+}
+
+template <bool IS_RANKED>
+static bool ToKey(Vector &source, Vector &result, idx_t count, CastParameters &) {
+	string key;
+	UnaryExecutor::Execute<string_t, string_t>(source, result, count, [&](string_t text) {
+		WriteKey(View(text), key);
+		if (IS_RANKED) {
+			key.append(" ").append(View(text));
+		}
+		return StringVector::AddStringOrBlob(result, key.data(), key.size());
+	});
+	return true;
+}
+
+static bool FromRanked(Vector &source, Vector &result, idx_t count, CastParameters &) {
+	UnaryExecutor::Execute<string_t, string_t>(source, result, count, [&](string_t ranked) {
+		auto text = View(ranked).substr(View(ranked).rfind(' ') + 1);
+		return Keep(result, Stored(string_t(text.data(), text.size())));
+	});
+	return true;
+}
+
+static LogicalType BytesNamed(const char *name) {
+	LogicalType type(LogicalTypeId::BLOB);
+	type.SetAlias(name);
+	return type;
+}
+
+static const LogicalType KEY_TYPE = BytesNamed("open_key");
+static const LogicalType RANKED_TYPE = BytesNamed("open_ranked");
+
+// The value with one type in the place of another, however deep that lies in it.
+static Bound Retyped(ClientContext &context, Bound value, const LogicalType &from, const LogicalType &to) {
+	if (!TypeVisitor::Contains(value->return_type, [&](const LogicalType &part) { return part == from; })) {
+		return value;
+	}
+	auto type = TypeVisitor::VisitReplace(value->return_type, [&](const LogicalType &part) { return part == from ? to : part; });
+	// A parameter would take the type instead of being cast to it.
+	if (value->GetExpressionClass() == ExpressionClass::BOUND_PARAMETER) {
+		value = OwnCall(context, OPEN_KEY, Arguments(std::move(value)));
+	}
+	// Inside a call: the optimizer would take a bare cast for one that it may undo.
+	return OwnCall(context, OPEN_KEY, Arguments(CastTo(context, std::move(value), type)));
+}
+
+// GROUP BY has made this value its own key.
+static constexpr const char *OWN_KEY = "lbx_open_grouped";
+
+bool PushOpen(ClientContext &context, Bound &source, const LogicalType &type) {
+	if (!TypeVisitor::Contains(type, IsOpen) || IsCallOf(*source, OWN_KEY)) {
+		return false;
+	}
+	auto alias = source->GetAlias();
+	source = Retyped(context, std::move(source), OpenType(), KEY_TYPE);
+	source->SetAlias(alias);
+	return true;
+}
+
+static Bound Trimmed(FunctionBindExpressionInput &input) {
+	return IsOpen(input.children[0]->return_type) ? OwnCall(input.context, "lbx_open_trim_scale", std::move(input.children)) : std::move(input.children[0]);
+}
+
+void AddOpenKeys(ClientContext &context, Functions &functions) {
+	// The engine's sort finds types by their names.
+	for (auto &type : {KEY_TYPE, RANKED_TYPE}) {
+		AddType(context, Catalog::GetSystemCatalog(context), type.GetAlias(), type);
+	}
+	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
+	casts.RegisterCastFunction(OpenType(), KEY_TYPE, BoundCastInfo(ToKey<false>));
+	casts.RegisterCastFunction(OpenType(), RANKED_TYPE, BoundCastInfo(ToKey<true>));
+	casts.RegisterCastFunction(RANKED_TYPE, OpenType(), BoundCastInfo(FromRanked));
+	functions.Add(Marker(OPEN_KEY));
+	functions.Add(Marker(OWN_KEY));
+	functions.Add(
+		Planned("lbx_ranked", 1, [](FunctionBindExpressionInput &input) { return Retyped(input.context, std::move(input.children[0]), OpenType(), RANKED_TYPE); }));
+	functions.Add(
+		Planned("lbx_unranked", 1, [](FunctionBindExpressionInput &input) { return Retyped(input.context, std::move(input.children[0]), RANKED_TYPE, OpenType()); }));
+	// Equal numbers as equal bytes, where the engine takes no key.
+	functions.Add(Planned("lbx_alike", 1, Trimmed));
+	functions.Add(Planned("lbx_grouped", 1, [](FunctionBindExpressionInput &input) {
+		auto value = Trimmed(input);
+		return IsOpen(value->return_type) ? OwnCall(input.context, OWN_KEY, Arguments(std::move(value))) : std::move(value);
+	}));
+	functions.Add(Planned("lbx_widened", 1, [](FunctionBindExpressionInput &input) {
+		auto value = std::move(input.children[0]);
+		return value->return_type.id() == LogicalTypeId::DECIMAL ? CastTo(input.context, std::move(value), OpenType()) : std::move(value);
+	}));
+	// The engine measures the distances of RANGE in numbers of a fixed size.
+	functions.Add(Planned("lbx_measured", 1, [](FunctionBindExpressionInput &input) {
+		auto value = std::move(input.children[0]);
+		return IsOpen(value->return_type) ? CastTo(input.context, std::move(value), LogicalType::DECIMAL(NUMERIC_DIGITS, NUMERIC_SCALE)) : std::move(value);
+	}));
+}
+
+} // namespace lbx
