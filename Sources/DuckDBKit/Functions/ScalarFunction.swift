@@ -17,6 +17,8 @@ public struct ScalarFunction: Sendable {
     public var body: @Sendable ([Value]) throws(LeibrixError) -> Value
     /// Called with the last row's arguments once `body` has seen all rows that the engine had ready.
     public var endsRows: (@Sendable ([Value]) throws(LeibrixError) -> Void)?
+    /// While a body runs: the scan token of the connection whose statement calls it.
+    @TaskLocal package static var scanToken: UInt64 = 0
 
     public init(
         _ name: String, _ parameters: [DataType], isVariadic: Bool = false, returns: DataType, isVolatile: Bool = false,
@@ -72,9 +74,11 @@ extension Connection {
         unsafe duckdb_scalar_function_set_extra_info(made, context.toOpaque()) { context in
             unsafe Unmanaged<FunctionContext>.fromOpaque(context!).release()
         }
+        unsafe duckdb_scalar_function_set_init(made, lbx_function_keep_token)
         unsafe duckdb_scalar_function_set_function(made) { info, chunk, output in
             let context = unsafe Unmanaged<FunctionContext>.fromOpaque(duckdb_scalar_function_get_extra_info(info)!)
-            unsafe context.takeUnretainedValue().run(info, chunk!, output!)
+            let token = unsafe UInt64(UInt(bitPattern: duckdb_scalar_function_get_state(info)))
+            ScalarFunction.$scanToken.withValue(token) { unsafe context.takeUnretainedValue().run(info, chunk!, output!) }
         }
         guard unsafe duckdb_register_scalar_function(handle, made) == DuckDBSuccess else {
             throw LeibrixError(.internal, "function \(function.name) cannot be registered")

@@ -72,7 +72,7 @@ final class TenantParts: Sendable {
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)
         if name == nil { try datasets.attach(relations, tenant: tenant.name) }
-        try tables.attach(relations) { tables in catalog.overlay { description.snapshot(tables) } }
+        try tables.attach(relations) { tables, token in catalog.overlay(token: token) { description.snapshot(tables) } }
         // Streams are made again with the functions that CREATE had: all are installed by now.
         try streams?.open()
         try streams?.attach(relations)

@@ -6,7 +6,7 @@ internal import Columnar
 internal import DuckDBKit
 
 struct CatalogFunctions: Sendable {
-    /// With what the transaction that asked last has defined: functions of numbers know what it knows.
+    /// With what the calling transaction has defined: functions of numbers know what it knows.
     let model: @Sendable () -> PostgresModel
     /// What everybody sees, for names; with a number, what the transaction sees that alone knows the relation.
     let published: @Sendable (_ relation: UInt32?) -> PostgresModel

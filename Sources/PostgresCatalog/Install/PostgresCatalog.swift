@@ -17,6 +17,7 @@ public final class PostgresCatalog: Sendable {
     private static let engineFunctions = Lock<[DescribedFunction]?>(nil)
 
     private struct Draft: Sendable {
+        let token: UInt64
         let snapshot: @Sendable () -> CatalogSnapshot
         let model: @Sendable () -> PostgresModel
     }
@@ -25,7 +26,6 @@ public final class PostgresCatalog: Sendable {
     private let snapshot: @Sendable () -> CatalogSnapshot
     private let live: LiveState
     private let current = Lock(Current())
-    private let pending = Lock<(version: UInt64, model: PostgresModel)?>(nil)
     /// What transactions have defined and perhaps not committed, the last ones.
     private let drafts = Lock<[Draft]>([])
     private static let draftsMax = 64
@@ -87,9 +87,9 @@ public final class PostgresCatalog: Sendable {
         try installTypes(connection)
         try installCasts(connection)
         let functions = CatalogFunctions(
-            model: { [self] in pendingModel ?? model }, published: { [self] in model(knowing: $0) },
+            model: { [self] in callersModel }, published: { [self] in model(knowing: $0) },
             definer: { [self] oid in
-                let likely = pendingModel ?? model
+                let likely = callersModel
                 return likely.defines(oid) ? likely : model(knowing: oid)
             })
         for function in functions.all { try connection.register(function) }
@@ -107,17 +107,13 @@ public final class PostgresCatalog: Sendable {
 
     /// The relations that describe another state than the published one, for an overlay: what a transaction has defined and not
     /// committed. Its model is made when one of them is read.
-    public func overlay(_ snapshot: @escaping @Sendable () -> CatalogSnapshot) -> [RelationChange] {
+    public func overlay(token: UInt64, _ snapshot: @escaping @Sendable () -> CatalogSnapshot) -> [RelationChange] {
         let kept = KeptModel()
-        let model = { @Sendable [self] () -> PostgresModel in
-            let model = kept.model { PostgresModel(snapshot(), functions: engineFunctions) }
-            let now = version()
-            pending.withLock { $0 = (now, model) }
-            return model
-        }
+        let model = { @Sendable [self] in kept.model { PostgresModel(snapshot(), functions: engineFunctions) } }
         drafts.withLock { drafts in
+            drafts.removeAll { $0.token == token }
             if drafts.count == Self.draftsMax { drafts.removeFirst() }
-            drafts.append(Draft(snapshot: snapshot, model: model))
+            drafts.append(Draft(token: token, snapshot: snapshot, model: model))
         }
         return TableShape.all.filter { !Self.liveRelations.contains($0.name) }.map { shape in
             let columns = shape.columns.map { RelationColumn($0.name, $0.type, notNull: $0.isNotNull) }
@@ -125,10 +121,10 @@ public final class PostgresCatalog: Sendable {
         }
     }
 
-    /// The model that an overlay's reader has asked for, until something is published: functions of numbers know what it knows.
-    private var pendingModel: PostgresModel? {
-        let now = version()
-        return pending.withLock { $0.flatMap { $0.version == now ? $0.model : nil } }
+    /// What the transaction sees whose statement calls a function.
+    private var callersModel: PostgresModel {
+        let token = ScalarFunction.scanToken
+        return drafts.withLock { $0.last { $0.token == token } }?.model() ?? model
     }
 
     /// The model that knows a relation by its number: a transaction's own ones are not published yet.

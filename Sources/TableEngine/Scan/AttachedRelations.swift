@@ -12,14 +12,14 @@ struct AttachedRelations {
     /// What is published: the store and the definition behind each name.
     var shown: CatalogVersion
     /// What else a transaction's own definitions show it.
-    var described: (@Sendable (TableCatalog) -> [RelationChange])?
+    var described: (@Sendable (TableCatalog, _ token: UInt64) -> [RelationChange])?
 }
 
 extension TableEngine {
     /// Shows every table, now and from now on, in a DuckDB instance's catalog. `described` makes the relations that describe definitions
     /// to a transaction that has changed some: they are shown to it alone.
     public func attach(
-        _ relations: RelationCatalog, described: (@Sendable (TableCatalog) -> [RelationChange])? = nil
+        _ relations: RelationCatalog, described: (@Sendable (TableCatalog, _ token: UInt64) -> [RelationChange])? = nil
     ) throws(LeibrixError) {
         let version = published.withLock { $0 }
         for schema in version.catalog.schemas { relations.addSchema(schema.name) }
@@ -63,7 +63,7 @@ extension TableEngine {
             do throws(LeibrixError) {
                 // An overlay stands on what is published; it is made anew from there.
                 try attached.catalog.publish([], ended: transaction.scanToken)
-                let described = attached.described?(transaction.catalog) ?? []
+                let described = attached.described?(transaction.catalog, transaction.scanToken) ?? []
                 try attached.catalog.publish(
                     changes(from: transaction.version, to: transaction.current) + described, overlay: transaction.scanToken,
                     otherNames: Self.otherNames(from: transaction.version, to: transaction.current))
