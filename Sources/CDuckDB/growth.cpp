@@ -152,6 +152,33 @@ static double PairedBytes(DataChunk &args) {
 	return most;
 }
 
+// A part for each separator, at most.
+static double Parted(const Numbers &text, const Numbers &separator, const Numbers &, idx_t row) {
+	// Shorter texts are not held to the worst that they might be.
+	return text[row] < UNNOTICED_BYTES ? 0 : text[row] / std::max(separator[row], 1.0) * Numbers::LIST_VALUE_BYTES;
+}
+
+// The widths in the templates of printf and format.
+static double WidthBytes(DataChunk &args) {
+	UnifiedVectorFormat format;
+	args.data[0].ToUnifiedFormat(args.size(), format);
+	double sum = 0;
+	for (idx_t row = 0, end = args.AllConstant() ? 1 : args.size(); row < end; row++) {
+		auto place = format.sel->get_index(row);
+		auto text = format.validity.RowIsValid(place) ? UnifiedVectorFormat::GetData<string_t>(format)[place].GetString() : string();
+		for (auto at = text.find_first_of("%{"); at != string::npos; at = text.find_first_of("%{", at)) {
+			double width = 0;
+			for (at++; at < text.size() && strchr("0123456789.:$-+#<>^", text[at]); at++) {
+				bool is_digit = StringUtil::CharacterIsDigit(text[at]);
+				sum += is_digit ? 0 : width;
+				width = is_digit ? width * 10 + (text[at] - '0') : 0;
+			}
+			sum += width;
+		}
+	}
+	return sum;
+}
+
 // What replace() makes: the text with so many times the difference of the other two.
 static double ReplacedBytes(DataChunk &args) {
 	UnifiedVectorFormat formats[3];
@@ -243,6 +270,11 @@ void LimitGrowth(ClientContext &context) {
 		Limit(context, schema, "list_resize", Resized);
 		Limit(context, schema, "array_resize", Resized);
 		Limit(context, schema, "damerau_levenshtein", false, PairedBytes);
+		Limit(context, schema, "printf", false, WidthBytes);
+		Limit(context, schema, "format", false, WidthBytes);
+		for (auto name : {"string_to_array", "string_split", "str_split", "split"}) {
+			Limit(context, schema, name, Parted);
+		}
 		Limit(context, schema, "replace", false, ReplacedBytes);
 	}
 }

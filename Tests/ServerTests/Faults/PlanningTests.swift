@@ -7,7 +7,7 @@ import Testing
     private static let setUp: Result<ServerProcess, any Error> = Result {
         let server = try SharedServer.get().server
         let connection = try server.connect()
-        _ = try connection.query("CREATE TENANT narrow WITH (memory = '512MB', statement_timeout = '5s')")
+        _ = try connection.query("CREATE TENANT narrow WITH (memory = '512MB')")
         _ = try connection.query("CREATE USER nell PASSWORD 'correct horse' TENANT narrow")
         return server
     }
@@ -23,6 +23,7 @@ import Testing
         "SELECT length(repeat('x', 1000000000))", "SELECT length(repeat(repeat('x', 40000), 40000))", "SELECT length(lpad('x', 1000000000, 'ab'))",
         "SELECT len(range(1000000000))", "SELECT len(list_resize([1], 1000000000))", "SELECT 1 WHERE length(repeat('x', 1000000000)) = 5",
         "SELECT length(replace(repeat('a', 2000000), 'a', repeat('b', 1000)))", "SELECT damerau_levenshtein(repeat('a', 12000), repeat('b', 12000))",
+        "SELECT length(printf('%1000000000d', 1))", "SELECT cardinality(string_to_array(repeat(',', 50000000), ','))",
     ])
     func aConstantBeyondTheMemoryIsRefused(sql: String) throws {
         #expect(sqlState(try connect(), sql) == "53200", "\(sql)")
