@@ -40,7 +40,7 @@ struct Room {
 // swift-format-ignore
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
-    Room(0, "CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8"], units: ["CDuckDB.c", "units"]),
+    Room(0, "CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer"], units: ["CDuckDB.c", "units"]),
     Room(0, "CLinux", .c),
     Room(0, "COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "CEdit", .c, links: ["edit"]),

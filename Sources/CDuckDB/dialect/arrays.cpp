@@ -69,6 +69,10 @@ static bool CastArray(Vector &source, Vector &result, idx_t count, CastParameter
 	UnaryExecutor::Execute<string_t, string_t>(source, read, count, [&](string_t value) {
 		std::string_view text(value.GetData(), value.GetSize());
 		auto first = text.find_first_not_of(" \t\n\r");
+		// The inner arrays would be taken for texts.
+		if (text.substr(0, 2) == "{{" && !ListType::GetChildType(result.GetType()).IsNested()) {
+			Fail("LBX-0002", "0A000", "the array has more dimensions than its type\nDeclare them: text[][].");
+		}
 		return first != std::string_view::npos && text[first] == '{' ? StringVector::AddString(read, ListText(text)) : value;
 	});
 	CastParameters own(parameters, inner.cast_data.get(), parameters.local_state);
@@ -265,7 +269,9 @@ void AddArrays(ClientContext &context, Functions &functions) {
 	functions.Macro("array_replace(a, x, y) AS list_transform(a, lambda e: CASE WHEN e IS NOT DISTINCT FROM x THEN y ELSE e END)");
 	functions.Macro("array_to_string(a, d) AS lbx_joined(a, d, NULL), (a, d, n) AS lbx_joined(a, d, n)");
 	functions.Macro("lbx_at_least_one(a) AS CASE WHEN len(a) > 0 THEN a ELSE [NULL] END");
-	functions.Macro("array_fill(v, d) AS list_transform(generate_series(1, d[1]), lambda i: v)");
+	functions.Macro("array_fill(v, d) AS CASE WHEN len(d) > 1 THEN error('LBX-0002/0A000: array_fill makes arrays of one dimension') ELSE "
+	                "list_transform(generate_series(1, d[1]), lambda i: v) END");
+	functions.Macro("array_cat(a, b) AS CASE WHEN a IS NOT NULL OR b IS NOT NULL THEN list_concat(a, b) END");
 	functions.Macro("trim_array(a, n) AS a[1:len(a) - n]");
 }
 

@@ -31,12 +31,22 @@ static bool IsWritten(const Expression &argument) {
 	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL || id == LogicalTypeId::STRUCT || IsOpen(argument.return_type);
 }
 
+static bool IsOfSearch(const Expression &argument) {
+	return argument.return_type.GetAlias() == "tsvector" || argument.return_type.GetAlias() == "tsquery";
+}
+
 static void JoinJsonb(DataChunk &input, ExpressionState &, Vector &result) {
 	RunRows(input, result, [](const Row &row) { return JoinedJson(row.Text(0), row.Text(1)); }, false);
 }
 
 static unique_ptr<FunctionData> BindConcatenation(ClientContext &context, ScalarFunction &function,
                                                   vector<unique_ptr<Expression>> &arguments) {
+	for (auto &argument : arguments) {
+		if (IsOfSearch(*argument)) {
+			function.arguments = {argument->return_type, argument->return_type};
+			return nullptr;
+		}
+	}
 	auto jsonb = JsonbType();
 	bool has_jsonb = arguments[0]->return_type == jsonb || arguments[1]->return_type == jsonb;
 	if (has_jsonb && MayBeJsonb(*arguments[0]) && MayBeJsonb(*arguments[1])) {
@@ -65,6 +75,10 @@ static unique_ptr<FunctionData> BindConcatenation(ClientContext &context, Scalar
 
 // An array and NULL is the array.
 static Bound BindLists(FunctionBindExpressionInput &input) {
+	if (IsOfSearch(*input.children[0])) {
+		auto name = "lbx_join_" + input.children[0]->return_type.GetAlias();
+		return OwnCall(input.context, name, std::move(input.children));
+	}
 	if (!IsList(*input.children[0])) {
 		return nullptr;
 	}

@@ -91,16 +91,17 @@ static idx_t DepthOf(const ParsedExpression &expression, bool is_element = false
 	return 0;
 }
 
+const TypeExpression *NamedType(const LogicalType &type) {
+	auto tree = type.id() == LogicalTypeId::UNBOUND ? UnboundType::GetTypeExpression(type).get() : nullptr;
+	return tree && tree->GetExpressionClass() == ExpressionClass::TYPE ? &tree->Cast<TypeExpression>() : nullptr;
+}
+
 // The rewriter writes varchar(3) and char(3) as types of our own, because the parser drops the lengths of its own ones.
 static std::optional<int64_t> LengthOf(const LogicalType &type, bool &is_char) {
-	if (type.id() != LogicalTypeId::UNBOUND) {
+	if (!NamedType(type)) {
 		return std::nullopt;
 	}
-	auto &tree = UnboundType::GetTypeExpression(type);
-	if (!tree || tree->GetExpressionClass() != ExpressionClass::TYPE) {
-		return std::nullopt;
-	}
-	auto &named = tree->Cast<TypeExpression>();
+	auto &named = *NamedType(type);
 	auto &children = named.GetChildren();
 	if ((named.GetTypeName() != VARCHAR_TYPE && named.GetTypeName() != CHAR_TYPE) || children.size() != 1 || children[0]->GetExpressionClass() != ExpressionClass::CONSTANT) {
 		return std::nullopt;
@@ -141,12 +142,8 @@ static void ShapeConstant(CastExpression &cast, const LogicalType &type, lbx_day
 		}
 	} else if (type.id() == LogicalTypeId::DOUBLE || type.id() == LogicalTypeId::FLOAT) {
 		errno = 0;
-		if (type.id() == LogicalTypeId::DOUBLE) {
-			strtod(text.c_str(), nullptr);
-		} else {
-			strtof(text.c_str(), nullptr);
-		}
-		cast.child = errno == ERANGE ? Wrapped("lbx_unbounded", std::move(cast.child)) : std::move(cast.child);
+		double number = type.id() == LogicalTypeId::DOUBLE ? strtod(text.c_str(), nullptr) : strtof(text.c_str(), nullptr);
+		cast.child = errno == ERANGE && (number == 0 || std::isinf(number)) ? Wrapped("lbx_unbounded", std::move(cast.child)) : std::move(cast.child);
 	} else if (type.IsIntegral() && text.find('.') != string::npos) {
 		cast.child = Wrapped("lbx_whole", std::move(cast.child));
 	}
@@ -189,6 +186,24 @@ static bool ShapeDigits(Tree &expression) {
 	return true;
 }
 
+// timestamp(3) and its kin: the engine has other types of that name, or none.
+static bool ShapePrecision(Tree &expression) {
+	auto &cast = expression->Cast<CastExpression>();
+	auto named = NamedType(cast.cast_type);
+	if (!named || named->GetChildren().size() != 1 || named->GetChildren()[0]->GetExpressionClass() != ExpressionClass::CONSTANT) {
+		return false;
+	}
+	auto type = KnownType(LogicalType::UNBOUND(make_uniq<TypeExpression>(named->GetCatalog(), named->GetSchema(), named->GetTypeName(), vector<Tree>())));
+	if (KindOf(type).value_or(MomentKind::DATE) == MomentKind::DATE) {
+		return false;
+	}
+	auto digits = named->GetChildren()[0]->Copy();
+	cast.cast_type = type;
+	expression = Wrapped("lbx_rounded", std::move(expression));
+	expression->Cast<FunctionExpression>().children.push_back(std::move(digits));
+	return true;
+}
+
 void ShapeCast(Tree &expression, lbx_day_order order) {
 	auto &cast = expression->Cast<CastExpression>();
 	if (cast.try_cast) {
@@ -201,7 +216,7 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL") {
 		return Replace(expression, "lbx_numeric", std::move(cast.child));
 	}
-	if (ShapeDigits(expression)) {
+	if (ShapeDigits(expression) || ShapePrecision(expression)) {
 		return;
 	}
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL[]") {
@@ -211,11 +226,11 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	auto length = LengthOf(cast.cast_type, is_char);
 	auto type = length ? LogicalType(LogicalType::VARCHAR) : KnownType(cast.cast_type);
 	if (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias()) {
+		cast.cast_type = type;
 		if (!ConstantText(*cast.child)) {
 			Replace(expression, "lbx_text", std::move(cast.child));
 		}
 		if (length) {
-			cast.cast_type = type;
 			auto alias = expression->GetAlias();
 			expression->ClearAlias();
 			vector<Tree> children;

@@ -3,7 +3,7 @@
 #include "binding.hpp"
 #include "format.hpp"
 #include "moments.hpp"
-#include "numeric.hpp"
+#include "open_type.hpp"
 #include "zones.hpp"
 
 #include "duckdb/common/types/date.hpp"
@@ -19,66 +19,42 @@ static constexpr int64_t MONTH_DAYS = 30;
 
 // 1. Intervals
 
-static interval_t JustifiedHours(interval_t value) {
-	auto days = value.micros / DAY_MICROS;
-	value.micros -= days * DAY_MICROS;
-	value.days += days;
-	if (value.days > 0 && value.micros < 0) {
-		value.micros += DAY_MICROS;
-		value.days--;
-	} else if (value.days < 0 && value.micros > 0) {
-		value.micros -= DAY_MICROS;
-		value.days++;
+static interval_t Checked(Wide months, Wide days, Wide micros) {
+	interval_t value{static_cast<int32_t>(months), static_cast<int32_t>(days), static_cast<int64_t>(micros)};
+	if (value.months != months || value.days != days || value.micros != micros) {
+		Fail(failures::OUT_OF_RANGE, "22008", "interval out of range");
 	}
 	return value;
+}
+
+// The parts that are justified get the sign of their sum.
+static interval_t JustifiedHours(interval_t value) {
+	auto micros = Wide(value.days) * DAY_MICROS + value.micros;
+	return Checked(value.months, micros / DAY_MICROS, micros % DAY_MICROS);
 }
 
 static interval_t JustifiedDays(interval_t value) {
-	auto months = value.days / MONTH_DAYS;
-	value.days -= months * MONTH_DAYS;
-	value.months += months;
-	if (value.months > 0 && value.days < 0) {
-		value.days += MONTH_DAYS;
-		value.months--;
-	} else if (value.months < 0 && value.days > 0) {
-		value.days -= MONTH_DAYS;
-		value.months++;
-	}
-	return value;
+	auto days = value.months * MONTH_DAYS + value.days;
+	return Checked(days / MONTH_DAYS, days % MONTH_DAYS, value.micros);
 }
 
-// All parts get the sign of the whole.
 static interval_t Justified(interval_t value) {
-	auto days = value.micros / DAY_MICROS;
-	value.micros -= days * DAY_MICROS;
-	value.days += days;
-	auto months = value.days / MONTH_DAYS;
-	value.days -= months * MONTH_DAYS;
-	value.months += months;
-	if (value.months > 0 && (value.days < 0 || (value.days == 0 && value.micros < 0))) {
-		value.days += MONTH_DAYS;
-		value.months--;
-	} else if (value.months < 0 && (value.days > 0 || (value.days == 0 && value.micros > 0))) {
-		value.days -= MONTH_DAYS;
-		value.months++;
+	auto micros = Wide(value.months * MONTH_DAYS + value.days) * DAY_MICROS + value.micros;
+	return Checked(micros / DAY_MICROS / MONTH_DAYS, micros / DAY_MICROS % MONTH_DAYS, micros % DAY_MICROS);
+}
+
+// The time that has passed, whatever the session's clocks did meanwhile.
+static interval_t Elapsed(const Row &row) {
+	if (!Timestamp::IsFinite(row.Get<timestamp_t>(0)) || !Timestamp::IsFinite(row.Get<timestamp_t>(1))) {
+		Fail(failures::OUT_OF_RANGE, "22008", "cannot subtract infinite timestamps");
 	}
-	if (value.days > 0 && value.micros < 0) {
-		value.micros += DAY_MICROS;
-		value.days--;
-	} else if (value.days < 0 && value.micros > 0) {
-		value.micros -= DAY_MICROS;
-		value.days++;
-	}
-	return value;
+	return JustifiedHours(Checked(0, 0, Wide(row.Get<int64_t>(0)) - row.Get<int64_t>(1)));
 }
 
 static interval_t MadeInterval(const Row &row) {
-	interval_t value;
-	value.months = row.Get<int32_t>(0) * 12 + row.Get<int32_t>(1);
-	value.days = row.Get<int32_t>(2) * 7 + row.Get<int32_t>(3);
-	value.micros = (row.Get<int32_t>(4) * int64_t(3600) + row.Get<int32_t>(5) * int64_t(60)) * 1000000 +
-	               static_cast<int64_t>(std::nearbyint(row.Get<double>(6) * 1e6));
-	return value;
+	auto part = [&](idx_t i) { return Wide(row.Get<int32_t>(i)); };
+	auto micros = std::fmin(std::fmax(std::nearbyint(row.Get<double>(6) * 1e6), -1e30), 1e30);
+	return Checked(part(0) * 12 + part(1), part(2) * 7 + part(3), (part(4) * 60 + part(5)) * 60000000 + static_cast<Wide>(micros));
 }
 
 // The beginning of the stride, counted from `origin`, in which a moment lies.
@@ -90,6 +66,9 @@ static timestamp_t Binned(const Row &row) {
 	auto width = stride.days * DAY_MICROS + stride.micros;
 	if (width <= 0) {
 		Fail(failures::OUT_OF_RANGE, "22008", "stride must be greater than zero");
+	}
+	if (!Timestamp::IsFinite(row.Get<timestamp_t>(1))) {
+		return row.Get<timestamp_t>(1);
 	}
 	auto origin = row.Get<timestamp_t>(2).value;
 	auto distance = row.Get<timestamp_t>(1).value - origin;
@@ -131,7 +110,7 @@ static Moment MomentOf(interval_t value) {
 
 template <class T>
 static std::optional<string> WrittenMoment(const Row &row) {
-	if (row.Text(1).empty()) {
+	if (row.Text(1).empty() || !Value::IsFinite(row.Get<T>(0))) {
 		return std::nullopt;
 	}
 	return Written(MomentOf(row.Get<T>(0)), ReadTemplate(row.Text(1)));
@@ -139,7 +118,7 @@ static std::optional<string> WrittenMoment(const Row &row) {
 
 // (local time, moment, template, zone)
 static std::optional<string> WrittenWithZone(const Row &row) {
-	if (row.Text(2).empty()) {
+	if (row.Text(2).empty() || !Timestamp::IsFinite(row.Get<timestamp_t>(0))) {
 		return std::nullopt;
 	}
 	auto moment = MomentOf(row.Get<timestamp_t>(0));
@@ -161,9 +140,11 @@ static date_t ParsedDate(const Row &row) {
 	return Date::FromDate(moment.year, moment.month, moment.day);
 }
 
-static timestamp_t ParsedTimestamp(const Row &row) {
+// As a text: without an offset it is a time of the session's zone.
+static string ParsedTimestamp(const Row &row) {
 	std::optional<int32_t> offset;
-	return TimestampOf(Parsed(row.Text(0), ReadTemplate(row.Text(1)), offset));
+	auto text = Timestamp::ToString(TimestampOf(Parsed(row.Text(0), ReadTemplate(row.Text(1)), offset)));
+	return offset ? text + OffsetWritten(*offset * 60) : text;
 }
 
 static string WrittenDecimal(const Row &row) {
@@ -186,43 +167,6 @@ static std::optional<string> ParsedNumber(const Row &row) {
 		Fail(failures::INVALID_VALUE, "22P02", "invalid input syntax for type numeric: \"" + row.Copy(0) + "\"");
 	}
 	return (is_negative ? "-" : "") + digits;
-}
-
-// 3. extract: numeric, with the digits that the field has
-
-static int DigitsOf(const string &field) {
-	auto name = StringUtil::Lower(field);
-	bool is_second = name == "second" || name == "seconds" || name == "epoch" || name == "s" || name == "sec" || name == "secs";
-	return is_second ? 6 : StringUtil::StartsWith(name, "millisecond") || name == "ms" || name == "msec" ? 3 : name == "julian" ? 10 : 0;
-}
-
-// (field, DuckDB's part, microseconds of the minute, microseconds since 1970)
-static unique_ptr<FunctionData> BindPart(ClientContext &context, ScalarFunction &function, vector<unique_ptr<Expression>> &arguments) {
-	int digits = 6;
-	string field;
-	if (arguments[0]->IsFoldable()) {
-		auto value = ExpressionExecutor::EvaluateScalar(context, *arguments[0]);
-		field = value.IsNull() ? string() : StringUtil::Lower(value.ToString());
-		digits = DigitsOf(field);
-	}
-	function.SetReturnType(LogicalType::DECIMAL(NUMERIC_DIGITS, digits));
-	function.SetFunctionCallback([digits](DataChunk &input, ExpressionState &, Vector &result) {
-		RunRows(input, result, [digits](const Row &row) {
-			auto field = StringUtil::Lower(row.Copy(0));
-			auto own = DigitsOf(field);
-			Wide value;
-			if (field == "epoch") {
-				value = row.Get<int64_t>(3);
-			} else if (own == 6 || own == 3) {
-				value = row.Get<int64_t>(2);
-			} else {
-				own = own == 10 ? 10 : 0;
-				value = static_cast<Wide>(std::nearbyint(row.Get<double>(1) * (own == 10 ? 1e10 : 1)));
-			}
-			return FromWide(Rescaled(value, own, digits));
-		}, false);
-	});
-	return nullptr;
 }
 
 template <class T, class F>
@@ -280,32 +224,34 @@ void AddDates(Functions &functions) {
 		auto known = ZoneNamed(row.Text(0));
 		return known.empty() ? row.Copy(0) : known;
 	}));
-	for (auto &type : {LogicalType(LogicalTypeId::DECIMAL), LogicalType(LogicalType::DOUBLE), LogicalType(LogicalType::FLOAT), LogicalType(LogicalType::BIGINT), LogicalType(LogicalType::INTEGER), LogicalType(LogicalType::HUGEINT)}) {
+	for (auto &type : {LogicalType(LogicalTypeId::DECIMAL), LogicalType(LogicalType::DOUBLE), LogicalType(LogicalType::FLOAT), LogicalType(LogicalType::BIGINT),
+	                   LogicalType(LogicalType::INTEGER), LogicalType(LogicalType::HUGEINT), OpenType()}) {
 		auto number = Each("to_char", {type, TEXT}, TEXT, WrittenDecimal);
 		number.SetBindCallback([](ClientContext &, ScalarFunction &function, vector<unique_ptr<Expression>> &) -> unique_ptr<FunctionData> {
-			function.arguments[0] = LogicalType::VARCHAR;
+			function.arguments[0] = OpenType();
 			return nullptr;
 		});
 		functions.Add(number);
 	}
 	functions.Add(Each("to_date", {TEXT, TEXT}, LogicalType::DATE, ParsedDate));
-	functions.Add(Each("lbx_to_timestamp", {TEXT, TEXT}, LogicalType::TIMESTAMP, ParsedTimestamp));
+	functions.Add(Each("lbx_to_timestamp", {TEXT, TEXT}, TEXT, ParsedTimestamp));
 	functions.Add(Each("lbx_to_number", {TEXT, TEXT}, TEXT, ParsedNumber));
 	functions.Macro("to_timestamp(seconds) AS system.main.to_timestamp(seconds), (t, pattern) AS lbx_to_timestamp(t, pattern)::TIMESTAMPTZ");
 	functions.Macro("to_number(t, pattern) AS lbx_to_number(t, pattern)::open_numeric");
-	ScalarFunction part("lbx_part", {TEXT, LogicalType::DOUBLE, LogicalType::BIGINT, LogicalType::BIGINT}, LogicalTypeId::DECIMAL, nullptr, BindPart);
-	functions.Add(part);
-	functions.Macro("\"extract\"(field, x) AS lbx_part(field, system.main.date_part(field, x), system.main.date_part('microseconds', x), epoch_us(x))");
-	functions.Macro("date_part(field, x) AS lbx_part(field, system.main.date_part(field, x), system.main.date_part('microseconds', x), epoch_us(x))::DOUBLE");
-	functions.Macro("\"overlaps\"(a, b, c, d) AS (least(a, b) < greatest(c, d) AND least(c, d) < greatest(a, b)) OR least(a, b) = least(c, d)");
 	functions.Replace(Each("-", {LogicalType::TIME, LogicalType::TIME}, LogicalType::INTERVAL, [](const Row &row) {
 		return interval_t {0, 0, row.Get<dtime_t>(0).micros - row.Get<dtime_t>(1).micros};
+	}));
+	for (auto &type : {LogicalType(LogicalType::TIMESTAMP), LogicalType(LogicalType::TIMESTAMP_TZ)}) {
+		functions.Replace(Each("-", {type, type}, LogicalType::INTERVAL, Elapsed));
+	}
+	functions.Add(Each("to_char", {LogicalType::TIME, TEXT}, TEXT, [](const Row &row) {
+		return Written(MomentOf(interval_t{0, 0, row.Get<int64_t>(0)}), ReadTemplate(row.Text(1)));
 	}));
 	AddClocks(functions);
 	// A precision that is asked for: parts of a second beyond it are rounded.
 	for (string name : {"current_timestamp", "localtimestamp", "current_time", "localtime"}) {
 		auto type = name == "current_timestamp" ? "TIMESTAMPTZ" : name == "localtimestamp" ? "TIMESTAMP" : name == "current_time" ? "TIMETZ" : "TIME";
-		functions.Macro(name + "(digits) AS make_timestamptz((round(epoch_us(now()) / 10.0 ** (6 - digits)) * 10.0 ** (6 - digits))::BIGINT)::" + type);
+		functions.Macro(name + "(digits) AS lbx_rounded(now(), digits)::" + type);
 	}
 	functions.Macro("timeofday() AS strftime(clock_timestamp(), '%a %b %d %H:%M:%S.%f %Y') || ' UTC'");
 	functions.Macro("isfinite(x) AS CASE WHEN typeof(x) = 'INTERVAL' THEN true ELSE x::VARCHAR NOT IN ('infinity', '-infinity') END");

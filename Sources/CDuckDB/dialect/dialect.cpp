@@ -136,11 +136,15 @@ private:
 		if (!keeps_sets) {
 			ShapeNumericOrder(expression);
 		}
+		if (is_postgres && !keeps_sets) {
+			ShapeOverRows(expression);
+		}
 	}
 
 	void Shape(unique_ptr<ParsedExpression> &expression) {
 		switch (expression->GetExpressionClass()) {
 		case ExpressionClass::FUNCTION:
+			ShapeArguments(expression->Cast<FunctionExpression>());
 			ShapeCall(expression->Cast<FunctionExpression>());
 			ShapeMatch(expression);
 			ShapeOperands(expression->Cast<FunctionExpression>());
@@ -153,6 +157,9 @@ private:
 			break;
 		case ExpressionClass::COMPARISON:
 			ShapeRows(expression);
+			if (expression->GetExpressionClass() == ExpressionClass::COMPARISON) {
+				ShapeRowQuery(expression);
+			}
 			break;
 		case ExpressionClass::WINDOW:
 			ShapeWindow(expression->Cast<WindowExpression>());
@@ -179,6 +186,8 @@ private:
 		case ExpressionType::OPERATOR_IS_NULL:
 		case ExpressionType::OPERATOR_IS_NOT_NULL:
 			return ShapeNullTest(expression);
+		case ExpressionType::OPERATOR_NOT:
+			return ShapeRowMembership(expression->Cast<OperatorExpression>().children[0]);
 		case ExpressionType::ARRAY_EXTRACT:
 			return ShapeSubscript(expression);
 		default:
@@ -275,6 +284,9 @@ private:
 			vector<string> hidden;
 			ShapeFrom(node.Cast<SelectNode>().from_table, hidden);
 			HideColumns(node.Cast<SelectNode>(), hidden);
+			for (auto &item : node.Cast<SelectNode>().select_list) {
+				ShapeRowMembership(item);
+			}
 			ShapeStar(node.Cast<SelectNode>());
 			ShapeWholeRows(node.Cast<SelectNode>());
 			if (names) {
@@ -336,7 +348,8 @@ private:
 			auto entry = Catalog::GetEntry(*context, call.catalog, call.schema, EntryLookupInfo(type, call.function_name), OnEntryNotFound::RETURN_NULL);
 			return entry && (type == CatalogType::SCALAR_FUNCTION_ENTRY) == (entry->type == CatalogType::SCALAR_FUNCTION_ENTRY || entry->type == CatalogType::MACRO_ENTRY);
 		};
-		return knows(CatalogType::SCALAR_FUNCTION_ENTRY) && !knows(CatalogType::TABLE_FUNCTION_ENTRY);
+		bool repeats_text = call.function_name == "repeat" && !call.children.empty() && ConstantText(*call.children[0]);
+		return repeats_text || (knows(CatalogType::SCALAR_FUNCTION_ENTRY) && !knows(CatalogType::TABLE_FUNCTION_ENTRY));
 	}
 
 	static void NameItems(SelectNode &node) {

@@ -152,7 +152,7 @@ static string Calendar(const Moment &moment, const FormatItem &item) {
 	} else if (word == "CC") {
 		return Number(moment.year > 0 ? (moment.year + 99) / 100 : moment.year / 100 - 1, 2, item);
 	} else if (moment.is_interval) {
-		return string();
+		Fail(failures::INVALID_VALUE, "22007", "invalid format specification for an interval value\nIntervals are not tied to specific calendar dates.");
 	}
 	auto date = Date::FromDate(moment.year, moment.month, moment.day);
 	int32_t iso_year;
@@ -185,7 +185,7 @@ static string Calendar(const Moment &moment, const FormatItem &item) {
 	} else if (word == "RM") {
 		return Cased(ROMAN[moment.month - 1], item, 4);
 	} else if (word[0] == 'I') {
-		return Number(iso_year % static_cast<int64_t>(std::pow(10, word.size())), word.size(), item);
+		return Number((iso_year > 0 ? iso_year : 1 - iso_year) % static_cast<int64_t>(std::pow(10, word.size())), word.size(), item);
 	}
 	string era = moment.year > 0 ? "ad" : "bc";
 	if (word.size() == 4) {

@@ -35,10 +35,14 @@ NumberTemplate ReadNumber(std::string_view text) {
 		}
 		if (found.empty()) {
 			if (text[at] == '"') {
-				auto end = std::min(text.find('"', at + 1), text.size());
-				made.items.push_back("\"" + string(text.substr(at + 1, end - at - 1)));
-				at = end + 1;
+				made.items.emplace_back("\"");
+				for (at++; at < text.size() && text[at] != '"'; at++) {
+					at += text[at] == '\\' && at + 1 < text.size();
+					made.items.back() += text[at];
+				}
+				at++;
 			} else {
+				at += text.substr(at, 2) == "\\\"";
 				made.items.push_back("\"" + string(1, text[at++]));
 			}
 			continue;
@@ -98,10 +102,17 @@ string Roman(string whole, bool fills) {
 }
 
 string Exponent(const string &whole, const string &fraction, bool is_negative, const NumberTemplate &made) {
-	auto value = std::stod((is_negative ? "-" : "") + whole + "." + fraction + "0");
-	char text[64];
-	snprintf(text, sizeof(text), "%.*e", made.fraction, value);
-	return (made.fills && !is_negative ? " " : "") + string(text);
+	auto digits = whole + fraction;
+	if (!std::isdigit(digits[0])) {
+		return " " + string(made.whole, '#') + "." + string(made.fraction + 4, '#');
+	}
+	auto first = digits.find_first_not_of('0');
+	auto exponent = first == string::npos ? 0 : static_cast<int>(whole.size()) - 1 - static_cast<int>(first);
+	digits.erase(0, std::min(first, digits.size() - 1));
+	auto front = digits.substr(0, 1);
+	auto rest = digits.substr(1);
+	Round(front, rest, made.fraction);
+	return (is_negative ? "-" : made.fills ? " " : "") + front + (rest.empty() ? "" : ".") + rest + StringUtil::Format("e%+03d", exponent);
 }
 
 const char *Ordinal(const string &whole) {
@@ -125,11 +136,12 @@ public:
 		// What is left of the first 0 or digit is blank; the sign goes right before it.
 		auto digit = padded.find_first_not_of(' ');
 		first = std::min(digit == string::npos ? places : static_cast<int>(digit), made.first_zero < 0 ? places : made.first_zero);
-		if (first == places && !made.has_point && places > 0) {
+		if (first == places && made.fraction == 0 && places > 0) {
 			first = places - 1;
 		}
 		if (!made.fills) {
 			DropZeros();
+			first -= first == places && places > 0 && fraction.empty();
 		}
 	}
 
@@ -139,16 +151,16 @@ public:
 				Digit();
 			} else if (item == "." || item == "D") {
 				Begin();
-				result += '.';
+				result += made.fraction > 0 ? "." : "";
 				is_behind = true;
 			} else if (item == "," || item == "G") {
-				result += place > first ? "," : Blank();
+				result += place > first || is_behind ? "," : Blank();
 			} else if (item == "S" && place == 0 && !is_behind) {
 				leads = true;
 			} else if (item[0] == '"') {
 				result += item.substr(1);
 			} else if (StringUtil::Upper(item) == "TH") {
-				result += is_negative ? "" : item[0] == 'T' ? StringUtil::Upper(Ordinal(whole)) : Ordinal(whole);
+				result += is_negative || made.has_point ? "" : item[0] == 'T' ? StringUtil::Upper(Ordinal(whole)) : Ordinal(whole);
 			} else {
 				Sign(item);
 			}

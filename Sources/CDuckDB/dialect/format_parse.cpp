@@ -3,6 +3,8 @@
 
 #include "duckdb/common/types/date.hpp"
 
+#include <cmath>
+
 namespace lbx {
 
 using namespace duckdb;
@@ -54,6 +56,9 @@ public:
 
 	// A separator of the template stands for any one of the text.
 	void Skip(const string &item) {
+		if (std::ispunct(static_cast<unsigned char>(item[0]))) {
+			SkipBlanks();
+		}
 		if (at < text.size() && !std::isalnum(static_cast<unsigned char>(text[at]))) {
 			at += text[at] != '-' || std::ispunct(static_cast<unsigned char>(item[0])) || item[0] == ' ';
 		} else if (std::isalnum(static_cast<unsigned char>(item[0]))) {
@@ -75,6 +80,7 @@ struct Fields {
 	int64_t iso_day = 1;
 	int64_t julian = 0;
 	int64_t century = 0;
+	idx_t year_digits = 0;
 };
 
 } // namespace
@@ -92,7 +98,7 @@ static idx_t WidthOf(const string &word) {
 		return 5;
 	}
 	if (word == "US" || word.substr(0, 2) == "FF") {
-		return word == "US" ? 6 : word[2] - '0';
+		return 6;
 	}
 	return word == "MS" ? 3 : word == "J" ? 7 : word == "TZH" || word == "TZM" ? 2 : word.size();
 }
@@ -109,7 +115,8 @@ static void Take(const string &word, Reader &reader, idx_t width, Moment &moment
 	auto number = reader.Number(word, width);
 	idx_t digits = reader.at - begin;
 	if (word[0] == 'Y') {
-		moment.year = word == "YYYY" && digits >= 4 ? number : FullYear(number, word == "YYYY" ? digits : word.size());
+		moment.year = word == "YYYY" || digits >= 4 ? number : FullYear(number, word.size());
+		fields.year_digits = word.size();
 	} else if (word == "MM") {
 		moment.month = number;
 	} else if (word == "DD") {
@@ -131,7 +138,9 @@ static void Take(const string &word, Reader &reader, idx_t width, Moment &moment
 		for (auto missing = digits; missing < 6; missing++) {
 			number *= 10;
 		}
-		moment.micros = number;
+		// FF3 rounds what has more digits.
+		auto unit = word[0] == 'F' ? static_cast<int64_t>(std::pow(10, '6' - word[2])) : 1;
+		moment.micros = (number + unit / 2) / unit * unit;
 	} else if (word == "J") {
 		fields.julian = number;
 	} else if (word == "CC") {
@@ -140,7 +149,14 @@ static void Take(const string &word, Reader &reader, idx_t width, Moment &moment
 		fields.iso_week = number;
 	} else if (word == "ID") {
 		fields.iso_day = number;
-	} else if (word[0] == 'I' && word != "IDDD") {
+	} else if (word == "IDDD") {
+		fields.iso_week = 1;
+		fields.iso_day = number;
+	} else if (word == "WW") {
+		fields.day_of_year = number * 7 - 6;
+	} else if (word == "W") {
+		moment.day = number * 7 - 6;
+	} else if (word[0] == 'I') {
 		fields.iso_year = FullYear(number, word.size());
 	}
 }
@@ -153,8 +169,14 @@ static void Settle(Moment &moment, const Fields &fields, std::string_view text) 
 		}
 		moment.hour = moment.hour % 12 + (fields.is_afternoon ? 12 : 0);
 	}
-	if (fields.is_before_christ) {
-		moment.year = 1 - moment.year;
+	if (fields.century > 0 && fields.year_digits <= 2) {
+		moment.year = (fields.century - 1) * 100 + (moment.year + 99) % 100 + 1;
+	}
+	// -44 is 44 BC, and there is no year 0.
+	moment.year *= fields.is_before_christ ? -1 : 1;
+	moment.year += moment.year < 0;
+	if (std::abs(moment.year) > 5000000 || fields.day_of_year > (Date::IsLeapYear(moment.year) ? 366 : 365)) {
+		fail();
 	}
 	std::optional<date_t> date;
 	if (fields.julian > 0) {
@@ -169,7 +191,7 @@ static void Settle(Moment &moment, const Fields &fields, std::string_view text) 
 		Date::Convert(*date, year, moment.month, moment.day);
 		moment.year = year;
 	}
-	if (moment.hour > 24 || moment.minute > 59 || moment.second > 59 || !Date::IsValid(moment.year, moment.month, moment.day)) {
+	if (moment.hour > 23 || moment.minute > 59 || moment.second > 59 || !Date::IsValid(moment.year, moment.month, moment.day)) {
 		fail();
 	}
 }
@@ -178,6 +200,7 @@ Moment Parsed(std::string_view text, const vector<FormatItem> &items, std::optio
 	Reader reader(text);
 	Moment moment;
 	Fields fields;
+	bool is_west = false;
 	for (idx_t i = 0; i < items.size(); i++) {
 		auto &word = items[i].word;
 		if (word.empty()) {
@@ -200,10 +223,11 @@ Moment Parsed(std::string_view text, const vector<FormatItem> &items, std::optio
 			fields.is_before_christ = std::tolower(text[reader.at]) == 'b';
 			reader.at += word.size();
 		} else if (word == "TZH" || word == "TZM") {
-			bool is_negative = text[reader.at] == '-';
+			// A separator of the template may have taken the sign.
+			is_west = is_west || (word == "TZH" && (text[reader.at] == '-' || (reader.at > 0 && text[reader.at - 1] == '-' && items[i - (i > 0)].text != "-")));
 			reader.at += text[reader.at] == '-' || text[reader.at] == '+';
 			auto value = static_cast<int32_t>(reader.Number(word, 2)) * (word == "TZH" ? 60 : 1);
-			offset = offset ? *offset + (*offset < 0 ? -value : value) : is_negative ? -value : value;
+			offset = offset.value_or(0) + (is_west ? -value : value);
 		} else if (IsDigits(word)) {
 			// A number goes on to its end where something else than digits follows.
 			bool is_last = i + 1 == items.size() || items[i + 1].word.empty() || !IsDigits(items[i + 1].word);

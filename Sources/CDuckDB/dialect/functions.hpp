@@ -21,6 +21,13 @@ inline const LogicalType TEXT = LogicalType::VARCHAR;
 inline const LogicalType INT4 = LogicalType::INTEGER;
 inline const LogicalType INT8 = LogicalType::BIGINT;
 
+// A type of ours, held as one of the engine's.
+inline LogicalType Aliased(LogicalTypeId id, const char *name) {
+	LogicalType type(id);
+	type.SetAlias(name);
+	return type;
+}
+
 // What is put into the catalog in the end: functions by name, and macros.
 class Functions {
 public:
@@ -76,12 +83,14 @@ void AddWholeRows(Functions &functions);
 void AddNumbers(Functions &functions);
 void AddNumberCasts(ClientContext &context);
 void AddAggregates(Functions &functions);
+void AddSearch(ClientContext &context, Functions &functions);
 void AddText(Functions &functions);
 void AddPatterns(Functions &functions);
 void AddDates(Functions &functions);
 void AddTruncation(Functions &functions);
 void AddMomentCasts(ClientContext &context);
 void AddJsonPaths(Functions &functions);
+void AddJsonRecords(Functions &functions);
 void AddJsonb(Functions &functions);
 void AddJsonbType(ClientContext &context, duckdb::Catalog &catalog);
 void AddByteaCast(ClientContext &context);

@@ -42,9 +42,14 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddOpenAggregates(functions);
 			AddVariance(functions);
 			AddNetworks(context, functions);
+			AddSearch(context, functions);
 			AddText(functions);
 			AddPatterns(functions);
 			AddDates(functions);
+			AddFields(functions);
+			AddMoments(functions);
+			AddRounding(functions);
+			AddBytes(functions);
 			AddTruncation(functions);
 			AddMomentCasts(context);
 			AddJsonbType(context, Catalog::GetSystemCatalog(context));
@@ -55,6 +60,7 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddArrays(context, functions);
 			AddConcatenation(context, functions);
 			AddJsonPaths(functions);
+			AddJsonRecords(functions);
 			AddJsonb(functions);
 			AddValues(functions);
 			AddJsonPath(functions);

@@ -10,13 +10,13 @@ using namespace duckdb;
 
 namespace {
 
-constexpr double SECOND = 1e6;
+constexpr long double SECOND = 1e6;
 
 struct Unit {
 	const char *name; // without the s of its plural
-	double months;
-	double days;
-	double micros;
+	long double months;
+	long double days;
+	long double micros;
 };
 
 const Unit UNITS[] = {{"microsecond", 0, 0, 1},     {"usec", 0, 0, 1},        {"us", 0, 0, 1},           {"millisecond", 0, 0, 1000},
@@ -38,8 +38,11 @@ public:
 		return at < text.size() && (text[at] == 'P' ? ReadIso() : ReadUnits());
 	}
 
-	string Written() const {
-		return std::to_string(months) + " months " + std::to_string(days) + " days " + std::to_string(micros) + " microseconds";
+	std::optional<string> Written() const {
+		if (std::max(months, days) > INT32_MAX || std::min(months, days) < INT32_MIN || micros > INT64_MAX || micros < INT64_MIN) {
+			return std::nullopt;
+		}
+		return std::to_string(int64_t(months)) + " months " + std::to_string(int64_t(days)) + " days " + std::to_string(int64_t(micros)) + " microseconds";
 	}
 
 private:
@@ -53,34 +56,34 @@ private:
 		return place < text.size() && (std::isdigit(static_cast<unsigned char>(text[place])) || text[place] == '.');
 	}
 
-	bool ReadNumber(double &value) {
+	bool ReadNumber(long double &value) {
 		is_negative = at < text.size() && text[at] == '-';
 		at += at < text.size() && (text[at] == '-' || text[at] == '+');
 		auto begin = at;
 		while (IsNumberAt(at)) {
 			at++;
 		}
-		if (begin == at || at - begin > 18) {
+		if (begin == at || at - begin > 30) {
 			return false;
 		}
 		char *end = nullptr;
 		string digits(text.substr(begin, at - begin));
-		value = strtod(digits.c_str(), &end) * (is_negative ? -1 : 1);
+		value = strtold(digits.c_str(), &end) * (is_negative ? -1 : 1);
 		return *end == 0;
 	}
 
-	void Add(const Unit &unit, double value) {
-		auto whole_months = std::trunc(value * unit.months + (value < 0 ? -1e-9 : 1e-9));
+	void Add(const Unit &unit, long double value) {
+		auto whole_months = unit.months >= 12 ? std::nearbyint(value * unit.months) : std::trunc(value * unit.months + (value < 0 ? -1e-9 : 1e-9));
 		auto all_days = value * unit.days + (unit.months > 0 && unit.months < 12 ? (value * unit.months - whole_months) * 30 : 0);
 		auto whole_days = std::trunc(all_days + (all_days < 0 ? -1e-9 : 1e-9));
-		months += static_cast<int64_t>(whole_months);
-		days += static_cast<int64_t>(whole_days);
-		micros += static_cast<int64_t>(std::nearbyint(value * unit.micros + (all_days - whole_days) * 86400e6));
+		months += whole_months;
+		days += whole_days;
+		micros += std::nearbyint(value * unit.micros + (all_days - whole_days) * 86400e6);
 	}
 
 	// 04:05:06.7, and 05:06 for hours and minutes.
-	bool ReadClock(double hours) {
-		double parts[2] = {0, 0};
+	bool ReadClock(long double hours) {
+		long double parts[2] = {0, 0};
 		bool was_negative = is_negative;
 		for (int i = 0; i < 2 && at < text.size() && text[at] == ':'; i++) {
 			at++;
@@ -89,7 +92,7 @@ private:
 			}
 		}
 		auto seconds = std::abs(hours) * 3600 + parts[0] * 60 + parts[1];
-		micros += static_cast<int64_t>(std::nearbyint(seconds * SECOND)) * (was_negative ? -1 : 1);
+		micros += std::nearbyint(seconds * SECOND) * (was_negative ? -1 : 1);
 		return parts[0] < 60 && parts[1] <= 60;
 	}
 
@@ -116,7 +119,7 @@ private:
 				micros = -micros;
 				return true;
 			}
-			double value = 0;
+			long double value = 0;
 			if (!ReadNumber(value)) {
 				return false;
 			}
@@ -127,13 +130,13 @@ private:
 				continue;
 			}
 			if (at < text.size() && text[at] == '-' && IsNumberAt(at + 1)) { // years-months
-				double more = 0;
+				long double more = 0;
 				bool was_negative = is_negative;
 				at++;
 				if (!ReadNumber(more) || more >= 12) {
 					return false;
 				}
-				months += static_cast<int64_t>(value * 12 + (was_negative ? -more : more));
+				months += std::trunc(value * 12 + (was_negative ? -more : more));
 				continue;
 			}
 			SkipBlanks();
@@ -161,7 +164,7 @@ private:
 				at++;
 				continue;
 			}
-			double value = 0;
+			long double value = 0;
 			if (!ReadNumber(value) || at == text.size()) {
 				return false;
 			}
@@ -177,9 +180,10 @@ private:
 
 	std::string_view text;
 	idx_t at = 0;
-	int64_t months = 0;
-	int64_t days = 0;
-	int64_t micros = 0;
+	// Whole numbers; the 64 bits of their digits are exact for all that an interval holds.
+	long double months = 0;
+	long double days = 0;
+	long double micros = 0;
 	bool is_negative = false;
 };
 

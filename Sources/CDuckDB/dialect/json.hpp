@@ -41,6 +41,8 @@ LogicalType JsonbType();
 string CanonicalJson(std::string_view text, bool names_fields = false);
 // Members of two objects, or elements of two arrays; anything else counts as an array of itself.
 string JoinedJson(std::string_view left, std::string_view right);
+// Elements of a valid array, or keys and values of an object in turn, as they are written; with `is_plain` as ->> gives them.
+vector<std::optional<string>> PartsOf(std::string_view text, bool is_plain);
 // The position that a text of digits names, if it is one.
 std::optional<int64_t> IndexOf(const string &text);
 

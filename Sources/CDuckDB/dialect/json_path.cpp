@@ -110,6 +110,19 @@ static std::optional<string> Plain(const Slice &part) {
 	return (*part)[0] == '"' ? Json::Parse(*part).text : string(*part);
 }
 
+vector<std::optional<string>> PartsOf(std::string_view text, bool is_plain) {
+	vector<std::optional<string>> parts;
+	idx_t at = text.find_first_of("[{") + 1;
+	for (SkipBlanks(text, at); at < text.size() && !strchr("]}", text[at]); SkipBlanks(text, at)) {
+		auto begin = at;
+		SkipValue(text, at);
+		parts.push_back((is_plain ? Plain : Copied)(text.substr(begin, at - begin)));
+		SkipBlanks(text, at);
+		at++; // a comma, a colon or the end
+	}
+	return parts;
+}
+
 static Slice AtPath(const Row &row, const Value &path) {
 	Slice part = row.Text(0);
 	for (auto &step : ListValue::GetChildren(path)) {

@@ -89,6 +89,56 @@ static string Changed(std::string_view text, const vector<string> &path, const J
 	return json.ToText();
 }
 
+// SET j[a][b] = value: what is missing on the way is made, and an array is filled up with nulls.
+static void Assign(Json &json, bool is_new, const vector<string> &path, idx_t depth, const Json &value) {
+	static constexpr int64_t ELEMENTS_MAX = 1 << 20;
+	if (depth == path.size()) {
+		json = value;
+		return;
+	}
+	auto &step = path[depth];
+	auto index = IndexOf(step);
+	json.kind = !is_new ? json.kind : index ? Json::ARRAY : Json::OBJECT;
+	if (json.kind == Json::OBJECT) {
+		auto known = json.Member(step);
+		auto member = known ? *known : Json();
+		Assign(member, !known, path, depth + 1, value);
+		return json.Put(step, std::move(member));
+	}
+	int64_t count = json.items.size();
+	auto place = index.value_or(0) + (index < 0 ? count : 0);
+	if (json.kind != Json::ARRAY || !index || place < 0 || place > count + ELEMENTS_MAX) {
+		Fail(failures::INVALID_OPTION, "22023", "path element at position " + std::to_string(depth + 1) + " names no place in the value: \"" + step + "\"");
+	}
+	json.items.resize(std::max(count, place + 1));
+	Assign(json.items[place], place >= count, path, depth + 1, value);
+}
+
+// (jsonb, value, subscripts…)
+static string Assigned(const Row &row) {
+	vector<string> path;
+	for (idx_t i = 2; i < row.Count(); i++) {
+		if (row.IsNull(i)) {
+			Fail(failures::INVALID_VALUE, "22004", "jsonb subscript in assignment must not be null");
+		}
+		path.push_back(row.Copy(i));
+	}
+	auto json = row.IsNull(0) ? Json() : Json::Parse(row.Text(0));
+	Assign(json, row.IsNull(0), path, 0, row.IsNull(1) ? Json() : Json::Parse(row.Text(1)));
+	return json.ToText();
+}
+
+static string Without(std::string_view text, const vector<string> &keys) {
+	auto json = Json::Parse(text);
+	if (json.kind < Json::ARRAY) {
+		Fail(failures::INVALID_OPTION, "22023", "cannot delete from scalar");
+	}
+	for (auto &key : keys) {
+		json.Remove(key);
+	}
+	return json.ToText();
+}
+
 string JoinedJson(std::string_view left, std::string_view right) {
 	auto a = Json::Parse(left);
 	auto b = Json::Parse(right);
@@ -123,8 +173,8 @@ static const Json &Required(const Json &json, Json::Kind kind, const char *funct
 static Value Elements(std::string_view text, const LogicalType &type, bool is_plain) {
 	auto json = Json::Parse(text);
 	vector<Value> items;
-	for (auto &item : Required(json, Json::ARRAY, "extract elements from").items) {
-		auto shown = is_plain ? item.ToPlain() : item.ToText(type == JsonbType());
+	Required(json, Json::ARRAY, "extract elements from");
+	for (auto &shown : PartsOf(text, is_plain)) {
 		items.push_back(shown ? Value(*shown).DefaultCastAs(TEXT) : Value(TEXT));
 		items.back().Reinterpret(is_plain ? TEXT : type);
 	}
@@ -139,8 +189,10 @@ static Value Pairs(std::string_view text, const LogicalType &type, bool is_plain
 	auto json = Json::Parse(text);
 	vector<Value> items;
 	auto value_type = is_plain ? TEXT : type;
-	for (idx_t i = 0; i < Required(json, Json::OBJECT, "deconstruct").keys.size(); i++) {
-		auto shown = is_plain ? json.items[i].ToPlain() : json.items[i].ToText();
+	Required(json, Json::OBJECT, "deconstruct");
+	auto parts = PartsOf(text, is_plain);
+	for (idx_t i = 0; i < json.keys.size(); i++) {
+		auto &shown = parts.at(2 * i + 1);
 		auto value = shown ? Value(*shown) : Value(TEXT);
 		value.Reinterpret(value_type);
 		items.push_back(Value::STRUCT({{"key", Value(json.keys[i])}, {"value", value}}));
@@ -200,27 +252,24 @@ static void AddOperators(Functions &functions, const LogicalType &jsonb) {
 			return wants_all;
 		}));
 	}
-	functions.Replace(Each("-", {jsonb, TEXT}, jsonb, [](const Row &row) {
-		auto json = Json::Parse(row.Text(0));
-		json.Remove(row.Copy(1));
-		return json.ToText();
-	}));
+	functions.Replace(Each("-", {jsonb, TEXT}, jsonb, [](const Row &row) { return Without(row.Text(0), {row.Copy(1)}); }));
 	functions.Replace(Each("-", {jsonb, LogicalType::INTEGER}, jsonb, [](const Row &row) {
 		return Changed(row.Text(0), {std::to_string(row.Get<int32_t>(1))}, Json(), Change::REMOVE);
 	}));
-	functions.Replace(WithList("-", {jsonb, TEXTS}, jsonb, [](const Row &row, const vector<string> &keys) {
-		auto json = Json::Parse(row.Text(0));
-		for (auto &key : keys) {
-			json.Remove(key);
-		}
-		return json.ToText();
-	}));
+	functions.Replace(WithList("-", {jsonb, TEXTS}, jsonb, [](const Row &row, const vector<string> &keys) { return Without(row.Text(0), keys); }));
 	functions.Add(WithList("`~-", {jsonb, TEXTS}, jsonb, [](const Row &row, const vector<string> &path) {
 		return Changed(row.Text(0), path, Json(), Change::REMOVE);
 	}));
 }
 
 static void AddChanges(Functions &functions, const LogicalType &jsonb) {
+	auto assigned = EachWithNull("lbx_jsonb_assigned", {jsonb, jsonb}, jsonb, Assigned);
+	assigned.varargs = TEXT;
+	functions.Add(assigned);
+	functions.Macro("jsonb_set_lax(j, path, item, create_if_missing := true, null_value_treatment := 'use_json_null') AS CASE "
+	                "WHEN item IS NOT NULL OR null_value_treatment = 'use_json_null' THEN jsonb_set(j, path, coalesce(item::jsonb, 'null'), create_if_missing) "
+	                "WHEN null_value_treatment = 'delete_key' THEN jsonb_delete_path(j, path) WHEN null_value_treatment = 'return_target' THEN j::jsonb "
+	                "ELSE error('LBX-2001/22004: JSON value must not be null') END");
 	for (idx_t count : {3, 4}) {
 		vector<LogicalType> arguments {jsonb, TEXTS, jsonb, LogicalType::BOOLEAN};
 		arguments.resize(count);
@@ -271,6 +320,12 @@ void AddJsonb(Functions &functions) {
 	auto jsonb = JsonbType();
 	AddOperators(functions, jsonb);
 	AddChanges(functions, jsonb);
+	// The operators by name, for drivers to which ? is a parameter.
+	static const std::pair<string, string> operators[] = {{"exists", "`!"},    {"exists_any", "`!|"}, {"exists_all", "`!&"},  {"contains", "@>"},
+	                                                      {"contained", "<@"}, {"delete", "-"},       {"delete_path", "`~-"}, {"concat", "||"}};
+	for (auto &entry : operators) {
+		functions.Macro("jsonb_" + entry.first + "(a, b) AS system.pg_catalog.\"" + entry.second + "\"(a::jsonb, b)");
+	}
 	AddQuestions(functions, "json", LogicalType::JSON());
 	AddQuestions(functions, "jsonb", jsonb);
 	functions.Add(Each("jsonb_pretty", {jsonb}, TEXT, [](const Row &row) { return Json::Parse(row.Text(0)).ToPretty(); }));
@@ -280,21 +335,9 @@ void AddJsonb(Functions &functions) {
 // 4. Casts
 
 static bool CastToJsonb(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
-	bool all_well = true;
-	UnaryExecutor::ExecuteWithNulls<string_t, string_t>(source, result, count, [&](string_t value, ValidityMask &mask, idx_t row) {
-		try {
-			return StringVector::AddString(result, CanonicalJson(std::string_view(value.GetData(), value.GetSize())));
-		} catch (const std::exception &error) {
-			if (!parameters.error_message) {
-				throw;
-			}
-			*parameters.error_message = ErrorData(error).RawMessage();
-			all_well = false;
-			mask.SetInvalid(row);
-			return string_t();
-		}
+	return CastEach<string_t, string_t>(source, result, count, parameters, [&](string_t value) {
+		return StringVector::AddString(result, CanonicalJson(std::string_view(value.GetData(), value.GetSize())));
 	});
-	return all_well;
 }
 
 void AddJsonbType(ClientContext &context, Catalog &catalog) {

@@ -1,12 +1,16 @@
 // Texts that become dates and times while a statement runs: what the engine does not read, PostgreSQL may.
+#include "binding.hpp"
 #include "dialect.hpp"
-#include "functions.hpp"
 #include "moments.hpp"
 
 #include "duckdb/common/vector_operations/unary_executor.hpp"
 #include "duckdb/function/cast/cast_function_set.hpp"
 #include "duckdb/function/cast/default_casts.hpp"
 #include "duckdb/main/config.hpp"
+#include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/expression/bound_cast_expression.hpp"
+#include "duckdb/planner/expression/bound_constant_expression.hpp"
+#include "duckdb/planner/logical_operator_visitor.hpp"
 #include "duckdb/transaction/meta_transaction.hpp"
 
 namespace lbx {
@@ -26,6 +30,10 @@ string Now(ClientContext &context) {
 	return now.TryCastAs(context, LogicalType::TIMESTAMP, local, &error) ? local.ToString() : string();
 }
 
+int DaysAhead(const string &word) {
+	return word == "tomorrow" ? 1 : word == "yesterday" ? -1 : 0;
+}
+
 struct MomentCast final : public BoundCastData {
 	MomentCast(BoundCastInfo inner, MomentKind kind, lbx_day_order order, ClientContext *context) : inner(std::move(inner)), kind(kind), order(order), context(context) {
 	}
@@ -39,7 +47,7 @@ struct MomentCast final : public BoundCastData {
 		auto now = word.empty() || !context ? string() : Now(*context);
 		if (!now.empty()) {
 			auto date = Date::FromString(now.substr(0, 10));
-			date.days += word == "tomorrow" ? 1 : word == "yesterday" ? -1 : 0;
+			date.days += DaysAhead(word);
 			return word == "now" ? now : Date::ToString(date);
 		}
 		return IsoMoment(text, kind, order).value_or(string(text));
@@ -52,6 +60,15 @@ struct MomentCast final : public BoundCastData {
 	ClientContext *const context;
 };
 
+bool CastSpelled(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	auto &data = parameters.cast_data->Cast<MomentCast>();
+	Vector read(LogicalType::VARCHAR, count);
+	UnaryExecutor::Execute<string_t, string_t>(
+		source, read, count, [&](string_t value) { return StringVector::AddString(read, data.Plain(std::string_view(value.GetData(), value.GetSize()))); });
+	CastParameters second(parameters, data.inner.cast_data.get(), parameters.local_state);
+	return data.inner.function(read, result, count, second);
+}
+
 bool CastMoment(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 	auto &data = parameters.cast_data->Cast<MomentCast>();
 	string error;
@@ -62,12 +79,7 @@ bool CastMoment(Vector &source, Vector &result, idx_t count, CastParameters &par
 	}
 	result.SetVectorType(VectorType::FLAT_VECTOR);
 	FlatVector::Validity(result).Reset();
-	Vector read(LogicalType::VARCHAR, count);
-	UnaryExecutor::Execute<string_t, string_t>(source, read, count, [&](string_t value) {
-		return StringVector::AddString(read, data.Plain(std::string_view(value.GetData(), value.GetSize())));
-	});
-	CastParameters second(parameters, data.inner.cast_data.get(), parameters.local_state);
-	return data.inner.function(read, result, count, second);
+	return CastSpelled(source, result, count, parameters);
 }
 
 BoundCastInfo BindMomentCast(BindCastInput &input, const LogicalType &source, const LogicalType &target) {
@@ -77,10 +89,55 @@ BoundCastInfo BindMomentCast(BindCastInput &input, const LogicalType &source, co
 	return BoundCastInfo(CastMoment, make_uniq<MomentCast>(std::move(inner), kind, order, input.context.get()));
 }
 
+// Casts to timestamps with a zone are an extension's, and cannot be registered again: they are wrapped where they stand in a plan.
+class ZonedCasts final : public LogicalOperatorVisitor {
+public:
+	explicit ZonedCasts(ClientContext &context) : context(context) {}
+
+	unique_ptr<Expression> VisitReplace(BoundCastExpression &cast, unique_ptr<Expression> *) override {
+		auto type = cast.return_type.id();
+		bool is_moment = type == LogicalTypeId::DATE || type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ;
+		if (!is_moment || cast.child->return_type.id() != LogicalTypeId::VARCHAR || !DialectState::Of(context)->IsPostgres(context)) {
+			return nullptr;
+		}
+		// Plans are kept: 'today' beside a column must not become a constant.
+		auto word = MomentWord(KnownText(context, *cast.child).value_or(""));
+		if (!word.empty()) {
+			auto moment = EngineCall(context, "now", {});
+			if (word != "now") {
+				Bound days = make_uniq<BoundConstantExpression>(Value::INTEGER(DaysAhead(word)));
+				moment = EngineCall(context, "+", Arguments(CastTo(context, std::move(moment), LogicalType::DATE), std::move(days)));
+			}
+			return CastTo(context, std::move(moment), type);
+		}
+		if (type == LogicalTypeId::TIMESTAMP_TZ) {
+			cast.bound_cast =
+				BoundCastInfo(CastSpelled, make_uniq<MomentCast>(std::move(cast.bound_cast), MomentKind::TIMESTAMP_TZ, DialectState::Of(context)->order, &context));
+		}
+		return nullptr;
+	}
+
+private:
+	ClientContext &context;
+};
+
 } // namespace
 
 void AddMomentCasts(ClientContext &context) {
+	OptimizerExtension extension;
+	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { ZonedCasts(input.context).VisitOperator(*plan); };
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
+	casts.RegisterCastFunction(LogicalType::INTERVAL, LogicalType::TIME, BoundCastInfo([](Vector &source, Vector &result, idx_t count, CastParameters &) {
+								   UnaryExecutor::Execute<interval_t, dtime_t>(source, result, count, [](interval_t value) {
+									   return dtime_t((value.micros % Interval::MICROS_PER_DAY + Interval::MICROS_PER_DAY) % Interval::MICROS_PER_DAY);
+								   });
+								   return true;
+							   }));
+	casts.RegisterCastFunction(LogicalType::TIME, LogicalType::INTERVAL, BoundCastInfo([](Vector &source, Vector &result, idx_t count, CastParameters &) {
+								   UnaryExecutor::Execute<dtime_t, interval_t>(source, result, count, [](dtime_t value) { return interval_t{0, 0, value.micros}; });
+								   return true;
+							   }));
 	for (auto &type : {LogicalType(LogicalType::DATE), LogicalType(LogicalType::TIME), LogicalType(LogicalType::TIMESTAMP)}) {
 		auto cost = CastFunctionSet::ImplicitCastCost(context, LogicalType::VARCHAR, type);
 		casts.RegisterCastFunction(LogicalType::VARCHAR, type, BindMomentCast, cost);

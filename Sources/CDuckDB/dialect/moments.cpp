@@ -61,6 +61,7 @@ public:
 	}
 
 	std::optional<string> Read(MomentKind kind) {
+		is_clock = (kind == MomentKind::TIME || kind == MomentKind::TIME_TZ) && text.find(':') > 8 && text.find_first_of("-/") >= 6;
 		while (at < text.size()) {
 			auto letter = text[at];
 			bool is_well = true;
@@ -97,7 +98,7 @@ private:
 		if (next == ':' && !has_time) {
 			return ReadTime(number);
 		}
-		bool has_date = has_day_of_year || is_julian || numbers.size() + (month > 0) >= 3;
+		bool has_date = is_clock || has_day_of_year || is_julian || numbers.size() + (month > 0) >= 3;
 		if (!has_time && has_date && (number.digits == 6 || number.digits == 4)) { // 040506
 			has_time = true;
 			auto whole = number.digits == 4 ? number.value * 100 : number.value;
@@ -144,8 +145,8 @@ private:
 			at++;
 			int64_t unit = 1000000;
 			for (; at < text.size() && IsDigit(text[at]); at++) {
+				micros += unit == 1 ? text[at] >= '5' : unit / 10 * (text[at] - '0');
 				unit /= 10;
-				micros += unit * (text[at] - '0');
 			}
 		}
 		return true;
@@ -224,9 +225,10 @@ private:
 		if (!zone.empty() || word.size() < 1) {
 			return false;
 		}
-		auto offset = OffsetOf(word);
-		bool ends = at == text.size() || std::isspace(static_cast<unsigned char>(text[at]));
-		if (offset && ends) {
+		auto end = std::min(text.find(' ', begin), text.size());
+		auto offset = FixedOffset(text.substr(begin, end - begin));
+		if (offset) {
+			at = end;
 			zone = OffsetText(*offset);
 			return true;
 		}
@@ -246,7 +248,7 @@ private:
 	bool ReadDate(int64_t &year, int64_t &day) {
 		Number of_year {0, 0};
 		if (month > 0 && numbers.size() == 2) {
-			bool is_first = numbers[0].digits > 2 || numbers[0].value > 31;
+			bool is_first = numbers[0].digits > 2 || numbers[0].value > 31 || (order == LBX_YEAR_FIRST && numbers[1].digits <= 2);
 			of_year = numbers[is_first ? 0 : 1];
 			day = numbers[is_first ? 1 : 0].value;
 		} else if (month == 0 && numbers.size() == 3) {
@@ -262,7 +264,7 @@ private:
 		if (of_year.digits <= 2 && !is_before) {
 			year += year < 70 ? 2000 : 1900;
 		}
-		return year > 0 && month >= 1 && month <= 12 && day >= 1 && Date::IsValid(is_before ? 1 - year : year, month, day);
+		return year > 0 && (!is_before || year <= 4714) && month >= 1 && month <= 12 && day >= 1 && Date::IsValid(is_before ? 1 - year : year, month, day);
 	}
 
 	std::optional<string> Written(MomentKind kind) {
@@ -292,13 +294,18 @@ private:
 		if (hour > 24 || minute > 59 || second > 60 || (is_time && !has_time)) {
 			return std::nullopt;
 		}
+		// A leap second, and a fraction that was rounded up, go on into the next minute.
+		second += micros / 1000000;
+		micros %= 1000000;
+		minute += second / 60;
+		second %= 60;
+		hour += minute / 60;
+		minute %= 60;
+		result += is_before ? " (BC)" : "";
 		if (kind != MomentKind::DATE) {
 			char time[40];
 			snprintf(time, sizeof(time), "%02d:%02d:%02d.%06d", static_cast<int>(hour), static_cast<int>(minute), static_cast<int>(second), static_cast<int>(micros));
 			result = is_time ? time : result + " " + time;
-		}
-		if (is_before) {
-			return kind == MomentKind::DATE ? std::optional<string>(result + " (BC)") : std::nullopt;
 		}
 		if (kind == MomentKind::TIMESTAMP_TZ || kind == MomentKind::TIME_TZ) {
 			result += zone;
@@ -317,6 +324,8 @@ private:
 	int64_t micros = 0;
 	string zone;
 	bool has_time = false;
+	// A time without a date before it.
+	bool is_clock = false;
 	bool has_half = false;
 	bool is_afternoon = false;
 	bool is_before = false;
@@ -342,6 +351,10 @@ bool IsIso(std::string_view text, bool has_zone) {
 			return false;
 		}
 	}
+	// The engine cuts a seventh digit of a fraction off, and knows no leap second.
+	if (text.size() >= 19 && (text[17] == '6' || std::min(text.find_first_not_of("0123456789.", 19), text.size()) > 26)) {
+		return false;
+	}
 	// A timestamp without a zone leaves out the one that its text has.
 	return text.find_first_not_of(has_zone ? "0123456789.+-:Z" : "0123456789.", std::min<idx_t>(text.size(), 19)) == std::string_view::npos;
 }
@@ -361,22 +374,27 @@ string MomentWord(std::string_view text) {
 	return word == "now" || word == "today" || word == "tomorrow" || word == "yesterday" ? word : string();
 }
 
-string ZoneNamed(std::string_view text) {
+std::optional<int> FixedOffset(std::string_view text) {
 	auto word = StringUtil::Lower(string(Trimmed(text)));
-	auto offset = OffsetOf(word);
-	int minutes = 0;
-	if (offset) {
-		minutes = *offset;
-	} else {
-		char *end = nullptr;
-		bool is_signed = word.size() > 1 && (word[0] == '+' || word[0] == '-') && IsDigit(word[1]);
-		auto hours = is_signed ? std::abs(strtol(word.c_str(), &end, 10)) : 0;
-		auto rest = is_signed && *end == ':' && IsDigit(end[1]) ? strtol(end + 1, &end, 10) : 0;
-		if (!is_signed || *end || hours > 15 || rest > 59) {
-			return string();
-		}
-		minutes = static_cast<int>(hours * 60 + rest) * (word[0] == '+' ? -1 : 1);
+	auto sign = word.find_first_not_of("abcdefghijklmnopqrstuvwxyz");
+	if (sign == string::npos) {
+		return OffsetOf(word);
 	}
+	if (!strchr("+-", word[sign]) || !IsDigit(word[sign + 1])) {
+		return std::nullopt;
+	}
+	char *end = nullptr;
+	auto hours = strtol(word.c_str() + sign + 1, &end, 10);
+	auto rest = *end == ':' && IsDigit(end[1]) ? strtol(end + 1, &end, 10) : 0;
+	return *end || hours > 15 || rest > 59 ? std::nullopt : std::optional<int>((hours * 60 + rest) * (word[sign] == '+' ? -1 : 1));
+}
+
+string ZoneNamed(std::string_view text) {
+	auto offset = FixedOffset(text);
+	if (!offset) {
+		return string();
+	}
+	int minutes = *offset;
 	if (minutes == 0) {
 		return "UTC";
 	}

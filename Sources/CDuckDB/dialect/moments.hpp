@@ -23,7 +23,9 @@ std::optional<string> PlainBoolean(string text);
 // now, today, tomorrow, yesterday; empty for any other text.
 string MomentWord(std::string_view text);
 
-// The zone that an abbreviation (EDT) or an offset in POSIX's sense (+05) names, in the engine's spelling; empty for any other text.
+// Minutes ahead of UTC of an abbreviation (EDT) or an offset in POSIX's sense (+05, UTC+5), which counts to the west.
+std::optional<int> FixedOffset(std::string_view text);
+// The zone of such an offset in the engine's spelling; empty where it has none.
 string ZoneNamed(std::string_view text);
 
 } // namespace lbx

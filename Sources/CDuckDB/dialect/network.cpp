@@ -15,12 +15,6 @@ namespace lbx {
 
 using namespace duckdb;
 
-static LogicalType Named(const char *name) {
-	LogicalType type(LogicalTypeId::VARCHAR);
-	type.SetAlias(name);
-	return type;
-}
-
 namespace {
 
 struct Address {
@@ -203,9 +197,9 @@ bool PushNetwork(ClientContext &context, Bound &source, const LogicalType &type)
 }
 
 void AddNetworks(ClientContext &context, Functions &functions) {
-	auto inet = Named("inet");
-	auto cidr = Named("cidr");
-	auto hardware = Named("macaddr");
+	auto inet = Aliased(LogicalTypeId::VARCHAR, "inet");
+	auto cidr = Aliased(LogicalTypeId::VARCHAR, "cidr");
+	auto hardware = Aliased(LogicalTypeId::VARCHAR, "macaddr");
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
 	casts.RegisterCastFunction(TEXT, inet, BoundCastInfo(CastText<false>));
 	casts.RegisterCastFunction(TEXT, cidr, BoundCastInfo(CastText<true>));

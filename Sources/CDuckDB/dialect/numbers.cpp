@@ -57,7 +57,7 @@ void AddNumbers(Functions &functions) {
 	functions.Macro("\"||/\"(x) AS cbrt(x)");
 	functions.Macro("\"`~\"(a, b) AS xor(a, b)");
 	for (auto name : {"sin", "cos", "tan", "cot"}) {
-		functions.Macro(string(name) + "d(x) AS round(" + name + "(radians(x)), 15)");
+		functions.Macro(string(name) + "d(x) AS round(" + name + "(radians(x)), 15) + 0");
 	}
 	for (auto name : {"asin", "acos", "atan"}) {
 		functions.Macro(string(name) + "d(x) AS degrees(" + name + "(x))");

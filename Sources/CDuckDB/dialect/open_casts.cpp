@@ -17,26 +17,6 @@ namespace lbx {
 
 using namespace duckdb;
 
-// One value after the other. What a value fails with is the statement's error, or NULL under TRY_CAST.
-template <class FROM, class TO, class F>
-static bool CastEach(Vector &source, Vector &result, idx_t count, CastParameters &parameters, const F &convert) {
-	bool all_well = true;
-	UnaryExecutor::ExecuteWithNulls<FROM, TO>(source, result, count, [&](FROM value, ValidityMask &mask, idx_t row) -> TO {
-		try {
-			return convert(value);
-		} catch (const std::exception &error) {
-			if (!parameters.error_message) {
-				throw;
-			}
-			*parameters.error_message = ErrorData(error).RawMessage();
-			all_well = false;
-			mask.SetInvalid(row);
-			return TO();
-		}
-	});
-	return all_well;
-}
-
 // 1. To numeric
 
 static bool IsPlain(std::string_view text) {
@@ -171,7 +151,7 @@ static bool ToFloat(Vector &source, Vector &result, idx_t count, CastParameters 
 	return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) {
 		// Both sides are exact in a double, so their quotient is the nearest one.
 		SmallNumeric small;
-		if (text.GetSize() <= 15 && small.Read(View(text))) {
+		if (text.GetSize() <= 18 && small.Read(View(text)) && std::abs(static_cast<int64_t>(small.digits)) < int64_t(1) << 53) {
 			return static_cast<T>(static_cast<double>(static_cast<int64_t>(small.digits)) / static_cast<double>(static_cast<int64_t>(PowerOfTen(small.scale))));
 		}
 		auto value = Stored(text);

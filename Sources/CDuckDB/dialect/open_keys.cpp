@@ -68,14 +68,8 @@ static bool FromRanked(Vector &source, Vector &result, idx_t count, CastParamete
 	return true;
 }
 
-static LogicalType BytesNamed(const char *name) {
-	LogicalType type(LogicalTypeId::BLOB);
-	type.SetAlias(name);
-	return type;
-}
-
-static const LogicalType KEY_TYPE = BytesNamed("open_key");
-static const LogicalType RANKED_TYPE = BytesNamed("open_ranked");
+static const LogicalType KEY_TYPE = Aliased(LogicalTypeId::BLOB, "open_key");
+static const LogicalType RANKED_TYPE = Aliased(LogicalTypeId::BLOB, "open_ranked");
 
 // The value with one type in the place of another, however deep that lies in it.
 static Bound Retyped(ClientContext &context, Bound value, const LogicalType &from, const LogicalType &to) {

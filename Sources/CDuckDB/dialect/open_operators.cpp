@@ -1,7 +1,7 @@
 // + - * / % of numeric without a precision, and its functions. Beside a whole or decimal number both are numeric, beside a floating one both are double
 // precision.
-#include "format.hpp"
 #include "open_type.hpp"
+#include "rows.hpp"
 
 #include "duckdb/common/vector_operations/binary_executor.hpp"
 #include "duckdb/common/vector_operations/unary_executor.hpp"
@@ -171,11 +171,6 @@ void AddOpenFunctions(Functions &functions) {
 	auto scale_of = [](const OpenNumeric &value) { return value.IsFinite() ? std::optional<int32_t>(value.scale) : std::nullopt; };
 	functions.Add(Each("lbx_open_scale", {open}, INT4, [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0))); }));
 	functions.Add(Each("lbx_open_min_scale", {open}, INT4, [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0)).WithoutZeros()); }));
-	functions.Add(Each("to_char", {open, TEXT}, TEXT, [](const Row &row) {
-		auto text = row.Copy(0);
-		bool is_negative = text[0] == '-';
-		return WrittenNumber(text.substr(is_negative), is_negative, row.Text(1));
-	}));
 }
 
 } // namespace lbx

@@ -5,9 +5,7 @@ namespace lbx {
 using namespace duckdb;
 
 LogicalType OpenType() {
-	LogicalType type(LogicalTypeId::BLOB);
-	type.SetAlias(OPEN_TYPE);
-	return type;
+	return Aliased(LogicalTypeId::BLOB, OPEN_TYPE);
 }
 
 bool IsOpen(const LogicalType &type) {

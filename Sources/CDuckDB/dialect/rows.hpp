@@ -5,6 +5,8 @@
 
 #include "duckdb/common/types/value.hpp"
 #include "duckdb/common/types/vector.hpp"
+#include "duckdb/common/vector_operations/unary_executor.hpp"
+#include "duckdb/function/cast/default_casts.hpp"
 
 #include <optional>
 #include <string_view>
@@ -110,6 +112,26 @@ ScalarFunction EachWithNull(const char *name, vector<LogicalType> arguments, Log
 	                        [body](DataChunk &input, ExpressionState &state, Vector &result) { RunRows(input, result, body, true, &state); });
 	function.SetNullHandling(duckdb::FunctionNullHandling::SPECIAL_HANDLING);
 	return function;
+}
+
+// A cast of one value after the other. What a value fails with is the statement's error, or NULL under TRY_CAST.
+template <class FROM, class TO, class F>
+bool CastEach(Vector &source, Vector &result, idx_t count, duckdb::CastParameters &parameters, const F &convert) {
+	bool all_well = true;
+	duckdb::UnaryExecutor::ExecuteWithNulls<FROM, TO>(source, result, count, [&](FROM value, duckdb::ValidityMask &mask, idx_t row) -> TO {
+		try {
+			return convert(value);
+		} catch (const std::exception &error) {
+			if (!parameters.error_message) {
+				throw;
+			}
+			*parameters.error_message = duckdb::ErrorData(error).RawMessage();
+			all_well = false;
+			mask.SetInvalid(row);
+			return TO();
+		}
+	});
+	return all_well;
 }
 
 // Texts as characters: PostgreSQL counts those.

@@ -1,8 +1,10 @@
 // generate_series in FROM: the engine counts in bigint, whatever the bounds are.
-#include "binding.hpp"
+#include "open_type.hpp"
 #include "shapes.hpp"
 
+#include "duckdb/parser/expression/cast_expression.hpp"
 #include "duckdb/parser/expression/columnref_expression.hpp"
+#include "duckdb/parser/expression/constant_expression.hpp"
 #include "duckdb/parser/statement/select_statement.hpp"
 #include "duckdb/parser/tableref/subqueryref.hpp"
 #include "duckdb/parser/tableref/table_function_ref.hpp"
@@ -13,6 +15,21 @@ using namespace duckdb;
 
 // The name of the engine's series inside: that one is done.
 static constexpr const char *SERIES_DONE = "lbx_series";
+
+static bool IsWrittenAsNumeric(const ParsedExpression &bound) {
+	switch (bound.GetExpressionClass()) {
+	case ExpressionClass::CONSTANT: {
+		auto &type = bound.Cast<ConstantExpression>().value.type();
+		return type.IsNumeric() && !type.IsIntegral();
+	}
+	case ExpressionClass::CAST:
+		return StringUtil::Contains(bound.Cast<CastExpression>().cast_type.ToString(), "DECIMAL");
+	case ExpressionClass::FUNCTION:
+		return bound.Cast<FunctionExpression>().function_name == "lbx_numeric";
+	default:
+		return false;
+	}
+}
 
 // generate_series(1, 3) g -> (SELECT lbx_counted(generate_series, 1, 3) AS g FROM generate_series(1, 3)) g
 void ShapeSeries(unique_ptr<TableRef> &ref) {
@@ -25,6 +42,13 @@ void ShapeSeries(unique_ptr<TableRef> &ref) {
 		return;
 	}
 	auto name = ref->alias.empty() ? call.function_name : ref->alias;
+	// The engine's own counts in whole numbers alone.
+	if (std::any_of(call.children.begin(), call.children.end(), [](const Tree &bound) { return IsWrittenAsNumeric(*bound); })) {
+		source.function = Wrapped("unnest", make_uniq<FunctionExpression>("lbx_series", std::move(call.children)));
+		source.alias = name;
+		source.column_name_alias.resize(std::max<idx_t>(source.column_name_alias.size(), 1), name);
+		return;
+	}
 	vector<Tree> arguments;
 	arguments.push_back(make_uniq<ColumnRefExpression>("generate_series"));
 	for (auto &bound : call.children) {
@@ -74,6 +98,12 @@ static Bound Counted(FunctionBindExpressionInput &input) {
 
 static Bound Listed(FunctionBindExpressionInput &input) {
 	auto bounds = TypesOf(input.children, 0);
+	if (std::any_of(bounds.begin(), bounds.end(), [](const LogicalType &type) { return IsOpen(type) || type.id() == LogicalTypeId::DECIMAL; })) {
+		for (auto &child : input.children) {
+			child = CastTo(input.context, std::move(child), OpenType());
+		}
+		return OwnCall(input.context, "lbx_open_series", std::move(input.children));
+	}
 	auto list = EngineCall(input.context, "generate_series", std::move(input.children));
 	auto type = LogicalType::LIST(SeriesType(ListType::GetChildType(list->return_type), bounds));
 	return CastTo(input.context, std::move(list), type);

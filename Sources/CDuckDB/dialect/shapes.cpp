@@ -33,6 +33,11 @@ Tree Text(const string &text) {
 	return make_uniq<ConstantExpression>(Value(text));
 }
 
+FunctionExpression *CallOf(ParsedExpression &expression, const char *name) {
+	auto call = expression.GetExpressionClass() == ExpressionClass::FUNCTION ? &expression.Cast<FunctionExpression>() : nullptr;
+	return call && call->function_name == name ? call : nullptr;
+}
+
 const string *ConstantText(const ParsedExpression &expression) {
 	if (expression.GetExpressionClass() != ExpressionClass::CONSTANT) {
 		return nullptr;
@@ -125,6 +130,8 @@ void ShapeCall(FunctionExpression &call) {
 		auto known = zone ? ZoneNamed(*zone) : string();
 		if (!known.empty()) {
 			call.children[0] = Text(known);
+		} else if (auto minutes = zone ? FixedOffset(*zone) : std::nullopt) {
+			call.children[0] = make_uniq<CastExpression>(LogicalType::INTERVAL, Text(std::to_string(*minutes) + " minutes"));
 		} else if (!zone && call.children[0]->GetExpressionClass() != ExpressionClass::CAST) {
 			call.children[0] = Wrapped("lbx_zone", std::move(call.children[0]));
 		}

@@ -5,6 +5,7 @@
 #include "lbx_dialect.h"
 
 #include "duckdb/parser/expression/function_expression.hpp"
+#include "duckdb/parser/expression/type_expression.hpp"
 #include "duckdb/parser/expression/window_expression.hpp"
 #include "duckdb/parser/query_node/select_node.hpp"
 
@@ -15,6 +16,10 @@ using Tree = duckdb::unique_ptr<duckdb::ParsedExpression>;
 // f(expression), with the expression's alias.
 Tree Wrapped(const char *function, Tree expression);
 Tree Text(const string &text);
+// The call of a function of that name, or null.
+duckdb::FunctionExpression *CallOf(duckdb::ParsedExpression &expression, const char *name);
+// A type as it was written; null for one that is known already.
+const duckdb::TypeExpression *NamedType(const LogicalType &type);
 // The text of a constant, or null.
 const string *ConstantText(const duckdb::ParsedExpression &expression);
 
@@ -26,6 +31,16 @@ void ShapeAny(Tree &expression);
 void ShapeRows(Tree &expression);
 // (a, b) IN ((1, 2), (3, 4))
 void ShapeRowList(Tree &expression);
+// (a, b) = (SELECT x, y …) and its kin.
+void ShapeRowQuery(Tree &expression);
+// (a, b) IN (SELECT …) where false and unknown differ: the engine gives NULL as soon as any row has one, though it differs in another column.
+void ShapeRowMembership(Tree &expression);
+// Calls whose arguments PostgreSQL takes otherwise: VARIADIC, years before Christ, sets in arithmetic, rows of a table's type.
+void ShapeArguments(duckdb::FunctionExpression &call);
+// Aggregates and window functions as the engine runs them, once their children were visited: streams have their own.
+void ShapeOverRows(Tree &expression);
+// (SELECT item FROM source WHERE condition)
+Tree QueryOf(Tree item, duckdb::unique_ptr<duckdb::TableRef> source, Tree condition);
 // ROW(a, b) IS NULL: each of them is.
 void ShapeNullTest(Tree &expression);
 // Where NULLs stand in an aggregate's ORDER BY, the order of DISTINCT, arguments of rows that FILTER leaves out, texts beside moments.

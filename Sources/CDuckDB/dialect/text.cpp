@@ -3,6 +3,7 @@
 #include "rows.hpp"
 
 #include "duckdb/common/extension_type_info.hpp"
+#include "duckdb/parser/keyword_helper.hpp"
 #include "duckdb/planner/expression/bound_cast_expression.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 
@@ -196,6 +197,11 @@ static string Identifier(std::string_view text) {
 		is_plain = is_plain && (std::islower(static_cast<unsigned char>(letter)) || std::isdigit(static_cast<unsigned char>(letter)) || letter == '_');
 		result += letter == '"' ? "\"\"" : string(1, letter);
 	}
+	// The engine's grammar has no use for these of PostgreSQL's reserved words.
+	static const std::set<std::string_view> reserved = {"user",           "grant",        "session_user", "current_user",      "current_role", "current_catalog",
+	                                                    "current_schema", "current_date", "current_time", "current_timestamp", "localtime",    "localtimestamp"};
+	auto category = KeywordHelper::KeywordCategoryType(string(text));
+	is_plain = is_plain && !reserved.count(text) && (category == KeywordCategory::KEYWORD_NONE || category == KeywordCategory::KEYWORD_UNRESERVED);
 	return is_plain ? string(text) : result + "\"";
 }
 
@@ -212,6 +218,25 @@ static string Format(const Row &row) {
 		}
 		return value;
 	};
+	// n$, or 0 for the next argument.
+	auto placed = [&](idx_t &at) -> idx_t {
+		auto end = at;
+		auto position = number(end);
+		if (end == at || end == pattern.size() || pattern[end] != '$') {
+			return 0;
+		}
+		if (position == 0) {
+			fail("format specifies argument 0, but arguments are numbered from 1");
+		}
+		at = end + 1;
+		return position;
+	};
+	auto choose = [&](idx_t position) {
+		next = position ? position : next;
+		if (next >= row.Count()) {
+			fail("too few arguments for format()");
+		}
+	};
 	for (idx_t at = 0; at < pattern.size(); at++) {
 		if (pattern[at] != '%') {
 			result += pattern[at];
@@ -221,26 +246,21 @@ static string Format(const Row &row) {
 			result += '%';
 			continue;
 		}
-		auto begin = at;
-		auto position = number(at);
-		if (at > begin && at < pattern.size() && pattern[at] == '$') {
-			if (position == 0) {
-				fail("format specifies argument 0, but arguments are numbered from 1");
-			}
-			next = position;
-			at++;
-		} else {
-			at = begin;
-		}
+		auto position = placed(at);
 		bool is_left = at < pattern.size() && pattern[at] == '-';
 		at += is_left;
 		auto width = number(at);
+		if (at < pattern.size() && pattern[at] == '*') {
+			choose(placed(++at));
+			width = row.IsNull(next) ? 0 : std::clamp<int64_t>(Value(row.Copy(next)).GetValue<int32_t>(), -100000000, 100000000);
+			next++;
+			is_left = is_left || width < 0;
+			width = std::abs(width);
+		}
 		if (at >= pattern.size()) {
 			fail("unterminated format() type specifier");
 		}
-		if (next >= row.Count()) {
-			fail("too few arguments for format()");
-		}
+		choose(position);
 		bool is_null = row.IsNull(next);
 		string value = is_null ? string() : row.Copy(next);
 		next++;
@@ -275,6 +295,15 @@ static Bound BindOctets(FunctionBindExpressionInput &input) {
 	return OwnCall(input.context, "octet_length", Arguments(std::move(padded)));
 }
 
+// Arguments as PostgreSQL writes them for a client, where true is t, or as it casts them to text.
+template <bool IS_OUTPUT>
+static unique_ptr<FunctionData> BindWritten(ClientContext &context, ScalarFunction &function, vector<Bound> &arguments) {
+	for (auto &argument : arguments) {
+		argument = OwnCall(context, IS_OUTPUT ? "lbx_written" : "lbx_text", Arguments(std::move(argument)));
+	}
+	return BindTexts(context, function, arguments);
+}
+
 void AddText(Functions &functions) {
 	functions.Add(Each("initcap", {TEXT}, TEXT, Capitalised));
 	functions.Add(Each("to_hex", {INT4}, TEXT, [](const Row &row) { return Hexadecimal(static_cast<uint32_t>(row.Get<int32_t>(0))); }));
@@ -299,16 +328,16 @@ void AddText(Functions &functions) {
 	functions.Add(Each("rpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
 	functions.Add(Each("rpad", {TEXT, INT8, TEXT}, TEXT, [](const Row &row) { return Padded(row, false); }));
 	auto quote = Each("quote_literal", {LogicalType::ANY}, TEXT, [](const Row &row) { return Literal(row.Text(0)); });
-	quote.SetBindCallback(BindTexts);
+	quote.SetBindCallback(BindWritten<false>);
 	functions.Add(quote);
 	auto nullable = EachWithNull("quote_nullable", {LogicalType::ANY}, TEXT, [](const Row &row) { return row.IsNull(0) ? string("NULL") : Literal(row.Text(0)); });
-	nullable.SetBindCallback(BindTexts);
+	nullable.SetBindCallback(BindWritten<false>);
 	functions.Add(nullable);
 	auto format = EachWithNull("format", {TEXT}, TEXT, [](const Row &row) -> std::optional<string> {
 		return row.IsNull(0) ? std::optional<string>() : Format(row);
 	});
 	format.varargs = LogicalType::ANY;
-	format.SetBindCallback(BindTexts);
+	format.SetBindCallback(BindWritten<true>);
 	functions.Add(format);
 	for (auto name : {"length", "char_length", "character_length"}) {
 		functions.Replace(Each(name, {TEXT}, INT4, [](const Row &row) { return static_cast<int32_t>(CountCharacters(row.Text(0))); }));
@@ -326,13 +355,6 @@ void AddText(Functions &functions) {
 	for (auto name : {"length", "octet_length"}) {
 		functions.Replace(Each(name, {LogicalType::BLOB}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).size()); }));
 	}
-	functions.Add(Each("get_byte", {LogicalType::BLOB, INT8}, INT4, [](const Row &row) {
-		auto place = row.Get<int64_t>(1);
-		if (place < 0 || place >= static_cast<int64_t>(row.Text(0).size())) {
-			Fail(failures::INVALID_VALUE, "2202E", "index " + std::to_string(place) + " out of valid range, 0.." + std::to_string(static_cast<int64_t>(row.Text(0).size()) - 1));
-		}
-		return static_cast<int32_t>(static_cast<unsigned char>(row.Text(0)[place]));
-	}));
 	functions.Add(Each("lbx_escaped", {LogicalType::BLOB}, TEXT, Escaped));
 	functions.Macro(
 		"encode(b) AS system.main.encode(b), (b, f) AS CASE lower(f) WHEN 'hex' THEN lower(hex(b)) WHEN 'base64' THEN system.main.regexp_replace(to_base64(b), "

@@ -71,6 +71,13 @@ void AddTruncation(Functions &functions) {
 		truncation.SetBindExpressionCallback(BindTruncation);
 		functions.Replace(truncation);
 	}
+	// A time of day is the interval since midnight.
+	ScalarFunction clock("date_trunc", {TEXT, LogicalType::TIME}, LogicalType::INTERVAL, nullptr);
+	clock.SetBindExpressionCallback([](FunctionBindExpressionInput &input) {
+		input.children[1] = CastTo(input.context, std::move(input.children[1]), LogicalType::INTERVAL);
+		return EngineCall(input.context, "date_trunc", std::move(input.children));
+	});
+	functions.Add(clock);
 	// In the zone that the third argument names.
 	ScalarFunction zoned("date_trunc", {TEXT, LogicalType::TIMESTAMP_TZ, TEXT}, LogicalType::TIMESTAMP_TZ, nullptr);
 	zoned.SetBindExpressionCallback([](FunctionBindExpressionInput &input) {

@@ -478,6 +478,7 @@ void AddValues(Functions &functions) {
 	AddAny<Canonical<Array>>(functions, "jsonb_build_array", jsonb, 0, true);
 	AddAny<Gathered>(functions, "lbx_json_agg", json);
 	AddAny<GatheredPairs>(functions, "lbx_json_object_agg", json);
+	AddAny<Shown>(functions, "lbx_written", TEXT);
 	AddAny<Joined>(functions, "concat", LogicalType::VARCHAR, 1, true);
 	AddAny<JoinedWith>(functions, "concat_ws", LogicalType::VARCHAR, 1, true);
 	AddAny<JoinedArray>(functions, "lbx_joined", LogicalType::VARCHAR, 3);

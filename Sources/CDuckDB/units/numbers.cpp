@@ -8,6 +8,7 @@
 #include "../dialect/division.cpp"
 #include "../dialect/functions.cpp"
 #include "../dialect/install.cpp"
+#include "../dialect/moment_functions.cpp"
 #include "../dialect/number_casts.cpp"
 #include "../dialect/numbers.cpp"
 #include "../dialect/numeric.cpp"

@@ -1,4 +1,5 @@
-// One translation unit for numeric without a precision: reading DuckDB's headers takes ten times as long as compiling one of these files.
+// One translation unit for numeric without a precision, and for text search: reading DuckDB's headers takes ten times as long as compiling one of these files.
+#include "../dialect/fields.cpp"
 #include "../dialect/keyed_plans.cpp"
 #include "../dialect/natural.cpp"
 #include "../dialect/open_aggregates.cpp"
@@ -9,3 +10,8 @@
 #include "../dialect/open_numeric.cpp"
 #include "../dialect/open_operators.cpp"
 #include "../dialect/open_type.cpp"
+#include "../dialect/rounding.cpp"
+#include "../dialect/search_functions.cpp"
+#include "../dialect/search_matches.cpp"
+#include "../dialect/search_values.cpp"
+#include "../dialect/search_words.cpp"

@@ -1,10 +1,12 @@
 // One translation unit for the dialect: what reads and writes texts: reading DuckDB's headers takes ten times as long as compiling one of these files.
 #include "../dialect/bytea.cpp"
+#include "../dialect/bytes.cpp"
 #include "../dialect/format.cpp"
 #include "../dialect/format_number.cpp"
 #include "../dialect/format_parse.cpp"
 #include "../dialect/json.cpp"
 #include "../dialect/json_path.cpp"
+#include "../dialect/json_records.cpp"
 #include "../dialect/jsonb.cpp"
 #include "../dialect/jsonpath.cpp"
 #include "../dialect/jsonpath_functions.cpp"

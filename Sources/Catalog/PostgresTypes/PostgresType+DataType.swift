@@ -87,3 +87,8 @@ extension PostgresType {
         }
     }
 }
+
+extension DataType {
+    /// Types that are held as one text for each value, which the engine alone makes of other spellings.
+    package var isSpelledByEngine: Bool { if case .alias(let name, _) = self { ["inet", "cidr", "macaddr", "tsvector", "tsquery"].contains(name) } else { false } }
+}

@@ -56,6 +56,7 @@ public enum TypeModifier: Sendable, Hashable {
         case (.fixedLength(let length), .varchar): (1_042, Int32(length + 4))
         case (.precision(let digits), .timestamp): (1_114, Int32(digits))
         case (.precision(let digits), .timestampTZ): (1_184, Int32(digits))
+        case (.precision(let digits), .time): (1_083, Int32(digits))
         case (.digits(let precision, let scale), .varchar): (1_700, Int32(precision << 16 | scale & 0x7FF) + 4)
         default: nil
         }

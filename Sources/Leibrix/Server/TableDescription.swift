@@ -3,6 +3,7 @@ internal import Catalog
 internal import Columnar
 internal import Doorway
 internal import PostgresCatalog
+internal import SQLSyntax
 internal import Session
 
 struct TableDescription {
@@ -134,6 +135,17 @@ struct TableDescription {
         }
     }
 
+    /// The columns that an expression names, each once.
+    private func attributes(in sql: String, _ table: TableDefinition) -> [Int16] {
+        guard let text = try? SQLText(sql) else { return [] }
+        var numbers: [Int16] = []
+        for (token, next) in zip(text.tokens, text.tokens.dropFirst()) where next.kind != .leftParen {
+            guard let number = table.columns.first(where: { $0.name == text.name(token) })?.attributeNumber, !numbers.contains(number) else { continue }
+            numbers.append(number)
+        }
+        return numbers
+    }
+
     private func constraints(_ table: TableDefinition) -> [CatalogSnapshot.Constraint] {
         var constraints = table.keys.map { key in
             let words = key.kind == .primary ? "PRIMARY KEY" : key.nullsNotDistinct ? "UNIQUE NULLS NOT DISTINCT" : "UNIQUE"
@@ -146,7 +158,8 @@ struct TableDescription {
         }
         constraints += table.checks.map { check in
             var constraint = CatalogSnapshot.Constraint(
-                oid: check.id.rawValue, name: check.name, kind: .check, columns: [], definition: check.shownSQL + (check.isValidated ? "" : " NOT VALID"))
+                oid: check.id.rawValue, name: check.name, kind: .check, columns: places(attributes(in: check.sql, table), table),
+                definition: check.shownSQL + (check.isValidated ? "" : " NOT VALID"))
             constraint.isValidated = check.isValidated
             constraint.expression = check.sql
             return constraint

@@ -1,6 +1,7 @@
 // Casts of the types that carry PostgreSQL's names. Those that only change the name are DuckDB's own casts between the
 // representations; those below look names up in the current model.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 
@@ -10,8 +11,7 @@ struct CatalogCasts: Sendable {
 
     /// Casts by representation, with their cost where they may go unwritten.
     func plain(_ body: (DataType, DataType, Int64?) throws(LeibrixError) -> Void) throws(LeibrixError) {
-        // Those of addresses read and write their texts themselves (CDuckDB's `network.cpp`).
-        let texts = SystemType.texts.filter { !["inet", "cidr", "macaddr"].contains($0) }
+        let texts = SystemType.texts.filter { !DataType.alias($0, .varchar).isSpelledByEngine }
         for name in texts {
             let type = DataType.alias(name, .varchar)
             try body(type, .varchar, 1)
@@ -55,6 +55,8 @@ struct CatalogCasts: Sendable {
         } + vectors
     }
 
+    private static let searchConfigurations: [String: UInt32] = ["simple": 3_748, "english": 13_164]
+
     private typealias Lookup = @Sendable (PostgresModel, String) throws(LeibrixError) -> UInt32
 
     private static func lookup(_ type: String) -> Lookup {
@@ -67,6 +69,11 @@ struct CatalogCasts: Sendable {
         case "regproc", "regprocedure": { (model, text) throws(LeibrixError) in
                 guard let function = model.function(named: text) else { throw undefined("function", text, .undefinedFunction) }
                 return function.oid
+            }
+        case "regconfig":
+            { (_, text) throws(LeibrixError) in
+                guard let oid = searchConfigurations[try SQLName(text).name] else { throw undefined("text search configuration", text) }
+                return oid
             }
         case "regnamespace": { (model, text) throws(LeibrixError) in
                 let name = try SQLName(text).name
@@ -89,6 +96,7 @@ struct CatalogCasts: Sendable {
     /// nil: there is no such object, and PostgreSQL writes the number.
     private static func spelling(_ type: String) -> @Sendable (PostgresModel, UInt32) -> String? {
         switch type {
+        case "regconfig": { _, oid in searchConfigurations.first { $0.value == oid }?.key }
         case "regclass": { model, oid in model.relation(oid: oid)?.sqlName }
         case "regtype": { model, oid in
                 let name = TypeNames.sqlName(oid, modifier: nil, model)

@@ -33,6 +33,9 @@ struct ValueBinary {
             if column.type == .numeric { return NumericBinary.append(text: column.bytes(at: row), to: out) }
             if case .alias(let name, _) = column.type {
                 if name.lowercased() == "jsonb" { out.append(UInt8(1)) }
+                if name == "tsvector" || name == "tsquery" {
+                    throw LeibrixError(.notSupported, "\(name) has no binary form here", hint: "Ask for the column as text, or cast it to text.")
+                }
                 if ["inet", "cidr"].contains(name), let address = NetworkBinary(text: column.text(at: row)) { return address.append(isCIDR: name == "cidr", to: out) }
             }
             out.append(bytes: column.bytes(at: row))

@@ -135,7 +135,7 @@ extension PointPlanner {
     /// are the general way's, unless nothing is stored.
     private func assigned(_ expression: Expression, _ column: TableColumn, _ scope: ScalarScope) -> ScalarProgram? {
         // The engine's casts read addresses, and write them in the one form that is stored.
-        if case .alias(let name, _) = column.type, ["inet", "cidr", "macaddr"].contains(name) {
+        if column.type.isSpelledByEngine {
             guard case .constant(.null, _) = expression.kind else { return nil }
         }
         guard let program = ScalarProgram.bind(expression, in: scope, assignedTo: column.type) else { return nil }

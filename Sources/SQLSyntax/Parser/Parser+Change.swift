@@ -334,9 +334,14 @@ extension Parser {
         try expect("into")
         let target = try target(["using"])
         try expect("using")
-        let source = try expression(until: ["on"], "a relation")
+        var source = try expression(until: ["on"], "a relation")
         try expect("on")
-        let condition = try expression(until: ["when"], crossingCommas: true)
+        var condition = try expression(until: ["on", "when"], crossingCommas: true)
+        // The conditions before the last one are those of joins in the source.
+        while accept("on") {
+            source = source.lowerBound..<condition.upperBound
+            condition = try expression(until: ["on", "when"], crossingCommas: true)
+        }
         var clauses: [MergeStatement.Clause] = []
         while accept("when") { clauses.append(try mergeClause()) }
         guard !clauses.isEmpty else { throw unexpected(wanted: "WHEN") }

@@ -21,7 +21,7 @@ extension Rewriter {
     static let afterFunction: Set<String> = [
         "as", "where", "join", "left", "right", "inner", "cross", "full", "on", "order", "group", "limit", "union", "natural", "with",
         "tablesample", "window", "having", "except", "intersect", "offset", "fetch", "for", "using", "lateral", "positional", "asof",
-        "semi", "anti", "qualify",
+        "semi", "anti", "qualify", "returning",
     ]
     private static let beforeOperand: Set<String> = ["where", "and", "or", "not", "on", "when", "select", "then", "else", "having", "case"]
 
@@ -102,16 +102,7 @@ extension Rewriter {
 
     /// Whether the bracket around the token is that of CAST( or TRY_CAST(.
     private func isInCast(_ index: Int) -> Bool {
-        var depth = 0
-        for place in stride(from: index - 1, through: 0, by: -1) {
-            switch kind(place) {
-            case .rightParen: depth += 1
-            case .leftParen where depth > 0: depth -= 1
-            case .leftParen: return isWord(place - 1, "cast") || isWord(place - 1, "try_cast")
-            default: break
-            }
-        }
-        return false
+        enclosingBracket(index).map { isWord($0 - 1, "cast") || isWord($0 - 1, "try_cast") } ?? false
     }
 
     // MARK: xmin, tableoid

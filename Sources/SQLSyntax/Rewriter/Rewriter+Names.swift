@@ -129,10 +129,11 @@ extension Rewriter {
     private mutating func rewritePredicate(_ token: Token) -> Bool {
         switch text.bytes[token.start] | 0x20 {
         case 0x62: rewriteSymmetric()
-        case 0x63: rewriteRowCount()
         case 0x69, 0x6C: rewriteMatchOfArray()
         case 0x6E: rewriteMatchOfArray() || rewriteSymmetric() || rewriteSimilar()
         case 0x73: rewriteEmptySelect() || rewriteSimilar()
+        case 0x75: rewriteOrderOperator()
+        case 0x76: rewriteVariadic()
         default: false
         }
     }

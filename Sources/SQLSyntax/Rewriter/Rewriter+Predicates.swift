@@ -6,7 +6,6 @@
 //   x::varchar(3), CAST(x AS char(3))             -> x::lbx_varchar(3), which keeps the length
 //   x::float                                      -> x::lbx_float: double precision, where the engine's is single
 //   EXISTS (SELECT FROM t)                        -> EXISTS (SELECT 1 FROM t)
-//   count(t.*)                                    -> count(t): the engine would count all rows
 internal import Base
 
 extension Rewriter {
@@ -96,15 +95,6 @@ extension Rewriter {
     mutating func rewriteEmptySelect() -> Bool {
         guard isWord(index, "select"), isWord(index + 1, "from"), kind(index - 1) == .leftParen else { return false }
         swaps[index + 1] = "1 FROM"
-        return false
-    }
-
-    mutating func rewriteRowCount() -> Bool {
-        guard isWord(index, "count"), kind(index + 1) == .leftParen, token(at: index + 2).isName, kind(index + 3) == .dot, text.isSymbol(token(at: index + 4), "*"),
-            kind(index + 5) == .rightParen
-        else { return false }
-        swaps[index + 3] = ""
-        swaps[index + 4] = ""
         return false
     }
 }

@@ -77,6 +77,8 @@ struct Rewriter {
 
     private mutating func step(_ token: Token) throws(LeibrixError) {
         if let other = swaps[index] { return replace(index, index + 1, with: other) }
+        if token.isName, kind(index + 1) == .dot { rewriteWholeRow() }
+        if token.kind == .leftParen, isItemStart(index) { rewriteFields() }
         switch token.kind {
         case .leftParen where isWord(index + 1, "values"):
             nameValues()

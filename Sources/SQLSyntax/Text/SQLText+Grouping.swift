@@ -37,7 +37,7 @@ extension SQLText {
             let isEnd = token.kind == .end || token.kind == .semicolon || token.kind == .rightParen
                 || token.kind == .word && Self.wordsBehindGroups.contains(lowered(token))
             if depth == 0, isEnd || token.kind == .comma {
-                if let column = column(item) { grouping.columns.append(column) }
+                grouping.columns += [item, selected(item, before: from)].compactMap(column)
                 item = []
                 if isEnd { break } else { continue }
             }
@@ -47,6 +47,22 @@ extension SQLText {
             grouping.last = place
         }
         return grouping
+    }
+
+    /// The expression of the select list that GROUP BY 1 or GROUP BY alias stands for; empty for any other item.
+    private func selected(_ item: [Token], before from: Int) -> [Token] {
+        guard item.count == 1, let select = clause("select", before: from) else { return [] }
+        var depth = 0
+        let list = tokens[(select + 1)..<from].drop { isWord($0, "distinct") || isWord($0, "all") }.split { token in
+            depth += [.leftParen, .leftBracket].contains(token.kind) ? 1 : [.rightParen, .rightBracket].contains(token.kind) ? -1 : 0
+            return depth == 0 && token.kind == .comma
+        }
+        // Behind a star nobody knows the places.
+        for (place, entry) in list.map(Array.init).prefix(while: { !isSymbol($0[$0.count - 1], "*") }).enumerated() {
+            let isNamed = entry.count > 2 && isWord(entry[entry.count - 2], "as")
+            if Int(string(item[0])) == place + 1 || isNamed && name(entry[entry.count - 1]) == name(item[0]) { return isNamed ? entry.dropLast(2) : entry }
+        }
+        return []
     }
 
     /// name, relation.name or schema.relation.name.

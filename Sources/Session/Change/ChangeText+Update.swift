@@ -44,7 +44,7 @@ extension ChangeText {
         let whole = assigned[place] ?? [.text("\(alias).\(quoted(column.name))")]
         let changed: [TextPart]
         if column.type == .jsonb {
-            changed = Self.jsonb(whole, assignment.path[...], [.source(range)])
+            changed = try Self.jsonb(whole, assignment.path, [.source(range)])
         } else if case .list(let element) = column.type.base, assignment.path.count == 1 {
             changed = Self.list(whole, assignment.path[0], [.source(range)], element)
         } else {
@@ -73,13 +73,15 @@ extension ChangeText {
         return called("list_concat(list_concat(", before, ", ") + called("", items, "), ") + called("", behind, ")")
     }
 
-    /// What is missing on the way is made.
-    private static func jsonb(_ whole: [TextPart], _ path: ArraySlice<Assignment.Subscript>, _ value: [TextPart]) -> [TextPart] {
-        guard case .element(let key)? = path.first else { return value }
-        let inner = called("(", whole, " `-> (") + called("", [.source(key)], "))")
-        let part = path.count == 1 ? called("CAST((", value, ") AS jsonb)") : jsonb(inner, path.dropFirst(), value)
-        let place = called("[CAST((", [.source(key)], ") AS VARCHAR)], ")
-        return called("jsonb_set(coalesce(", whole, ", CAST('{}' AS jsonb)), ") + place + called("", part, ", true)")
+    private static func jsonb(_ whole: [TextPart], _ path: [Assignment.Subscript], _ value: [TextPart]) throws(LeibrixError) -> [TextPart] {
+        var call = called("lbx_jsonb_assigned(", whole, ", ") + called("CAST((", value, ") AS jsonb)")
+        for step in path {
+            guard case .element(let key) = step else {
+                throw LeibrixError(.typeMismatch, "jsonb subscript does not support slices", hint: "Name one key or place.", sqlState: "42804")
+            }
+            call += called(", CAST((", [.source(key)], ") AS VARCHAR)")
+        }
+        return call + [.text(")")]
     }
 
     private static func called(_ opens: String, _ parts: [TextPart], _ closes: String) -> [TextPart] { [.text(opens)] + parts + [.text(closes)] }

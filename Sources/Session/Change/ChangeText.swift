@@ -156,8 +156,7 @@ extension TableColumn {
         case (.length?, .varchar): "lbx_limit(CAST(("
         case (.fixedLength?, .varchar): "lbx_limit(rtrim(CAST(("
         case (.length?, .bit), (.fixedLength?, .bit): "lbx_bits(CAST(("
-        case (.precision?, .timestamp): "lbx_round(CAST(("
-        case (.precision?, .timestampTZ): "lbx_round_tz(CAST(("
+        case (.precision?, .timestamp), (.precision?, .timestampTZ), (.precision?, .time): "lbx_rounded(CAST(("
         case (.digits?, _): "lbx_digits(CAST(("
         default: "CAST(("
         }
@@ -171,8 +170,7 @@ extension TableColumn {
         case (.fixedLength(let length)?, .varchar): return cast + ", ' '), \(length), 'character')"
         case (.length(let length)?, .bit): return cast + ", \(length), false)"
         case (.fixedLength(let length)?, .bit): return cast + ", \(length), true)"
-        case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ):
-            return cast + ", \((0..<(6 - digits)).reduce(1) { unit, _ in unit * 10 }))"
+        case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ), (.precision(let digits)?, .time): return cast + ", \(digits))"
         case (.digits(let precision, let scale)?, _): return cast + ", \(precision), \(scale))"
         default: return cast
         }

@@ -60,6 +60,11 @@ private struct SimpleView {
         let items = tokens[1..<from]
         guard items.allSatisfy({ $0.isName || $0.kind == .comma || $0.kind == .dot || text.isSymbol($0, "*") }), !items.contains(where: { text.isWord($0, "distinct") })
         else { return nil }
+        // A column under another one's name would be written to that one.
+        for item in items.split(whereSeparator: { $0.kind == .comma }) {
+            let names = item.reversed().prefix { $0.kind != .dot }.filter { !text.isWord($0, "as") }
+            guard Set(names.map { text.name($0) }).count == 1 else { return nil }
+        }
         let behind = tokens[(from + 1)...]
         let filter = behind.firstIndex { text.isWord($0, "where") }
         let relation = tokens[(from + 1)..<(filter ?? tokens.endIndex)]

@@ -67,8 +67,7 @@ extension SQLSession {
         let readsDates = format.kind != .binary && derived.profile.dayOrder != .monthFirst && !table.isSource
         let given = places.map { place in
             let type = table.columns[place].type
-            let isNetwork = [.inet, .cidr, .macaddr].contains(type)
-            return isNetwork || readsDates && [.date, .timestamp, .timestampTZ].contains(type) ? DataType.varchar : type
+            return type.isSpelledByEngine || readsDates && [.date, .timestamp, .timestampTZ].contains(type) ? DataType.varchar : type
         }
         let plan = CopyInPlan(parsed: parsed, table: table, places: places, format: format, given: given)
         let columns = zip(places, given).map { ResultColumn(table.columns[$0].name, $1) }
@@ -319,6 +318,7 @@ extension TableColumn {
             return .string(trimmed)
         case (.precision(let digits), .timestamp(let micros)): return .timestamp(Self.rounded(micros, digits))
         case (.precision(let digits), .timestampTZ(let micros)): return .timestampTZ(Self.rounded(micros, digits))
+        case (.precision(let digits), .time(let micros)): return .time(Self.rounded(micros, digits))
         case (.digits(let precision, let scale), .string(let text)):
             guard let number = OpenNumeric(text).fitted(precision: precision, scale: scale) else { throw .numericOverflow(precision: precision, scale: scale) }
             return .string(number.text)
@@ -382,7 +382,9 @@ extension TableColumn {
 
     private static func rounded(_ micros: Int64, _ digits: Int) -> Int64 {
         let unit: Int64 = (0..<(6 - digits)).reduce(1) { unit, _ in unit * 10 }
-        let shifted = micros &+ unit / 2
-        return shifted &- ((shifted % unit) + unit) % unit
+        // Infinity stays what it is.
+        guard (.min + 2 * unit ... .max - unit).contains(micros) else { return micros }
+        let shifted = micros + unit / 2
+        return shifted - ((shifted % unit) + unit) % unit
     }
 }

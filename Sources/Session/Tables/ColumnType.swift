@@ -33,13 +33,13 @@ extension ColumnType {
         "jsonb": .jsonb, "oid": .bigInt, "tinyint": .tinyInt, "hugeint": .hugeInt, "uhugeint": .unsignedHugeInt, "utinyint": .unsignedTinyInt,
         "usmallint": .unsignedSmallInt, "uinteger": .unsignedInteger, "ubigint": .unsignedBigInt, "timestamp_s": .timestampSeconds,
         "timestamp_ms": .timestampMillis, "timestamp_ns": .timestampNanos,
-        "inet": .inet, "cidr": .cidr, "macaddr": .macaddr,
+        "inet": .inet, "cidr": .cidr, "macaddr": .macaddr, "tsvector": .alias("tsvector", .varchar), "tsquery": .alias("tsquery", .varchar),
     ]
     private static let serials: [String: DataType] = [
         "serial": .integer, "serial4": .integer, "bigserial": .bigInt, "serial8": .bigInt, "smallserial": .smallInt, "serial2": .smallInt,
     ]
     private static let refused: Set<String> = [
-        "money", "macaddr8", "xml", "point", "line", "lseg", "box", "path", "polygon", "circle", "tsvector", "tsquery",
+        "money", "macaddr8", "xml", "point", "line", "lseg", "box", "path", "polygon", "circle",
         "int4range", "int8range", "numrange", "tsrange", "tstzrange", "daterange", "pg_lsn", "hstore", "citext",
     ]
 
@@ -70,13 +70,14 @@ extension ColumnType {
         switch name.name {
         case "timestamp", "datetime": type = .timestamp
         case "timestamp with time zone", "timestamptz": type = .timestampTZ
-        case "time", "time with time zone", "timetz", "interval":
+        case "time": type = .time
+        case "time with time zone", "timetz", "interval":
             guard (name.modifiers.first ?? 6) == 6 else {
                 throw LeibrixError(
                     .notSupported, "\(name.name)(\(name.modifiers[0])) is not supported", hint: "Leave the precision out: all six digits are kept.",
                     position: name.position)
             }
-            return ColumnType(type: name.name == "interval" ? .interval : name.name == "time" ? .time : .timeTZ, modifier: nil)
+            return ColumnType(type: name.name == "interval" ? .interval : .timeTZ, modifier: nil)
         case let other where refused.contains(other):
             throw LeibrixError(
                 .notSupported, "type \"\(other)\" is not supported", hint: "Use text, numeric or another type that the engine has.", position: name.position)

@@ -17,14 +17,6 @@ enum TableFunctions {
         """,
         // As RowID has them: 17 bits of slot, counted from 1.
         "CREATE OR REPLACE MACRO lbx_ctid(r) AS '(' || (r >> 17) || ',' || ((r & 131071) + 1) || ')'",
-        """
-        CREATE OR REPLACE MACRO lbx_round(x, unit) AS make_timestamp( \
-        (epoch_us(x) + unit // 2) - (((epoch_us(x) + unit // 2) % unit) + unit) % unit)
-        """,
-        """
-        CREATE OR REPLACE MACRO lbx_round_tz(x, unit) AS to_timestamp(0) + to_microseconds( \
-        (epoch_us(x) + unit // 2) - (((epoch_us(x) + unit // 2) % unit) + unit) % unit)
-        """,
     ]
 
     /// How the engine says that a text is too long: recognised in `LeibrixError.inAssignment`.

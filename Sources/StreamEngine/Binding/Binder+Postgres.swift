@@ -20,6 +20,8 @@ extension Binder {
         if call.name == "date_trunc", call.arguments.count == 2, try bind(call.arguments[1]).type.isTimestamp { return try bindCall(plain, expression) }
         var arguments: [Scalar] = []
         for argument in call.arguments { arguments.append(try bind(argument)) }
+        // Of floating numbers both mean the same.
+        if ["sqrt", "ln", "log", "log10", "trunc"].contains(call.name), arguments.first?.type == .double { return try bindCall(plain, expression) }
         if let scalar = Self.postgres(call.name, arguments) { return scalar }
         throw Self.unsupported("the function \(call.name)()", expression)
     }

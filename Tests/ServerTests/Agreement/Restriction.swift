@@ -25,8 +25,7 @@ struct Restriction {
                 "greatest({int4}, {int4}, {int2})",
             ]),
         Restriction("the sum of constants that are cast to smallint is an integer", ["{int2} + {int2}"]),
-        Restriction("the difference of dates is a bigint", ["{date} - {date}"]),
-        Restriction("the result has another type", ["sign({float8})", "sign({numeric})", "{text}::varchar(2)", "ntile(3)"]),
+        Restriction("the result has another type", ["{text}::varchar(2)"]),
         Restriction("varchar is described as text without a length, behind RETURNING and as a parameter", ["column varchar", "column varchar(12)"]),
         Restriction("the column has another name", ["every({bool})"]),
     ]
@@ -34,10 +33,8 @@ struct Restriction {
     private static let numbers = [
         Restriction(
             "all rows have the scale of the expression, not each its own",
-            ["CASE WHEN {bool} THEN {numeric} ELSE {int4} END", "greatest({numeric}, {int4})", "round({numeric}, 1)", "trunc({numeric}, 1)", "coalesce({numeric}, 0)"]),
+            ["CASE WHEN {bool} THEN {numeric} ELSE {int4} END", "greatest({numeric}, {int4})", "coalesce({numeric}, 0)"]),
         Restriction("a constant has the scale of the first statement of its shape", ["{numeric}::text"]),
-        Restriction("what is no number is not refused", ["power({float8}, 2)"]),
-        Restriction("bits shifted out of an integer are an error", ["{int4} << 2"]),
     ]
 
     private static let moments = [
@@ -46,18 +43,12 @@ struct Restriction {
             [
                 "date infinity", "date -infinity", "date 0044-03-15 BC", "timestamp infinity", "timestamp -infinity", "timestamptz infinity", "timestamptz -infinity",
             ]),
-        Restriction("differences of timestamps with time zone follow the session's clock", ["{timestamptz} - {timestamptz}"]),
-        Restriction("a year of an interval has 365 days, not 365.25", ["extract(epoch from {interval})::float8"]),
         Restriction("not every interval's own text is read", ["{interval}::text::interval"]),
         Restriction("of equal intervals another is the greatest", ["max({interval})"]),
     ]
 
     private static let others = [
-        Restriction(
-            "rows compare as structures, where NULL is a value",
-            ["({date}, {date}) OVERLAPS ({date}, {date})", "({int4}, {int4}) < ({int4}, {int4})", "({int4}, {text}) = ({int4}, {text})"]),
-        Restriction("parts of a bytea are not there", ["substr({bytea}, 1, 1)"]),
-        Restriction("scalars in jsonb have elements", ["{jsonb} - 'a'", "{jsonb} -> 0"]),
+        Restriction("scalars in jsonb have elements", ["{jsonb} -> 0"]),
         Restriction("small numerics in jsonb are refused", ["jsonb_build_array({text}, {bool}, {numeric})"]),
     ]
 }

@@ -5,7 +5,10 @@ import Testing
 @Suite struct PostgresAgreementTests {
     /// Files in which nothing is this product's own.
     static let files =
-        ["tables_errors", "tables_views", "tables_ddl", "applications", "written_changes", "as_postgres", "programs", "kinds", "partitions", "numeric", "numeric_keys"]
+        [
+            "tables_errors", "tables_views", "tables_ddl", "applications", "written_changes", "as_postgres", "programs", "kinds", "partitions", "numeric", "numeric_keys",
+            "moments", "calls", "search",
+        ]
         .map {
             "tables/\($0).slt"
         }

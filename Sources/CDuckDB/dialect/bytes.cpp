@@ -1,0 +1,132 @@
+// Functions of bytea, and string_agg where the engine's own does not do: for bytea, and with a delimiter a row.
+#include "rows.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+namespace {
+
+// No bytea is as long as the bounds of this.
+int64_t CountIn(const Row &row, idx_t column) {
+	return std::clamp<int64_t>(row.Get<int64_t>(column), INT32_MIN, INT32_MAX);
+}
+
+// From the byte `start`, from 1; what lies before the first counts towards the length.
+string Section(std::string_view bytes, int64_t start, int64_t length = int64_t(1) << 40) {
+	if (length < 0) {
+		Fail(failures::INVALID_VALUE, "22011", "negative substring length not allowed");
+	}
+	auto first = std::clamp<int64_t>(start - 1, 0, bytes.size());
+	return string(bytes.substr(first, std::max<int64_t>(start - 1 + length - first, 0)));
+}
+
+// The second argument, as a place among the bytes or bits of the first.
+idx_t PlaceIn(const Row &row, int64_t a_byte) {
+	auto place = row.Get<int64_t>(1);
+	int64_t count = row.Text(0).size() * a_byte;
+	if (place < 0 || place >= count) {
+		Fail(failures::INVALID_VALUE, "2202E", "index " + std::to_string(place) + " out of valid range, 0.." + std::to_string(count - 1));
+	}
+	return place;
+}
+
+void AddPlaces(Functions &functions, const LogicalType &bytea) {
+	functions.Add(Each("get_byte", {bytea, INT8}, INT4, [](const Row &row) { return row.Text(0)[PlaceIn(row, 1)] & 0xFF; }));
+	functions.Add(
+		Each("set_byte", {bytea, INT8, INT4}, bytea, [](const Row &row) { return row.Copy(0).replace(PlaceIn(row, 1), 1, 1, static_cast<char>(row.Get<int32_t>(2))); }));
+	functions.Replace(Each("get_bit", {bytea, INT8}, INT4, [](const Row &row) { return row.Text(0)[PlaceIn(row, 8) / 8] >> PlaceIn(row, 8) % 8 & 1; }));
+	functions.Replace(Each("set_bit", {bytea, INT8, INT4}, bytea, [](const Row &row) {
+		auto bytes = row.Copy(0);
+		auto place = PlaceIn(row, 8);
+		if (row.Get<int32_t>(2) & ~1) {
+			Fail(failures::INVALID_OPTION, "22023", "new bit must be 0 or 1");
+		}
+		bytes[place / 8] = (bytes[place / 8] & ~(1 << place % 8)) | row.Get<int32_t>(2) << place % 8;
+		return bytes;
+	}));
+}
+
+// Every value with the delimiter before it, in the engine's memory; the first delimiter is left out in the end.
+struct Delimited {
+	data_ptr_t bytes;
+	idx_t size;
+	idx_t capacity;
+	idx_t first;
+
+	void Append(const void *more, idx_t count, ArenaAllocator &arena) {
+		if (!bytes || size + count > capacity) {
+			auto larger = 2 * (size + count) + 8;
+			bytes = bytes ? arena.Reallocate(bytes, capacity, larger) : arena.Allocate(larger);
+			capacity = larger;
+		}
+		memcpy(bytes + size, more, count);
+		size += count;
+	}
+};
+
+struct Delimiting {
+	static bool IgnoreNull() { return false; }
+	static void Initialize(Delimited &state) { state = {}; }
+	template <class A, class B, class STATE, class OP>
+	static void Operation(STATE &state, const A &value, const B &given, AggregateBinaryInput &data) {
+		if (data.left_mask.RowIsValid(data.lidx)) {
+			auto delimiter = data.right_mask.RowIsValid(data.ridx) ? given : string_t("");
+			state.first = state.bytes ? state.first : delimiter.GetSize();
+			state.Append(delimiter.GetData(), delimiter.GetSize(), data.input.allocator);
+			state.Append(value.GetData(), value.GetSize(), data.input.allocator);
+		}
+	}
+	template <class STATE, class OP>
+	static void Combine(const STATE &source, STATE &target, AggregateInputData &data) {
+		if (source.bytes) {
+			target.first = target.bytes ? target.first : source.first;
+			target.Append(source.bytes, source.size, data.allocator);
+		}
+	}
+	template <class T, class STATE>
+	static void Finalize(STATE &state, T &target, AggregateFinalizeData &data) {
+		if (!state.bytes) {
+			return data.ReturnNull();
+		}
+		target = StringVector::AddStringOrBlob(data.result, const_char_ptr_cast(state.bytes + state.first), state.size - state.first);
+	}
+};
+
+AggregateFunction DelimitedOf(const char *name, const LogicalType &type) {
+	auto function = AggregateFunction::BinaryAggregate<Delimited, string_t, string_t, string_t, Delimiting>(type, type, type);
+	function.name = name;
+	return function;
+}
+
+} // namespace
+
+void AddBytes(Functions &functions) {
+	const LogicalType bytea = LogicalType::BLOB;
+	for (auto name : {"substring", "substr"}) {
+		functions.Add(Each(name, {bytea, INT8}, bytea, [](const Row &row) { return Section(row.Text(0), CountIn(row, 1)); }));
+		functions.Add(Each(name, {bytea, INT8, INT8}, bytea, [](const Row &row) { return Section(row.Text(0), CountIn(row, 1), CountIn(row, 2)); }));
+	}
+	auto overlaid = [](const Row &row) {
+		int64_t start = CountIn(row, 2);
+		int64_t length = row.Count() > 3 ? CountIn(row, 3) : static_cast<int64_t>(row.Text(1).size());
+		return Section(row.Text(0), 1, start - 1) + row.Copy(1) + Section(row.Text(0), start + length);
+	};
+	functions.Add(Each("overlay", {bytea, bytea, INT8}, bytea, overlaid));
+	functions.Add(Each("overlay", {bytea, bytea, INT8, INT8}, bytea, overlaid));
+	functions.Add(Each("position", {bytea, bytea}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).find(row.Text(1)) + 1); }));
+	AddPlaces(functions, bytea);
+	functions.Add(DelimitedOf("lbx_string_agg", TEXT));
+	functions.Add(DelimitedOf("lbx_string_agg", bytea));
+	auto joined = DelimitedOf("string_agg", bytea);
+	functions.Overload(joined);
+	// With a constant as the delimiter the engine's own, for texts, would be the better match.
+	joined.arguments[1] = TEXT;
+	joined.SetBindCallback([](ClientContext &, AggregateFunction &function, vector<unique_ptr<Expression>> &) -> unique_ptr<FunctionData> {
+		function.arguments[1] = LogicalType::BLOB;
+		return nullptr;
+	});
+	functions.Overload(joined);
+}
+
+} // namespace lbx

@@ -1,0 +1,125 @@
+// Calls of functions that both PostgreSQL and the engine have, and whose arguments they take differently.
+#include "json.hpp"
+#include "shapes.hpp"
+
+#include "duckdb/parser/expression/list.hpp"
+#include "duckdb/parser/expression/type_expression.hpp"
+#include "duckdb/parser/tableref/basetableref.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+// The rewriter writes VARIADIC, which the engine's parser passes over, as an argument of this name.
+static constexpr const char *VARIADIC = "lbx_variadic";
+
+static void Spread(FunctionExpression &call) {
+	auto &name = call.function_name;
+	auto array = std::move(call.children.back());
+	call.children.pop_back();
+	array->ClearAlias();
+	if (array->GetExpressionType() == ExpressionType::ARRAY_CONSTRUCTOR) {
+		for (auto &element : array->Cast<OperatorExpression>().children) {
+			call.children.push_back(std::move(element));
+		}
+	} else if ((name == "concat" && call.children.empty()) || (name == "concat_ws" && call.children.size() == 1)) {
+		call.children.insert(call.children.begin(), std::move(array));
+		if (name == "concat") {
+			call.children.push_back(Text(""));
+		}
+		name = "array_to_string";
+	} else if (StringUtil::Contains(name, "_extract_path") && call.children.size() == 1) {
+		call.children[0] = make_uniq<CastExpression>(StringUtil::StartsWith(name, "jsonb") ? JsonbType() : LogicalType::JSON(), std::move(call.children[0]));
+		name = StringUtil::EndsWith(name, "_text") ? "`~>>" : "`~>";
+		call.children.push_back(std::move(array));
+	} else {
+		throw NotImplementedException("%s", "LBX-0002: VARIADIC of an array that is computed is not supported for " + name +
+		                                        "()\nWrite ARRAY[…], or the arguments one by one.");
+	}
+}
+
+// NULL::name is a row of the table of that name.
+static void ShapeRowType(Tree &argument) {
+	auto cast = argument->GetExpressionClass() == ExpressionClass::CAST ? &argument->Cast<CastExpression>() : nullptr;
+	auto named = cast && cast->child->Equals(ConstantExpression(Value())) ? NamedType(cast->cast_type) : nullptr;
+	if (named) {
+		auto table = make_uniq<BaseTableRef>();
+		table->schema_name = named->GetSchema();
+		table->table_name = named->GetTypeName();
+		table->alias = "lbx_typed";
+		argument = QueryOf(make_uniq<ColumnRefExpression>("lbx_typed"), std::move(table), make_uniq<ConstantExpression>(Value::BOOLEAN(false)));
+	}
+}
+
+// The engine's json_object begins with a key.
+static bool IsArray(const ParsedExpression &argument) {
+	auto text = ConstantText(argument);
+	bool is_cast = argument.GetExpressionClass() == ExpressionClass::CAST && StringUtil::EndsWith(argument.Cast<CastExpression>().cast_type.ToString(), "[]");
+	return is_cast || argument.GetExpressionType() == ExpressionType::ARRAY_CONSTRUCTOR || (text && StringUtil::StartsWith(*text, "{"));
+}
+
+// (jsonb_each(j)).*, which the rewriter writes as unnest(jsonb_each(j)): the engine takes no set of rows inside another.
+static void ShapePairs(vector<Tree> &arguments) {
+	for (string type : {"json", "jsonb"}) {
+		for (string form : {"", "_text"}) {
+			if (auto pairs = CallOf(*arguments[0], (type + "_each" + form).c_str())) {
+				pairs->function_name = "lbx_" + type + form + "_pairs";
+				arguments.push_back(make_uniq<ConstantExpression>(Value::INTEGER(2)));
+				arguments.back()->SetAlias("max_depth");
+			}
+		}
+	}
+}
+
+void ShapeArguments(FunctionExpression &call) {
+	auto &name = call.function_name;
+	auto &arguments = call.children;
+	if (arguments.empty()) {
+		return;
+	}
+	if (arguments.back()->GetAlias() == VARIADIC) {
+		Spread(call);
+	} else if ((name == "make_date" || name == "make_timestamp") && arguments.size() >= 3) {
+		arguments[0] = CallOf(*arguments[0], "lbx_year") ? std::move(arguments[0]) : Wrapped("lbx_year", std::move(arguments[0]));
+	} else if (StringUtil::Contains(name, "_populate_record")) {
+		ShapeRowType(arguments[0]);
+	} else if (name == "unnest" && arguments.size() == 1) {
+		ShapePairs(arguments);
+	} else if (name == "json_object" && (arguments.size() == 1 || IsArray(*arguments[0]) || CallOf(*arguments[0], "array_agg"))) {
+		name = "lbx_json_object";
+	} else if ((name.size() == 1 && strchr("+-*/%", name[0])) || (name == "||" && ConstantText(*arguments[0]))) {
+		// current_date + generate_series(0, 6) is seven rows.
+		for (auto &argument : arguments) {
+			argument = CallOf(*argument, "generate_series") ? Wrapped("unnest", std::move(argument)) : std::move(argument);
+		}
+	}
+}
+
+// The engine's own takes one delimiter for all rows, and gives NULL for a NULL.
+static void ShapeDelimiter(string &name, const vector<Tree> &arguments) {
+	if (name == "string_agg" && arguments.size() == 2 && (HasColumns(*arguments[1]) || arguments[1]->Equals(ConstantExpression(Value())))) {
+		name = "lbx_string_agg";
+	}
+}
+
+void ShapeOverRows(Tree &expression) {
+	if (auto call = CallOf(*expression, "string_agg")) {
+		ShapeDelimiter(call->function_name, call->children);
+	}
+	if (expression->GetExpressionClass() != ExpressionClass::WINDOW) {
+		return;
+	}
+	auto &call = expression->Cast<WindowExpression>();
+	ShapeDelimiter(call.function_name, call.children);
+	if (call.GetExpressionType() == ExpressionType::WINDOW_NTILE) {
+		expression = Wrapped("int4", std::move(expression));
+	} else if (call.default_expr && !call.children.empty()) {
+		// lag(x, 1, 0.5) has the type that x and its default have in common; the engine would round the default.
+		auto both = make_uniq<CaseExpression>();
+		both->case_checks.push_back({make_uniq<ConstantExpression>(Value::BOOLEAN(true)), std::move(call.children[0])});
+		both->else_expr = call.default_expr->Copy();
+		call.children[0] = std::move(both);
+	}
+}
+
+} // namespace lbx

@@ -1,0 +1,204 @@
+// The functions and operators of full text search.
+#include "search.hpp"
+
+#include "duckdb/common/vector_operations/unary_executor.hpp"
+#include "duckdb/function/cast/cast_function_set.hpp"
+#include "duckdb/main/config.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+namespace {
+
+const LogicalType TSVECTOR = Aliased(LogicalTypeId::VARCHAR, "tsvector");
+const LogicalType TSQUERY = Aliased(LogicalTypeId::VARCHAR, "tsquery");
+constexpr std::string_view DEFAULT_CONFIGURATION = "english";
+
+Document DocumentOf(std::string_view configuration, std::string_view text) {
+	Document document;
+	auto lexemes = Lexemes(configuration, text);
+	for (idx_t i = 0; i < lexemes.size(); i++) {
+		if (!lexemes[i].empty()) {
+			document.Add(lexemes[i], i + 1);
+		}
+	}
+	return document;
+}
+
+// The lexemes of a word's text, each with the word's weights.
+Search Chained(Search::Kind kind, std::string_view configuration, Search word) {
+	Search search;
+	for (auto &lexeme : Lexemes(configuration, word.lexeme)) {
+		word.lexeme = lexeme;
+		search = Search::Joined(kind, std::move(search), lexeme.empty() ? Search() : word);
+	}
+	search.before = search.behind = 0;
+	return search;
+}
+
+template <Search::Kind KIND>
+Search PlainSearch(std::string_view configuration, std::string_view text) {
+	return Chained(KIND, configuration, {Search::LEXEME, string(text)});
+}
+
+Search WrittenSearch(std::string_view configuration, std::string_view text) {
+	return Search::Read(text, [&](const Search &word) { return Chained(Search::PHRASE, configuration, word); });
+}
+
+// What people type: words, "phrases", or between two of them, and - before what must not be there.
+Search TypedSearch(std::string_view configuration, std::string_view text) {
+	static const string gaps = " \t\r\n!&|()<:";
+	Search any;
+	Search all;
+	bool has_operand = false;
+	int negations = 0;
+	for (size_t at = 0; (at = text.find_first_not_of(gaps, at)) != string::npos;) {
+		if (text[at] == '-') {
+			negations++;
+			at++;
+			continue;
+		}
+		bool is_quoted = text[at] == '"';
+		auto end = std::min(text.find_first_of(is_quoted ? "\"" : gaps + '"', at + 1), text.size());
+		string word(text.substr(at, end - at));
+		at = end + is_quoted;
+		has_operand = !(has_operand && negations == 0 && end < text.size() && StringUtil::CIEquals(word, "or"));
+		if (!has_operand) {
+			any = Search::Joined(Search::OR, std::move(any), std::exchange(all, Search()));
+			continue;
+		}
+		auto part = PlainSearch<Search::PHRASE>(configuration, word);
+		for (; negations > 0; negations--) {
+			part = Search::Negated(std::move(part));
+		}
+		all = Search::Joined(Search::AND, std::move(all), std::move(part));
+	}
+	return Search::Joined(Search::OR, std::move(any), std::move(all));
+}
+
+// f([configuration,] text)
+template <class F>
+void AddReader(Functions &functions, const char *name, const LogicalType &type, F read) {
+	for (auto &arguments : {vector<LogicalType>{TEXT}, vector<LogicalType>{LogicalType::ANY, TEXT}}) {
+		auto function =
+			Each(name, arguments, type, [read](const Row &row) { return read(row.Count() > 1 ? row.Text(0) : DEFAULT_CONFIGURATION, row.Text(row.Count() - 1)).Text(); });
+		function.SetBindCallback([](ClientContext &context, ScalarFunction &function, vector<unique_ptr<Expression>> &arguments) {
+			// PostgreSQL reads the strings in it, not its text.
+			if (StringUtil::StartsWith(StringUtil::Lower(arguments.back()->return_type.GetAlias()), "json")) {
+				Fail("LBX-0002", "0A000", function.name + " of JSON is not supported\nTake its texts out with ->>.");
+			}
+			return BindTexts(context, function, arguments);
+		});
+		functions.Add(function);
+	}
+}
+
+// ts_rank([weights,] tsvector, tsquery [, normalization])
+void RunRank(DataChunk &input, ExpressionState &state, Vector &result) {
+	idx_t first = input.data[0].GetType().id() == LogicalTypeId::LIST;
+	auto body = [&](const Row &row) {
+		std::array<float, 4> worth{0.1f, 0.2f, 0.4f, 1.0f};
+		auto given = first ? ListValue::GetChildren(input.GetValue(0, row.row)) : vector<Value>();
+		for (idx_t i = 0; first && i < worth.size(); i++) {
+			if (i >= given.size() || given[i].IsNull() || given[i].GetValue<float>() > 1) {
+				Fail(failures::INVALID_OPTION, "22023", "weight out of range\nGive four numbers of at most 1, for D, C, B and A.");
+			}
+			worth[i] = given[i].GetValue<float>() < 0 ? worth[i] : given[i].GetValue<float>();
+		}
+		return Rank(Document::Read(row.Text(first)), Search::Read(row.Text(first + 1)), worth, row.Count() > first + 2 ? row.Get<int32_t>(first + 2) : 0);
+	};
+	RunRows(input, result, body, false, &state);
+}
+
+// The second document's positions go on behind the first one's.
+string JoinedDocuments(const Row &row) {
+	auto document = Document::Read(row.Text(0));
+	int last = 0;
+	for (auto &entry : document.lexemes) {
+		last = entry.second.empty() ? last : std::max(last, entry.second.rbegin()->first);
+	}
+	for (auto &[lexeme, places] : Document::Read(row.Text(1)).lexemes) {
+		document.lexemes[lexeme];
+		for (auto [position, weight] : places) {
+			document.Add(lexeme, last + position, weight);
+		}
+	}
+	return document.Text();
+}
+
+void AddDocuments(Functions &functions) {
+	functions.Add(Each("lbx_join_tsvector", {TSVECTOR, TSVECTOR}, TSVECTOR, JoinedDocuments));
+	functions.Add(Each("setweight", {TSVECTOR, TEXT}, TSVECTOR, [](const Row &row) {
+		auto weight = row.Text(1).empty() ? string::npos : string("DCBA").find(StringUtil::CharacterToUpper(row.Text(1)[0]));
+		if (weight == string::npos) {
+			Fail(failures::INVALID_OPTION, "22023", "unrecognized weight: \"" + row.Copy(1) + "\"\nThere are A, B, C and D.");
+		}
+		auto document = Document::Read(row.Text(0));
+		for (auto &entry : document.lexemes) {
+			for (auto &place : entry.second) {
+				place.second = weight;
+			}
+		}
+		return document.Text();
+	}));
+	functions.Add(Each("strip", {TSVECTOR}, TSVECTOR, [](const Row &row) {
+		auto document = Document::Read(row.Text(0));
+		for (auto &entry : document.lexemes) {
+			entry.second.clear();
+		}
+		return document.Text();
+	}));
+	functions.Replace(Each("length", {TSVECTOR}, INT4, [](const Row &row) { return static_cast<int32_t>(Document::Read(row.Text(0)).lexemes.size()); }));
+	functions.Add(Each("tsvector_to_array", {TSVECTOR}, LogicalType::LIST(TEXT), [](const Row &row) {
+		vector<std::optional<string>> lexemes;
+		for (auto &entry : Document::Read(row.Text(0)).lexemes) {
+			lexemes.emplace_back(entry.first);
+		}
+		return TextList(lexemes);
+	}));
+}
+
+void AddSearchOperators(Functions &functions) {
+	const LogicalType boolean = LogicalType::BOOLEAN;
+	functions.Add(Each("@@", {TSVECTOR, TSQUERY}, boolean, [](const Row &row) { return Matches(Document::Read(row.Text(0)), Search::Read(row.Text(1))); }));
+	functions.Add(Each("@@", {TSQUERY, TSVECTOR}, boolean, [](const Row &row) { return Matches(Document::Read(row.Text(1)), Search::Read(row.Text(0))); }));
+	functions.Add(
+		Each("@@", {TEXT, TSQUERY}, boolean, [](const Row &row) { return Matches(DocumentOf(DEFAULT_CONFIGURATION, row.Text(0)), Search::Read(row.Text(1))); }));
+	functions.Add(Each("!!", {TSQUERY}, TSQUERY, [](const Row &row) { return Search::Negated(Search::Read(row.Text(0))).Text(); }));
+	for (auto entry : {std::make_pair("lbx_join_tsquery", Search::OR), std::make_pair("&&", Search::AND), std::make_pair("<->", Search::PHRASE)}) {
+		functions.Replace(Each(entry.first, {TSQUERY, TSQUERY}, TSQUERY,
+		                       [entry](const Row &row) { return Search::Joined(entry.second, Search::Read(row.Text(0)), Search::Read(row.Text(1))).Text(); }));
+	}
+}
+
+template <class T>
+void AddSearchType(ClientContext &context, const LogicalType &type) {
+	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
+	casts.RegisterCastFunction(type, TEXT, BoundCastInfo(DefaultCasts::ReinterpretCast));
+	casts.RegisterCastFunction(TEXT, type, BoundCastInfo([](Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+								   return CastEach<string_t, string_t>(source, result, count, parameters,
+		                                                               [&](string_t text) { return StringVector::AddString(result, T::Read(text.GetString()).Text()); });
+							   }));
+}
+
+} // namespace
+
+void AddSearch(ClientContext &context, Functions &functions) {
+	AddSearchType<Document>(context, TSVECTOR);
+	AddSearchType<Search>(context, TSQUERY);
+	AddReader(functions, "to_tsvector", TSVECTOR, DocumentOf);
+	AddReader(functions, "to_tsquery", TSQUERY, WrittenSearch);
+	AddReader(functions, "plainto_tsquery", TSQUERY, PlainSearch<Search::AND>);
+	AddReader(functions, "phraseto_tsquery", TSQUERY, PlainSearch<Search::PHRASE>);
+	AddReader(functions, "websearch_to_tsquery", TSQUERY, TypedSearch);
+	AddDocuments(functions);
+	AddSearchOperators(functions);
+	for (auto arguments : {vector<LogicalType>{TSVECTOR, TSQUERY}, vector<LogicalType>{LogicalType::LIST(LogicalType::DOUBLE), TSVECTOR, TSQUERY}}) {
+		functions.Add(ScalarFunction("ts_rank", arguments, LogicalType::FLOAT, RunRank));
+		arguments.push_back(INT4);
+		functions.Add(ScalarFunction("ts_rank", arguments, LogicalType::FLOAT, RunRank));
+	}
+}
+
+} // namespace lbx
