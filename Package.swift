@@ -178,6 +178,8 @@ let swiftSettings: [SwiftSetting] = [
     .unsafeFlags(headers.flatMap { ["-Xcc", $0] }),
     // Tests run with the checks of exclusive access.
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
+    // Backtraces need lines alone; following every variable through the optimiser takes its time.
+    .unsafeFlags(["-Xfrontend", "-gline-tables-only"], .when(configuration: .release)),
 ]
 /// Targets whose generic or small functions are compiled again for their users elsewhere: a door for its one service, say. It doubles what the
 /// compiler does for every user, so only what statements pass through a million times a second is here.
