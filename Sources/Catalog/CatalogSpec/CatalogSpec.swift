@@ -50,7 +50,8 @@ extension CatalogSpec {
         switch type {
         case .iceberg: return [("uri", true, false), ("catalog_name", false, false)] + rest + objectStore
         case .delta, .parquet: return [("uri", true, false)] + objectStore
-        case .postgres, .mysql, .starrocks: return server
+        case .postgres, .mysql: return server
+        case .starrocks: return server + [("flight_port", false, false)]
         case .flightsql: return [("uri", true, false), ("user", false, false), ("password", false, true), ("token", false, true)]
         }
     }
@@ -95,6 +96,9 @@ extension CatalogSpec {
     private func check() throws(LeibrixError) {
         if let port = options["port"], UInt16(port) == nil {
             throw LeibrixError(.invalidOption, "option \"port\" does not take '\(port)'", hint: "It takes 1 to 65535.")
+        }
+        if let port = options["flight_port"], UInt16(port) == nil {
+            throw LeibrixError(.invalidOption, "option \"flight_port\" does not take '\(port)'", hint: "It takes 1 to 65535, or 0 for none.")
         }
         if let style = options["url_style"], style != "path", style != "vhost" {
             throw LeibrixError(.invalidOption, "option \"url_style\" does not take '\(style)'", hint: "It takes 'path' or 'vhost'.")

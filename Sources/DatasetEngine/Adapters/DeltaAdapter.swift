@@ -45,7 +45,9 @@ struct DeltaAdapter: SourceAdapter {
         let versions = try SourceFiles.names(in: folder + "/_delta_log", suffix: ".json", connection).compactMap(Self.version)
         guard let newest = versions.max() else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         let version = try pinned.map { text throws(LeibrixError) in try Self.pinned(text, newest) } ?? newest
-        return SourcePoll(mark: "version \(version)", snapshotID: String(version), location: folder)
+        // A table that is deleted and written anew counts its versions from 0 again.
+        let commit = pinned == nil ? try SourceFiles.mark("\(folder)/_delta_log/\(padded(Int(version), 20)).json", connection) : ""
+        return SourcePoll(mark: "version \(version)|\(commit)", snapshotID: String(version), location: folder)
     }
 
     private static func pinned(_ text: String, _ newest: Int64) throws(LeibrixError) -> Int64 {
@@ -65,7 +67,7 @@ struct DeltaAdapter: SourceAdapter {
             let poll = try poll(table, pinned: nil, connection)
             var log = DeltaLog(folder: poll.location + "/_delta_log")
             try log.replay(to: Int64(poll.snapshotID ?? "0") ?? 0, connection)
-            return log.files.map { $0.name.contains("://") ? $0.name : "\(poll.location)/\($0.name)" }
+            return log.files.map { $0.location(in: poll.location) }
         }
     }
 
@@ -74,9 +76,12 @@ struct DeltaAdapter: SourceAdapter {
         var log = DeltaLog(folder: poll.location + "/_delta_log")
         try log.replay(to: version, connection)
         let scan = "delta_scan(\(SQLText.literal(poll.location)), version := \(version)"
+        let reader = DeltaReader(folder: poll.location, log, connection)
+        let hasVoid = log.schema.type?.hasVoid == true
+        let relation = (hasVoid ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
-            snapshotID: poll.snapshotID, mark: poll.mark, relation: scan + ")",
-            columns: try SourceAdapters.columns(of: scan + ")", connection), rowsTotalOrigin: "the table's log", origins: log.schema.origins)
+            snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
+            columns: try SourceAdapters.columns(of: relation, connection), rowsTotalOrigin: "the table's log", origins: log.schema.origins)
         let live = log.files.map { ($0, $0.readStatistics()) }
         table.files = live.map { file, statistics in Self.sourceFile(file, statistics, use.timeColumn.map(log.schema.stored)) }
         if catalog.tenant != TenantRecord.defaultName { try Self.requireOwn(table.files, below: poll.location) }
@@ -84,10 +89,19 @@ struct DeltaAdapter: SourceAdapter {
         table.hasDeletions = live.contains { $0.0.vector != nil }
         table.ranges = DeltaRanges(columns: table.columns, schema: log.schema).ranges(live)
         let partitions = DeltaPartitions(folder: poll.location, columns: table.columns, schema: log.schema, files: live)
-        guard !partitions.isEmpty else { return table }
-        table.partitions = try partitions.counted(connection)
-        // delta_scan looks partition values up by names that the log does not have them under.
-        if log.schema.isMapped { table.relation = partitions.relation(scan) }
+        if !partitions.isEmpty {
+            table.partitions = try partitions.counted(connection)
+            // delta_scan looks partition values up by names that the log does not have them under.
+            if log.schema.isMapped, !hasVoid { table.relation = partitions.relation(scan) }
+        }
+        guard let reader else { return table }
+        let files = Dictionary(zip(table.files.map(\.mark), live.map(\.0)), uniquingKeysWith: { first, _ in first })
+        let (whole, isByID) = (hasVoid ? nil : table.relation, log.schema.isMappedByID)
+        table.isReadByParts = true
+        table.hasExactParts = !isByID
+        table.part = { part throws(LeibrixError) in
+            try reader.relation(part.compactMap { files[$0.mark] }, scan: isByID || part.count == files.count ? whole : nil)
+        }
         return table
     }
 
@@ -95,6 +109,7 @@ struct DeltaAdapter: SourceAdapter {
     private static func sourceFile(_ file: DeltaFile, _ statistics: DeltaStatistics, _ timeColumn: String?) -> SourceFile {
         var found = SourceFile(uri: file.path, bytes: file.bytes, mark: "\(file.path)|\(file.vector?.text() ?? "")")
         found.rows = statistics.rows
+        found.age = file.modifiedMS ?? 0
         guard let timeColumn else { return found }
         if let value = file.partitionValues?[timeColumn] {
             // Written in the time zone of the writer's session.

@@ -8,6 +8,7 @@ struct DeltaFile: Sendable {
     /// As the log spells it: relative to the table's folder, with escapes.
     let path: String
     let bytes: Int64?
+    let modifiedMS: Int64?
     /// As the log has it; nil without one.
     let vector: JSON?
     let partitionValues: JSON?
@@ -18,6 +19,7 @@ struct DeltaFile: Sendable {
         guard let path = add["path"]?.string else { return nil }
         self.path = path
         bytes = add["size"]?.integer
+        modifiedMS = add["modificationTime"]?.integer
         vector = add["deletionVector"].flatMap { $0.isNull ? nil : $0 }
         partitionValues = add["partitionValues"] ?? add["partitionValues_parsed"]
         statistics = add["stats"]?.string ?? add["stats_parsed"].flatMap { $0.isNull ? nil : $0.text() }
@@ -31,11 +33,17 @@ struct DeltaFile: Sendable {
         return kind + place + (vector["offset"]?.integer.map { "@\($0)" } ?? "")
     }
 
-    /// The path as files are named: without escapes.
-    var name: String { Self.unescaped(path) }
+    /// The path as files are named: whole, and without escapes.
+    func location(in folder: String) -> String {
+        let name = Self.unescaped(path)
+        return name.hasPrefix("/") || name.hasPrefix("file:/") || name.contains("://") ? name : "\(folder)/\(name)"
+    }
+
+    /// An empty text is NULL, by the protocol.
+    func partitionValue(_ stored: String) -> JSON { partitionValues?[stored].flatMap { $0 == .string("") ? nil : $0 } ?? .null }
 
     private static func unescaped(_ path: String) -> String {
-        guard path.contains("%") else { return path }
+        guard path.utf8.contains(UInt8(ascii: "%")) else { return path }
         var bytes: [UInt8] = []
         var rest = Array(path.utf8)[...]
         while let byte = rest.popFirst() {

@@ -14,10 +14,12 @@ struct DeltaLog {
     let folder: String
     private var live: [String: DeltaFile] = [:]
     private(set) var schema = DeltaSchema()
+    private(set) var readerVersion: Int64 = 1
+    private(set) var readerFeatures: [String] = []
 
     init(folder: String) { self.folder = folder }
 
-    var files: [DeltaFile] { live.values.sorted { ($0.path, $0.vector?.text() ?? "") < ($1.path, $1.vector?.text() ?? "") } }
+    var files: [DeltaFile] { live.keys.sorted().compactMap { live[$0] } }
 
     mutating func replay(to version: Int64, _ connection: Connection) throws(LeibrixError) {
         var first: Int64 = 0
@@ -72,7 +74,7 @@ struct DeltaLog {
 
     private mutating func load(actions paths: [String], _ connection: Connection) throws(LeibrixError) {
         let relation = "read_parquet(\(SQLText.files(paths)), union_by_name = true)"
-        let kinds = try SourceAdapters.columns(of: relation, connection).map(\.name).filter { ["add", "metaData", "sidecar"].contains($0) }
+        let kinds = try SourceAdapters.columns(of: relation, connection).map(\.name).filter { ["add", "metaData", "protocol", "sidecar"].contains($0) }
         for kind in kinds {
             let name = SQLText.name(kind)
             for row in try connection.rows("SELECT to_json(\(name))::VARCHAR FROM \(relation) WHERE \(name) IS NOT NULL") {
@@ -83,13 +85,16 @@ struct DeltaLog {
     }
 
     private mutating func apply(lines text: String) throws(LeibrixError) {
-        for line in text.split(separator: "\n") { try apply(JSON.parse(String(line))) }
+        for line in text.utf8.split(separator: UInt8(ascii: "\n")) { try apply(JSON.parse(utf8: Array(line))) }
     }
 
     private mutating func apply(_ action: JSON) throws(LeibrixError) {
         if let remove = action["remove"], !remove.isNull { live[DeltaFile.key(remove)] = nil }
         if let path = action["sidecar"]?["path"]?.string { sidecars.append(path) }
         if let metadata = action["metaData"], let text = metadata["schemaString"]?.string { schema = try DeltaSchema(text, metadata) }
+        if let needs = action["protocol"], let version = needs["minReaderVersion"]?.integer {
+            (readerVersion, readerFeatures) = (version, needs["readerFeatures"]?.all(\.string) ?? [])
+        }
         if let add = action["add"], let file = DeltaFile(add) { live[DeltaFile.key(add)] = file }
     }
 }

@@ -15,14 +15,13 @@ struct DeltaPartitions {
 
     init(folder: String, columns: [ColumnDefinition], schema: DeltaSchema, files: [(DeltaFile, DeltaStatistics)]) {
         self.columns = columns
-        partitions = columns.filter(schema.isPartition)
+        partitions = columns.filter { schema.isPartition($0.name) }
         areRowsKnown = files.allSatisfy { $0.1.rows != nil }
-        let names = files.map { file, _ in JSON.string(file.name.contains("://") ? file.name : "\(folder)/\(file.name)") }
+        let names = files.map { file, _ in JSON.string(file.location(in: folder)) }
         var lists = [SQLText.unnested(names, "VARCHAR", Self.path), SQLText.unnested(files.map { .optional($0.1.rows) }, "BIGINT", "rows")]
         for (place, column) in partitions.enumerated() {
             let stored = schema.stored(column.name)
-            // An empty text is NULL, by the protocol.
-            let values = files.map { file, _ in file.partitionValues?[stored].flatMap { $0 == .string("") ? nil : $0 } ?? .null }
+            let values = files.map { file, _ in file.partitionValue(stored) }
             lists.append(SQLText.unnested(values, "VARCHAR", "p\(place)"))
         }
         log = "SELECT " + lists.joined(separator: ", ")
@@ -67,12 +66,12 @@ struct DeltaRanges {
         guard files.allSatisfy({ $0.1.rowsInFile != nil }) else { return [:] }
         let places = Dictionary(columns.enumerated().map { (schema.stored($1.name), $0) }, uniquingKeysWith: { first, _ in first })
         let types = columns.map(\.type)
-        let constants = columns.indices.filter { schema.isPartition(columns[$0]) }
+        let constants = columns.indices.filter { schema.isPartition(columns[$0].name) }
         var ranges = [SourceRange](repeating: SourceRange(), count: columns.count)
         for (file, statistics) in files {
             var parts = statistics.parts(places, types)
             for place in constants {
-                let value = file.partitionValues?[schema.stored(columns[place].name)]?.string.flatMap { $0.isEmpty ? nil : $0 }
+                let value = file.partitionValue(schema.stored(columns[place].name)).string
                 let bound = value.flatMap { ColumnBound($0, types[place]) }
                 parts[place] = .init(rows: parts[place].rows, nulls: value == nil ? parts[place].rows : 0, min: bound, max: bound)
             }

@@ -11,13 +11,20 @@ struct DeltaSchema: Sendable {
     /// Names of the columns that lie in the log alone.
     private(set) var partitionColumns: [String] = []
     let isMapped: Bool
+    /// Files know their columns by field ids, whatever names they have there.
+    private(set) var isMappedByID = false
+    /// Of a row; nil where some column's is not known here.
+    private(set) var type: DeltaType?
 
     init() { isMapped = false }
 
     init(_ text: String, _ metadata: JSON) throws(LeibrixError) {
         isMapped = ["name", "id"].contains(metadata["configuration"]?["delta.columnMapping.mode"]?.string)
         partitionColumns = (metadata["partitionColumns"]?.array ?? []).compactMap(\.string)
-        for field in try JSON.parse(text)["fields"]?.array ?? [] {
+        isMappedByID = metadata["configuration"]?["delta.columnMapping.mode"]?.string == "id"
+        let document = try JSON.parse(text)
+        type = DeltaType.make(document, isMapped: isMapped)
+        for field in document["fields"]?.array ?? [] {
             guard let name = field["name"]?.string else { continue }
             let folded = ColumnDefinition.folded(name)
             stored[folded] = name
@@ -30,9 +37,9 @@ struct DeltaSchema: Sendable {
     /// The name that a column has in the data files and in their statistics.
     func stored(_ name: String) -> String { stored[ColumnDefinition.folded(name)] ?? name }
 
-    func isPartition(_ column: ColumnDefinition) -> Bool { partitionColumns.contains { ColumnDefinition.folded($0) == column.foldedName } }
+    func isPartition(_ name: String) -> Bool { partitionColumns.contains { ColumnDefinition.folded($0) == ColumnDefinition.folded(name) } }
 
-    private static func physicalName(_ field: JSON) -> String? { field["metadata"]?["delta.columnMapping.physicalName"]?.string }
+    static func physicalName(_ field: JSON) -> String? { field["metadata"]?["delta.columnMapping.physicalName"]?.string }
 
     private static func inner(_ type: JSON?) -> String {
         guard let type, type.string == nil else { return "" }

@@ -53,14 +53,14 @@ struct FlightAdapter: SourceAdapter {
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation, columns: try SourceAdapters.columns(of: relation, connection), sharedMark: poll.mark)
     }
 
-    func fetched(_ table: SourceTable, _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable {
+    func fetched(_ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable {
         var table = table
         table.relation = try read("SELECT * FROM \(poll.location)", connection)
         return table
     }
 
     /// Runs a query at the server. Returns the temporary table that has its rows, for as long as the connection lasts.
-    private func read(_ query: String, _ connection: Connection) throws(LeibrixError) -> String {
+    func read(_ query: String, _ connection: Connection) throws(LeibrixError) -> String {
         let table = "__lbx_flight_\(String(Random.integer(UInt64.self), radix: 16))"
         var options = [(name: "uri", value: catalog["uri"] ?? "")]
         if let user = catalog["user"] { options += [("username", user), ("password", catalog["password"] ?? "")] }

@@ -82,8 +82,7 @@ struct IcebergManifests {
             columns: try SourceAdapters.columns(of: footprints?.extract.call("iceberg_scan", where: "false") ?? relation, connection),
             rowsTotalOrigin: "the snapshot's manifests")
         if let footprints {
-            // What cannot be read apart is read whole.
-            table.part = { files in (try? footprints.part(files.map(\.uri), connection)) ?? relation }
+            table.part = { files throws(LeibrixError) in try footprints.part(files.map(\.uri), connection) }
         }
         let (data, deletes) = try files(connection)
         table.files = data
@@ -117,7 +116,7 @@ struct IcebergManifests {
     private func files(_ connection: Connection) throws(LeibrixError) -> (data: [SourceFile], deletes: [String]) {
         let rows = try connection.rows(
             """
-            SELECT manifest_content, file_path, file_format, record_count FROM \(entries)
+            SELECT manifest_content, file_path, file_format, record_count, manifest_sequence_number FROM \(entries)
             WHERE status <> 'DELETED'
             """)
         var data: [SourceFile] = []
@@ -126,7 +125,7 @@ struct IcebergManifests {
             guard let content = row[0].text, let path = row[1].text, let count = row[3].int64 else { continue }
             if content == "DATA" {
                 let format = row[2].text?.lowercased() ?? "parquet"
-                data.append(SourceFile(uri: path, format: format, rows: count, mark: "\(path)|\(count)"))
+                data.append(SourceFile(uri: path, format: format, rows: count, mark: "\(path)|\(count)", age: row[4].int64 ?? 0))
             } else {
                 deletes.append("\(path)|\(count)")
             }

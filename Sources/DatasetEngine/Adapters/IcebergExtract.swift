@@ -53,7 +53,7 @@ struct IcebergExtract: Sendable {
         var members = (metadata.members ?? []).filter { !history.contains($0.name) }
         let own = (snapshot.members ?? []).map { $0.name == "manifest-list" ? JSON.Member($0.name, .string(path + ".avro")) : $0 }
         members += [JSON.Member("current-snapshot-id", snapshot["snapshot-id"] ?? .null), JSON.Member("snapshots", .array([.object(own)]))]
-        try Files.replace(path + ".metadata.json", with: Array(JSON.object(members).text().utf8))
+        try SourceFiles.write(Array(JSON.object(members).text().utf8), to: path + ".metadata.json")
         return path + ".metadata.json"
     }
 }
@@ -76,7 +76,7 @@ struct IcebergFootprints {
         try connection.execute(
             """
             CREATE TABLE IF NOT EXISTS \(Self.files) (manifest VARCHAR, status VARCHAR, manifest_content VARCHAR, content VARCHAR, file_path VARCHAR,
-              file_format VARCHAR, record_count BIGINT);
+              file_format VARCHAR, record_count BIGINT, manifest_sequence_number BIGINT);
             CREATE TABLE IF NOT EXISTS \(Self.values) ("schema" BIGINT, status VARCHAR, file_path VARCHAR, column_name VARCHAR, lower_bound VARCHAR,
               upper_bound VARCHAR, column_size BIGINT, value_count BIGINT, null_value_count BIGINT);
             CREATE OR REPLACE TEMPORARY TABLE __lbx_iceberg_wanted AS SELECT manifest_path AS manifest FROM \(extract.list)
@@ -90,7 +90,7 @@ struct IcebergFootprints {
             let condition = "manifest_path IN (\(missing.map(SQLText.literal).joined(separator: ", ")))"
             try connection.execute(
                 """
-                INSERT INTO \(Self.files) SELECT manifest_path, status, manifest_content, content, file_path, file_format, record_count
+                INSERT INTO \(Self.files) SELECT manifest_path, status, manifest_content, content, file_path, file_format, record_count, manifest_sequence_number
                 FROM \(try extract.call("iceberg_metadata", where: condition))
                 """)
         }

@@ -14,10 +14,18 @@ enum IcebergSchema {
         return origins
     }
 
-    /// Names of the columns by their ids.
-    static func names(_ metadata: JSON, snapshot: String?) -> [Int64: String] {
-        let named = fields(metadata, snapshot: snapshot).compactMap { field in field["id"]?.integer.flatMap { id in field["name"]?.string.map { (id, $0) } } }
-        return Dictionary(named, uniquingKeysWith: { first, _ in first })
+    /// Columns, and fields of structures behind the names of what they are in, by their ids.
+    static func paths(_ metadata: JSON, snapshot: String?) -> [Int64: [String]] {
+        var paths: [Int64: [String]] = [:]
+        func add(_ fields: [JSON], below parent: [String]) {
+            for field in fields {
+                guard let id = field["id"]?.integer, let name = field["name"]?.string else { continue }
+                paths[id] = parent + [name]
+                add(field["type"]?["fields"]?.array ?? [], below: parent + [name])
+            }
+        }
+        add(fields(metadata, snapshot: snapshot), below: [])
+        return paths
     }
 
     /// Of the schema that columns are called by.

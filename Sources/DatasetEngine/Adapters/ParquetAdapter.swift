@@ -64,7 +64,7 @@ struct ParquetAdapter: SourceAdapter {
         }
         return found.map { path, status in
             SourceFile(
-                uri: path, bytes: Int64(status.size), mark: "\(path)|\(status.size)|\(status.modifiedNanos)|\(status.inode)")
+                uri: path, bytes: Int64(status.size), mark: "\(path)|\(status.size)|\(status.modifiedNanos)|\(status.inode)", age: status.modifiedNanos)
         }
     }
 
@@ -83,7 +83,7 @@ struct ParquetAdapter: SourceAdapter {
                 "SELECT filename, size, epoch_us(last_modified) FROM read_blob(\(SQLText.files(found))) ORDER BY filename")
             return rows.compactMap { row in
                 guard let uri = row[0].text, let size = row[1].int64 else { return nil }
-                return SourceFile(uri: uri, bytes: size, mark: "\(uri)|\(size)|\(row[2].int64 ?? 0)")
+                return SourceFile(uri: uri, bytes: size, mark: "\(uri)|\(size)|\(row[2].int64 ?? 0)", age: row[2].int64 ?? 0)
             }
         }
         return []
@@ -99,22 +99,27 @@ struct ParquetAdapter: SourceAdapter {
         let footers = try ParquetFooters(files, connection)
         try footers.fill(&files, timeColumn: use.timeColumn)
         let rows = files.reduce(Int64(0)) { $0 + ($1.rows ?? 0) }
-        let folders = Set(paths.flatMap { Self.partitions($0.dropFirst(root.count)) })
-        let options = (paths.count > 1 ? ", union_by_name = true" : "") + ", hive_partitioning = \(!folders.isEmpty)"
-        let relation = "read_parquet(\(SQLText.files(paths))\(options))"
-        let columns = try SourceAdapters.columns(of: relation, connection)
-        // Some of the files alone have the table's columns only where each of them does.
-        let haveSameColumns = try footers.haveSameColumns(files.count)
-        let isUniform = haveSameColumns && folders.isEmpty && columns.allSatisfy { ColumnBound.isStated(for: $0.type) }
-        let time = columns.first { $0.foldedName == use.timeColumn.map(ColumnDefinition.folded) }
-        if let time, ![.date, .timestamp, .timestampTZ].contains(time.type) { for index in files.indices { files[index].times = nil } }
-        var table = SourceTable(
-            snapshotID: poll.snapshotID, mark: poll.mark, relation: relation, columns: columns, files: files, rowsTotal: rows,
-            rowsTotalOrigin: "the files' footers",
+        // A file of each schema and of each folder tells all columns and their types.
+        var seen: Set<[Substring]> = []
+        let examples = paths.filter { seen.insert([$0[..<($0.utf8.lastIndex(of: UInt8(ascii: "/")) ?? $0.startIndex)], footers.forms[$0]?.schema[...] ?? ""]).inserted }
+        let rootLength = root.count
+        let folders = Set(examples.flatMap { Self.partitions($0.dropFirst(rootLength)) })
+        let isUniform = Set(footers.forms.values.map(\.schema)).count == 1
+        let open = { (paths: [String]) in "read_parquet(\(SQLText.files(paths)), union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty))" }
+        // Columns can be had without a copy, unless it is the schema that needs one.
+        var columns = (try? SourceAdapters.columns(of: open(examples), connection)) ?? []
+        if columns.isEmpty { columns = try SourceAdapters.columns(of: open(footers.readable(examples)), connection) }
+        if let time = columns.first(where: { $0.foldedName == use.timeColumn.map(ColumnDefinition.folded) }),
+            folders.contains(time.foldedName) || ![.date, .timestamp, .timestampTZ].contains(time.type)
+        {
+            for index in files.indices { files[index].times = nil }
+        }
+        let reader = ParquetReader(footers: footers, columns: columns, folders: folders, isUniform: isUniform)
+        return SourceTable(
+            snapshotID: poll.snapshotID, mark: poll.mark, relation: reader.empty, columns: columns, files: files,
+            part: { files throws(LeibrixError) in try reader.relation(files.map(\.uri)) }, isReadByParts: true, rowsTotal: rows, rowsTotalOrigin: "the files' footers",
             // Of a column that a folder names, the files do not know the values.
             ranges: try footers.ranges(columns.filter { !folders.contains($0.foldedName) }, rowsTotal: rows))
-        if isUniform { table.part = { "read_parquet(\(SQLText.files($0.map(\.uri)))\(options))" } }
-        return table
     }
 
     /// Columns that the folders of a path name.
@@ -122,5 +127,30 @@ struct ParquetAdapter: SourceAdapter {
         path.split(separator: "/").dropLast().compactMap { folder in
             folder.firstIndex(of: "=").map { ColumnDefinition.folded(String(folder[..<$0])) }
         }
+    }
+}
+
+/// Reads some files of a table with the columns and types that all of them have together.
+private struct ParquetReader: Sendable {
+    let footers: ParquetFooters
+    let columns: [ColumnDefinition]
+    /// Folded names of the columns that folders name.
+    let folders: Set<String>
+    let isUniform: Bool
+
+    var empty: String { "(SELECT \(columns.map { "NULL::\($0.type) AS \(SQLText.name($0.name))" }.joined(separator: ", ")) WHERE false)" }
+
+    func relation(_ paths: [String]) throws(LeibrixError) -> String {
+        guard !isUniform, paths.count < footers.forms.count else { return try scan(paths, isUniform: isUniform) }
+        // Each schema goes to the table's types in one step: through a type between them, values might be rounded.
+        let groups = Dictionary(grouping: paths) { footers.forms[$0]?.schema ?? "" }.sorted { $0.key < $1.key }
+        let scans = try groups.map { group throws(LeibrixError) in "(\(empty) UNION ALL BY NAME FROM \(try scan(group.value, isUniform: true)))" }
+        return "(\(scans.joined(separator: " UNION ALL ")))"
+    }
+
+    private func scan(_ paths: [String], isUniform: Bool) throws(LeibrixError) -> String {
+        let types = columns.filter { folders.contains($0.foldedName) }.map { "\(SQLText.name($0.name)): \(SQLText.literal("\($0.type)"))" }
+        let hive = types.isEmpty || paths.count == footers.forms.count ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
+        return "read_parquet(\(SQLText.files(try footers.readable(paths))), union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty)\(hive))"
     }
 }

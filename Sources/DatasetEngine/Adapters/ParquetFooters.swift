@@ -6,47 +6,85 @@ internal import DuckDBKit
 
 /// The footers of some files, as a temporary table of the connection. The instance keeps what it has read: a file is another one when its mark is.
 struct ParquetFooters {
+    /// How a file is written.
+    struct Form {
+        /// Equal for files of the same columns and types.
+        var schema: String
+        var needsRewrite: Bool
+        /// Lists or maps whose inner levels have other names than the format gives them today.
+        var hasLegacyLists: Bool
+    }
+
     private static let table = "temp.main.__lbx_footers"
+    private static let wanted = "temp.main.__lbx_wanted"
     private static let known = "memory.main.__lbx_known_footers"
+    private static let knownForms = "memory.main.__lbx_known_forms"
 
     private let connection: Connection
+    /// By path.
+    private(set) var forms: [String: Form] = [:]
 
     init(_ files: [SourceFile], _ connection: Connection) throws(LeibrixError) {
         self.connection = connection
         try connection.execute(
             """
             CREATE TABLE IF NOT EXISTS \(Self.known) (mark VARCHAR, file_name VARCHAR, column_id BIGINT, "column" VARCHAR, "rows" BIGINT, nulls BIGINT,
-              low VARCHAR, high VARCHAR, is_cut BOOLEAN, size BIGINT);
-            CREATE OR REPLACE TEMPORARY TABLE __lbx_wanted AS
-            SELECT unnest(\(SQLText.list(files.map(\.uri)))) AS file_name, unnest(\(SQLText.list(files.map(\.mark)))) AS mark
+              low VARCHAR, high VARCHAR, is_cut BOOLEAN, size BIGINT, needs_rewrite BOOLEAN);
+            CREATE TABLE IF NOT EXISTS \(Self.knownForms) (mark VARCHAR, "schema" VARCHAR, needs_rewrite BOOLEAN, has_legacy_lists BOOLEAN);
+            CREATE OR REPLACE TEMPORARY TABLE __lbx_wanted AS SELECT \(SQLText.unnested(files.map(\.uri), "file_name")), \(SQLText.unnested(files.map(\.mark), "mark"))
             """)
-        let missing = try connection.rows("SELECT file_name FROM temp.main.__lbx_wanted ANTI JOIN \(Self.known) USING (mark)").compactMap { $0[0].text }
+        let missing = try connection.rows("SELECT file_name FROM \(Self.wanted) ANTI JOIN \(Self.knownForms) USING (mark)").compactMap { $0[0].text }
         if !missing.isEmpty { try read(missing) }
-        try connection.execute(
-            "CREATE OR REPLACE TEMPORARY TABLE __lbx_footers AS SELECT k.* FROM \(Self.known) k SEMI JOIN temp.main.__lbx_wanted w USING (mark)")
+        try connection.execute("CREATE OR REPLACE TEMPORARY TABLE __lbx_footers AS SELECT k.* FROM \(Self.known) k SEMI JOIN \(Self.wanted) w USING (mark)")
+        for row in try connection.rows("SELECT file_name, \"schema\", needs_rewrite, has_legacy_lists FROM \(Self.wanted) JOIN \(Self.knownForms) USING (mark)") {
+            forms[row[0].text ?? ""] = Form(schema: row[1].text ?? "", needsRewrite: row[2] == .boolean(true), hasLegacyLists: row[3] == .boolean(true))
+        }
         if let count = try connection.rows("SELECT count(*) FROM \(Self.known)").first?.first?.int64, count > DatasetLimits.footerRowsMax {
-            try connection.execute("DROP TABLE \(Self.known)")
+            try connection.execute("DROP TABLE \(Self.known); DROP TABLE \(Self.knownForms)")
         }
     }
 
-    /// Nested columns go by a path with commas; the first column of a row group stands for its rows.
+    /// The files, with copies in the place of those that DuckDB does not read as they are.
+    func readable(_ paths: [String]) throws(LeibrixError) -> [String] {
+        try paths.map { path throws(LeibrixError) in forms[path]?.needsRewrite == true ? try ParquetRewrite.copy(path, connection) : path }
+    }
+
+    /// Of a file that has a map without values DuckDB does not even show the footer, nor say which file it is: halving finds it.
     private func read(_ paths: [String]) throws(LeibrixError) {
-        try refuseWideDecimals(paths)
+        do throws(LeibrixError) {
+            try read(paths, original: nil)
+        } catch  where error.message.contains("MAP_KEY_VALUE") {
+            guard paths.count > 1 else { return try read([ParquetRewrite.copy(paths[0], connection)], original: paths[0]) }
+            try read(Array(paths[..<(paths.count / 2)]))
+            try read(Array(paths[(paths.count / 2)...]))
+        }
+    }
+
+    /// Nested columns go by a path with commas; the first column of a row group stands for its rows. `original`: of the one file, which is a copy.
+    private func read(_ paths: [String], original: String?) throws(LeibrixError) {
+        let joined = "m JOIN \(Self.wanted) w ON w.file_name = \(original.map(SQLText.literal) ?? "m.file_name")"
+        try connection.execute("CREATE OR REPLACE TEMPORARY TABLE __lbx_schemas AS FROM parquet_schema(\(SQLText.files(paths)))")
+        try refuseWideDecimals()
         try connection.execute(
             """
             INSERT INTO \(Self.known)
-            SELECT mark, m.file_name, column_id, path_in_schema, row_group_num_rows, stats_null_count, stats_min_value, stats_max_value,
-              NOT coalesce(min_is_exact AND max_is_exact, strlen(stats_min_value) < 32 AND strlen(stats_max_value) < 32), total_uncompressed_size
-            FROM parquet_metadata(\(SQLText.files(paths))) m JOIN temp.main.__lbx_wanted w ON w.file_name = m.file_name
-            WHERE column_id = 0 OR NOT contains(path_in_schema, ', ')
+            SELECT mark, w.file_name, column_id, path_in_schema, row_group_num_rows, stats_null_count, stats_min_value, stats_max_value,
+              NOT coalesce(min_is_exact AND max_is_exact, strlen(stats_min_value) < 32 AND strlen(stats_max_value) < 32), total_uncompressed_size,
+              \(ParquetRewrite.condition)
+            FROM parquet_metadata(\(SQLText.files(paths))) \(joined) WHERE column_id = 0 OR NOT contains(path_in_schema, ', ') OR \(ParquetRewrite.condition);
+            INSERT INTO \(Self.knownForms)
+            SELECT mark, sum(hash(concat_ws('|', column_id, name, type, repetition_type, num_children, converted_type, logical_type, duckdb_type)))::VARCHAR,
+              \(original != nil) OR mark IN (SELECT mark FROM \(Self.known) WHERE needs_rewrite),
+              bool_or(column_id > 0 AND repetition_type = 'REPEATED' AND name NOT IN ('list', 'key_value'))
+            FROM temp.main.__lbx_schemas \(joined) GROUP BY mark
             """)
     }
 
     /// DuckDB reads decimals of more than 38 digits as DOUBLE, and wrongly unless they lie in whole words.
-    private func refuseWideDecimals(_ paths: [String]) throws(LeibrixError) {
+    private func refuseWideDecimals() throws(LeibrixError) {
         let rows = try connection.rows(
             """
-            SELECT file_name, name, "precision" FROM parquet_schema(\(SQLText.files(paths)))
+            SELECT file_name, name, "precision" FROM temp.main.__lbx_schemas
             WHERE converted_type = 'DECIMAL' AND "precision" > 38 AND (type <> 'FIXED_LEN_BYTE_ARRAY' OR type_length::INTEGER % 8 <> 0) LIMIT 1
             """)
         guard let found = rows.first else { return }
@@ -69,14 +107,6 @@ struct ParquetFooters {
             files[index].mayHaveNullTimes = found.nulls
             files[index].times = found.nulls ? nil : found.times
         }
-    }
-
-    /// Whether each of so many files has the columns of the others. One without rows tells nothing.
-    func haveSameColumns(_ count: Int) throws(LeibrixError) -> Bool {
-        let row = try connection.rows(
-            "SELECT count(*), count(DISTINCT c) FROM (SELECT list_sort(list(DISTINCT \"column\")) AS c FROM \(Self.table) GROUP BY file_name)"
-        ).first
-        return row?[0].int64 == Int64(count) && row?[1].int64 == 1
     }
 
     func ranges(_ columns: [ColumnDefinition], rowsTotal: Int64) throws(LeibrixError) -> [String: SourceRange] {

@@ -23,20 +23,27 @@ private struct MySQLColumn {
 
 extension ServerAdapter {
     /// A table is marked by the time of its last change, in whole seconds: while that is now, another change may still get the same.
-    /// Views have none, and MySQL 8 remembers it for a day unless information_schema_stats_expiry is 0: then nothing tells.
-    func mysqlPoll(_ schema: String, _ name: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
-        let rows = try remote(
+    /// Views and some engines have none (InnoDB only until the first change), and MySQL 8 remembers it for a day unless information_schema_stats_expiry
+    /// is 0: then nothing tells. By each table's place.
+    func mysqlPolls(_ tables: [(schema: String, name: String)], _ connection: Connection) throws(LeibrixError) -> [Int64: SourcePoll] {
+        // Only with both names as constants does the server open no other table.
+        let queries = tables.enumerated().map { place, table in
             """
-            SELECT concat_ws('/', t.TABLE_TYPE, t.UPDATE_TIME, t.CREATE_TIME) AS mark, t.TABLE_TYPE = 'VIEW' AS is_view,
-              coalesce(t.UPDATE_TIME >= NOW() - INTERVAL 2 SECOND, 0) AS is_fresh, concat(NOW(6)) AS now
-            FROM information_schema.TABLES t WHERE t.TABLE_SCHEMA = \(SQLText.literal(schema)) AND t.TABLE_NAME = \(SQLText.literal(name))
-            """, connection)
-        guard let row = rows.first else { return nil }
+            SELECT concat_ws('/', t.TABLE_TYPE, t.UPDATE_TIME, t.CREATE_TIME) AS mark,
+              t.TABLE_TYPE = 'VIEW' OR (t.UPDATE_TIME IS NULL AND (coalesce(t.ENGINE, '') <> 'InnoDB' OR t.CREATE_OPTIONS LIKE '%partitioned%')) AS is_blind,
+              coalesce(t.UPDATE_TIME >= NOW() - INTERVAL 2 SECOND, 0) AS is_fresh, concat(NOW(6)) AS now, \(place) AS place
+            FROM information_schema.TABLES t WHERE t.TABLE_SCHEMA = \(SQLText.literal(table.schema)) AND t.TABLE_NAME = \(SQLText.literal(table.name))
+            """
+        }
         let expiry = try serverSettings(connection)["information_schema_stats_expiry"] ?? "0"
-        let isBlind = row[1].int64 == 1 || expiry != "0"
-        let (base, isSettled) = ("utc/\(row[0].text ?? "")", row[2].int64 != 1)
-        let mark = isSettled && !isBlind ? base : "\(base)/\(row[3].text ?? "")"
-        return SourcePoll(mark: mark, location: base, isCertain: !isBlind, isSettled: isSettled)
+        var polls: [Int64: SourcePoll] = [:]
+        for row in try remote(queries.joined(separator: " UNION ALL "), connection) {
+            let isBlind = row[1].int64 == 1 || expiry != "0"
+            let (base, isSettled) = ("utc/\(row[0].text ?? "")", row[2].int64 != 1)
+            let mark = isSettled && !isBlind ? base : "\(base)/\(row[3].text ?? "")"
+            polls[row[4].int64 ?? 0] = SourcePoll(mark: mark, location: base, isCertain: !isBlind, isSettled: isSettled)
+        }
+        return polls
     }
 
     private func serverSettings(_ connection: Connection) throws(LeibrixError) -> [String: String] {

@@ -54,27 +54,32 @@ private struct NumberFacts {
 }
 
 extension ServerAdapter {
-    /// Files, sizes and counters of the table and all its partitions and children. A view, or a replica, has none that tell: then the
-    /// position of the write-ahead log, which moves with any change; and what lies on another server has nothing at all.
-    func postgresPoll(_ schema: String, _ name: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+    /// Files, sizes, columns and counters of each table and all its partitions and children, by its place. A view, a replica, or a server that does not count has
+    /// none that tell: then the position of the write-ahead log, which moves with any change. What is unlogged or lies on another server has nothing at all.
+    func postgresPolls(_ tables: [(schema: String, name: String)], _ connection: Connection) throws(LeibrixError) -> [Int64: SourcePoll] {
+        let asked = tables.enumerated().map { "(\($0), \(SQLText.literal($1.schema))::name, \(SQLText.literal($1.name))::name)" }
         let rows = try remote(
             """
-            WITH RECURSIVE t(oid, kind) AS (
-              SELECT c.oid, c.relkind FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-              WHERE n.nspname = \(SQLText.literal(schema)) AND c.relname = \(SQLText.literal(name)) AND c.relkind IN ('r', 'p', 'm', 'v', 'f')
-              UNION SELECT c.oid, c.relkind FROM t JOIN pg_inherits i ON i.inhparent = t.oid JOIN pg_class c ON c.oid = i.inhrelid),
+            WITH RECURSIVE t(place, oid, kind) AS (
+              SELECT a.place, c.oid, c.relkind FROM (VALUES \(asked.joined(separator: ", "))) a(place, space, name)
+              JOIN pg_namespace n ON n.nspname = a.space JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = a.name AND c.relkind IN ('r', 'p', 'm', 'v', 'f')
+              UNION SELECT t.place, c.oid, c.relkind FROM t JOIN pg_inherits i ON i.inhparent = t.oid JOIN pg_class c ON c.oid = i.inhrelid),
             m AS (
-              SELECT string_agg(concat_ws('/', pg_relation_filenode(t.oid), pg_relation_size(t.oid), s.n_tup_ins, s.n_tup_upd, s.n_tup_del), ',' ORDER BY t.oid) AS mark,
-                bool_or(kind = 'v') AS has_view, bool_or(kind = 'f') OR (bool_or(kind = 'v') AND EXISTS (SELECT 1 FROM pg_foreign_table)) AS is_far
-              FROM t LEFT JOIN pg_stat_all_tables s ON s.relid = t.oid)
-            SELECT mark::text AS mark, (has_view OR is_far OR pg_is_in_recovery())::boolean AS is_blind,
-              CASE WHEN is_far THEN clock_timestamp()::text WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text
-                WHEN has_view THEN pg_current_wal_lsn()::text END AS place
-            FROM m WHERE has_view IS NOT NULL
+              SELECT place, string_agg(concat_ws('/', pg_relation_filenode(t.oid), pg_relation_size(t.oid), s.n_tup_ins, s.n_tup_upd, s.n_tup_del,
+                  (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = t.oid)), ',' ORDER BY t.oid) AS mark,
+                bool_or(kind = 'v') OR NOT current_setting('track_counts')::boolean AS is_uncounted, bool_or(kind = 'f') AS is_far
+              FROM t LEFT JOIN pg_stat_all_tables s ON s.relid = t.oid GROUP BY place)
+            SELECT place::bigint AS place, mark::text AS mark, (is_uncounted OR is_far OR pg_is_in_recovery())::boolean AS is_blind,
+              CASE WHEN is_far OR is_uncounted AND EXISTS (SELECT 1 FROM pg_class WHERE relkind = 'f' OR relpersistence = 'u') THEN clock_timestamp()::text
+                WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text WHEN is_uncounted THEN pg_current_wal_lsn()::text END AS log
+            FROM m
             """, connection)
-        guard let row = rows.first else { return nil }
-        let isBlind = row[1] == .boolean(true)
-        return SourcePoll(mark: "typed/\(row[0].text ?? "")" + (isBlind ? "/\(row[2].text ?? "")" : ""), isCertain: !isBlind)
+        var polls: [Int64: SourcePoll] = [:]
+        for row in rows {
+            let isBlind = row[2] == .boolean(true)
+            polls[row[0].int64 ?? 0] = SourcePoll(mark: "typed/\(row[1].text ?? "")" + (isBlind ? "/\(row[3].text ?? "")" : ""), isCertain: !isBlind)
+        }
+        return polls
     }
 
     func describePostgres(

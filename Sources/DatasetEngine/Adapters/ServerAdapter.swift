@@ -13,6 +13,9 @@ struct ServerAdapter: SourceAdapter {
 
     let catalog: CatalogSpec
     let dialect: Dialect
+    /// nil where rows are never read by Arrow Flight SQL.
+    var flightDriverDirectory: String?
+    var flightPort: String?
 
     var extensions: [String] { [dialect == .postgres ? "postgres_scanner" : "mysql_scanner"] }
     var readsInTransaction: Bool { true }
@@ -80,12 +83,17 @@ struct ServerAdapter: SourceAdapter {
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
-        let (schema, name) = parts(table)
-        guard var found = try dialect == .postgres ? postgresPoll(schema, name, connection) : mysqlPoll(schema, name, connection) else {
-            throw try SourceAdapters.noTable(table, catalog, tables(connection))
-        }
-        found.snapshotID = MarkHash.of([found.mark])
+        guard let found = try poll(all: [table], connection)[0] else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         return found
+    }
+
+    func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?] {
+        let found = try dialect == .postgres ? postgresPolls(tables.map(parts), connection) : mysqlPolls(tables.map(parts), connection)
+        return tables.indices.map { place in
+            guard var poll = found[Int64(place)] else { return nil }
+            poll.snapshotID = MarkHash.of([poll.mark])
+            return poll
+        }
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {

@@ -10,8 +10,18 @@ enum SourceAdapters {
         case .iceberg: (catalog["uri"] ?? "").hasPrefix("http") ? RESTAdapter(catalog: catalog) : IcebergAdapter(catalog: catalog)
         case .delta: DeltaAdapter(catalog: catalog)
         case .postgres: ServerAdapter(catalog: catalog, dialect: .postgres)
+        case .starrocks where catalog.tenant == TenantRecord.defaultName:
+            ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)
         case .mysql, .starrocks: ServerAdapter(catalog: catalog, dialect: .mysql)
         case .flightsql: FlightAdapter(catalog: catalog, extensionDirectory: configuration.extensionDirectory)
+        }
+    }
+
+    /// Whether asking for many tables takes hardly longer than for one. Over HTTP each is a request, and those are better made side by side.
+    static func pollsTogether(_ catalog: CatalogSpec) -> Bool {
+        switch catalog.type {
+        case .postgres, .mysql, .starrocks, .flightsql: true
+        case .parquet, .iceberg, .delta: isLocal(path(catalog["warehouse"] ?? "/")) && isLocal(path(catalog["uri"] ?? ""))
         }
     }
 

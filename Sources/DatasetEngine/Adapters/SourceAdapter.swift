@@ -15,10 +15,14 @@ protocol SourceAdapter: Sendable {
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]]
     /// What the source says now, as cheaply as it can. Throws `undefinedSourceTable`, `sourceUnavailable`.
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll
+    /// The same of many tables at their newest; nil for one that is to be asked alone.
+    func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?]
     /// One snapshot in full.
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable
+    /// The adapter for a load, once the source has said how it can be read. Asked before the load's transaction, which a question that fails would end.
+    func negotiated(_ connection: Connection) -> any SourceAdapter
     /// The same table, ready to be read more than once. Asked for before its rows are.
-    func fetched(_ table: SourceTable, _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable
+    func fetched(_ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable
     /// The error with what only the source can tell of it: a column's name, for instance.
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError
     /// Survey and load must share one transaction to see one snapshot.
@@ -33,7 +37,9 @@ protocol SourceAdapter: Sendable {
 
 extension SourceAdapter {
     var needsOwnInstance: Bool { false }
-    func fetched(_ table: SourceTable, _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable { table }
+    func negotiated(_ connection: Connection) -> any SourceAdapter { self }
+    func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?] { tables.map { try? poll($0, pinned: nil, connection) } }
+    func fetched(_ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable { table }
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError { error }
 }
 
@@ -82,6 +88,8 @@ struct SourceFile: Sendable, Equatable {
     var mayHaveNullTimes = true
     /// Changes when the file's content does.
     var mark: String
+    /// Larger for files that came later, as far as the source tells.
+    var age: Int64 = 0
 }
 
 /// One table at one snapshot.
@@ -94,7 +102,11 @@ struct SourceTable: Sendable {
     /// Empty when the source has no files to speak of.
     var files: [SourceFile] = []
     /// As `relation`, of some of the files; nil where they cannot be read apart.
-    var part: (@Sendable ([SourceFile]) -> String)?
+    var part: (@Sendable ([SourceFile]) throws(LeibrixError) -> String)?
+    /// How files are read depends on what is in them: `part` is asked for all of them too, and `relation` only has the columns.
+    var isReadByParts = false
+    /// The part of all files of some ages has no rows of others.
+    var hasExactParts = true
     /// Rows of the snapshot by the source's own metadata; nil where it cannot tell exactly.
     var rowsTotal: Int64?
     /// Where `rowsTotal` comes from, as the reason of a failed validation says it.
@@ -146,6 +158,12 @@ struct ColumnOrigin: Sendable, Equatable {
 }
 
 extension SourceTable {
+    /// The FROM item of all rows.
+    func whole() throws(LeibrixError) -> String {
+        guard isReadByParts, let part else { return relation }
+        return try part(files)
+    }
+
     /// What of the source these columns of the rows of `range` come from; nil for the rows without a time.
     func mark(of range: TimeRange?, isWhole: Bool, columns: [ColumnDefinition]) -> String {
         let ids = origins.isEmpty ? [] : columns.map { origins[$0.foldedName]?.id ?? "" }

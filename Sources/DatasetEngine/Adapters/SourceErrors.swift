@@ -17,23 +17,25 @@ extension LeibrixError {
         guard code == .io, !message.contains(dataDirectory) else { return error }
         let isUnsupported = message.contains("nsupported")
         error.code = isUnsupported ? .notSupported : .sourceUnavailable
-        error.hint = error.hint ?? (isUnsupported ? nil : "Epochs that are READY keep serving; the source is asked again by itself.")
+        error.hint =
+            error.hint
+            ?? (isUnsupported ? "Write the table without it, or load a copy that is." : "Epochs that are READY keep serving; the source is asked again by itself.")
         return error
     }
 
     /// DuckDB names neither file nor column when it meets an encoding that it does not read. `files` is asked for such an error alone.
     func namingFile(_ connection: Connection, _ files: () throws(LeibrixError) -> [String]) -> LeibrixError {
-        guard message.contains("BYTE_STREAM_SPLIT"), let paths = try? files(), !paths.isEmpty,
+        guard message.contains("BYTE_STREAM_SPLIT") || message.contains("codec"), let paths = try? files(), !paths.isEmpty,
             let found = try? connection.rows(
                 """
-                SELECT file_name, path_in_schema, type FROM parquet_metadata(\(SQLText.files(paths)))
-                WHERE contains(encodings, 'BYTE_STREAM_SPLIT') AND type NOT IN ('FLOAT', 'DOUBLE') LIMIT 1
+                SELECT file_name, path_in_schema, type, encodings, compression FROM parquet_metadata(\(SQLText.files(paths)))
+                WHERE compression = 'LZO' OR \(ParquetRewrite.condition) ORDER BY compression <> 'LZO' LIMIT 1
                 """
-            ).first
+            ).first?.map({ $0.text ?? "" })
         else { return self }
         return LeibrixError(
-            .notSupported, "\(found[0].text ?? "") has column \"\(found[1].text ?? "")\" of type \(found[2].text ?? "") encoded as BYTE_STREAM_SPLIT",
-            hint: "That is read for FLOAT and DOUBLE alone: write the column with another encoding.")
+            .notSupported, "\(found[0]) has column \"\(found[1])\" of type \(found[2]) encoded as \(found[3]) and compressed as \(found[4])",
+            hint: "Write it with ZSTD or SNAPPY, and with BYTE_STREAM_SPLIT for FLOAT and DOUBLE alone.")
     }
 
     /// "   7: _ZN6duckdb17MultiFile..", and where known "             at ./library/file.rs:12:3" below it.

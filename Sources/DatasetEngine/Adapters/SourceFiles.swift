@@ -26,6 +26,24 @@ enum SourceFiles {
         return text
     }
 
+    /// By DuckDB, which may be held to a tenant's places: the path is the source's word.
+    static func bytes(_ path: String, _ connection: Connection) throws(LeibrixError) -> [UInt8] {
+        guard case .blob(let bytes)? = try connection.rows("SELECT content FROM read_blob(\(SQLText.files([path])))").first?.first else { throw missing(path) }
+        return bytes
+    }
+
+    /// A note for this request alone, which is not worth a sync.
+    static func write(_ bytes: [UInt8], to path: String) throws(LeibrixError) {
+        let file = try File(path, .create)
+        try file.truncate(to: file.append(bytes, at: 0))
+    }
+
+    /// Size and time of the last change.
+    static func mark(_ path: String, _ connection: Connection) throws(LeibrixError) -> String {
+        if SourceAdapters.isLocal(path) { return Files.status(path).map { "\($0.size)|\($0.modifiedNanos)" } ?? "" }
+        return try connection.rows("SELECT concat(size, '|', epoch_us(last_modified)) FROM read_blob(\(SQLText.files([path])))").first?.first?.text ?? ""
+    }
+
     static func missing(_ path: String) -> LeibrixError {
         LeibrixError(.sourceUnavailable, "\(path) is not there", hint: "Was the table or the warehouse moved?")
     }
@@ -66,6 +84,14 @@ enum SourceFiles {
             }
         }
         return found
+    }
+}
+
+extension File {
+    /// Returns the new end.
+    func append(_ bytes: [UInt8], at end: Int) throws(LeibrixError) -> Int {
+        try unsafe write(bytes.span.bytes, at: end)
+        return end + bytes.count
     }
 }
 

@@ -34,10 +34,22 @@ public enum DatasetLimits {
     static let idleLoaderMS: Int64 = 60_000
     /// The same of a tenant's last one, which knows the footers of its files.
     static let lastLoaderMS: Int64 = 600_000
+    /// Datasets of which it is remembered which loader read them last.
+    static let readersRememberedMax = 10_000
     /// Columns of row groups that a loader remembers.
     static let footerRowsMax: Int64 = 500_000
     /// Instances for sources that need one alone, kept open while nobody uses them.
     static let idleInstancesMax = 4
+    /// By what factor a load's size may differ from what the source's statistics suggest, and from what a sample does.
+    static let roughBytesError: Int64 = 2
+    static let sampledBytesError = 1.2
+    /// Places that such a sample is taken at, and its rows and bytes over all of them.
+    static let samplePlaces: Int64 = 8
+    static let sampleRowsMax: Int64 = 1_966_080
+    static let sampleBytesMax: Int64 = 512 << 20
+    /// Tables that one poll asks for, and the part of its period by which a dataset is asked early to be among them.
+    static let pollTablesMax = 100
+    static let earlyPollDivisor: Int64 = 5
     /// How often the engine looks for polls that are due.
     static let tickMS = 100
 }

@@ -10,12 +10,41 @@ extension DatasetEngine {
     func tick() {
         verifyAfterDamage()
         let now = steadyMS
-        let due = state.withLock { state in
-            state.isStopping
-                ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) }.map(\.spec.key)
+        let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
+            let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) }.map(\.spec)
+            guard !due.isEmpty else { return ([], []) }
+            return (due, state.datasets.values.filter { !$0.lane.isRunning && $0.spec.snapshot == nil && $0.schedule.isNearlyDue(now) }.map(\.spec))
         }
-        for key in due { request(key, isForced: false, waiter: nil) }
+        var alone = Set(due.map(\.key).filter(configuration.loads))
+        for (name, specs) in Dictionary(grouping: near.filter { configuration.loads($0.key) }, by: \.catalog) {
+            guard specs.count > 1, specs.contains(where: { alone.contains($0.key) }), let catalog = catalog(name), SourceAdapters.pollsTogether(catalog) else { continue }
+            alone.subtract(specs.map(\.key))
+            for start in stride(from: 0, to: specs.count, by: DatasetLimits.pollTablesMax) { pollTogether(specs[start...].prefix(DatasetLimits.pollTablesMax), catalog) }
+        }
+        for key in alone { request(key, isForced: false, waiter: nil) }
         loader.tidy()
+    }
+
+    /// A question costs more than what it asks for. A dataset that this one has no answer for asks alone, and hears why.
+    private func pollTogether(_ specs: ArraySlice<DatasetSpec>, _ catalog: CatalogSpec) {
+        let begun = state.withLock { state in
+            specs.compactMap { spec -> (spec: DatasetSpec, generation: Int64)? in
+                guard let dataset = state.datasets[spec.key], dataset.spec == spec else { return nil }
+                return state.datasets[spec.key]?.lane.request(isForced: false, waiter: nil) == true ? (spec, dataset.generation) : nil
+            }
+        }
+        guard !begun.isEmpty else { return }
+        pollPool.start { [self] in
+            for (spec, _) in begun { configuration.willRefresh(spec.key) }
+            let polls = (try? loader.poll(all: begun.map(\.spec), catalog)) ?? []
+            for (place, (spec, generation)) in begun.enumerated() {
+                if place < polls.count, let poll = polls[place] {
+                    refresh(spec.key, generation, isForced: false, poll)
+                } else {
+                    startRefresh(spec.key, generation, isForced: false)
+                }
+            }
+        }
     }
 
     func request(_ key: TenantName, isForced: Bool, waiter: RefreshLane.Waiter?) {
@@ -35,21 +64,23 @@ extension DatasetEngine {
     }
 
     private func startRefresh(_ key: TenantName, _ generation: Int64, isForced: Bool) {
-        pollPool.start { [self] in
-            // Who waits for a dataset that was dropped was told by DROP.
-            guard let dataset = try? requireDataset(key, generation: generation) else { return }
-            configuration.willRefresh(key)
-            let catalog: CatalogSpec
-            do throws(LeibrixError) { catalog = try requireCatalog(dataset.spec.catalog) } catch { return ended(key, generation, .failure(error)) }
-            let run = RefreshRun(engine: self, key: key, generation: generation, catalog: catalog, isForced: isForced)
-            switch Self.caught({ () throws(LeibrixError) in try run.needsLoad() }) {
-            case .success(false): ended(key, generation, .success(()))
-            case .success(true):
-                loadPool.start { [self] in ended(key, generation, Self.caught { () throws(LeibrixError) in try run.load() }) }
-            case .failure(let error):
-                run.recordFailure(error, planned: [])
-                ended(key, generation, .failure(error))
-            }
+        pollPool.start { [self] in refresh(key, generation, isForced: isForced, nil) }
+    }
+
+    private func refresh(_ key: TenantName, _ generation: Int64, isForced: Bool, _ poll: Loader.Poll?) {
+        // Who waits for a dataset that was dropped was told by DROP.
+        guard let dataset = try? requireDataset(key, generation: generation) else { return }
+        if poll == nil { configuration.willRefresh(key) }
+        let catalog: CatalogSpec
+        do throws(LeibrixError) { catalog = try requireCatalog(dataset.spec.catalog) } catch { return ended(key, generation, .failure(error)) }
+        let run = RefreshRun(engine: self, key: key, generation: generation, catalog: catalog, isForced: isForced)
+        switch Self.caught({ () throws(LeibrixError) in try run.needsLoad(poll) }) {
+        case .success(false): ended(key, generation, .success(()))
+        case .success(true):
+            loadPool.start { [self] in ended(key, generation, Self.caught { () throws(LeibrixError) in try run.load() }) }
+        case .failure(let error):
+            run.recordFailure(error, planned: [])
+            ended(key, generation, .failure(error))
         }
     }
 

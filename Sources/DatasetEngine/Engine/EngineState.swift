@@ -35,9 +35,11 @@ struct EngineState: Sendable {
         return retiring.values.reduce(mapped + loadingBytes) { $0 + $1.bytes }
     }
 
+    func hasRoom(for bytes: Int64) -> Bool { budgetBytes.map { residentBytes + bytes <= $0 } ?? true }
+
     /// Throws `memoryBudget` when `bytes` more would pass the budget.
     func checkBudget(_ bytes: Int64, for what: String) throws(LeibrixError) {
-        guard let budget = budgetBytes, residentBytes + bytes > budget else { return }
+        guard let budget = budgetBytes, !hasRoom(for: bytes) else { return }
         throw LeibrixError(
             .memoryBudget, "\(what) needs \(ByteSize.spelled(bytes)), which would pass the memory budget of \(ByteSize.spelled(budget))",
             detail: "\(ByteSize.spelled(residentBytes)) are resident.",

@@ -25,24 +25,17 @@ final class EpochLoad {
     private let counted = LoadCounters()
     private let folder: String
 
-    /// Refuses what the budget cannot hold, then commits a LOADING record for every epoch.
+    /// Commits a LOADING record for every epoch.
     init(engine: DatasetEngine, plan: LoadOutline, loadID: Int64) throws(LeibrixError) {
         self.engine = engine
         self.plan = plan
         self.loadID = loadID
         version = try engine.store.nextVersion()
         folder = "segments/\(Self.safe(plan.dataset.name)).\(version)"
-        try Self.admit(engine, plan)
         for planned in plan.loads { epochs[planned.key] = Epoch(planned: planned, record: record(planned)) }
         try engine.store.commit(epochs.values.map { .put(.epoch($0.record)) })
         engine.show(self)
         engine.faults.reach(.afterPlanning)
-    }
-
-    private static func admit(_ engine: DatasetEngine, _ plan: LoadOutline) throws(LeibrixError) {
-        try engine.state.withLock { state throws(LeibrixError) in
-            try state.checkBudget(plan.bytes, for: "loading \(plan.rows) rows of dataset \"\(plan.dataset.name)\"")
-        }
     }
 
     private static func safe(_ name: String) -> String {
@@ -141,8 +134,8 @@ final class EpochLoad {
             _ = epoch.machine.handle(.agreed)
             epochs[key] = epoch
         }
-        // With epochs that were kept, those may be at fault: they are loaded again first.
-        if let disagreement, plan.kept.isEmpty { throw disagrees("dataset \"\(plan.dataset.name)\"", disagreement) }
+        // Rows of earlier loads may be at fault: they are loaded again first.
+        if let disagreement, !plan.reusesRows { throw disagrees("dataset \"\(plan.dataset.name)\"", disagreement) }
         engine.faults.reach(.beforeFlip)
     }
 

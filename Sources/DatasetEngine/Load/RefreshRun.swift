@@ -14,12 +14,12 @@ struct RefreshRun: Sendable {
     let catalog: CatalogSpec
     let isForced: Bool
 
-    /// Whether there is something to load.
-    func needsLoad() throws(LeibrixError) -> Bool {
+    /// Whether there is something to load. `known`: what the source has said since this refresh began.
+    func needsLoad(_ known: Loader.Poll?) throws(LeibrixError) -> Bool {
         // Kept epochs are sound, and damaged ones are loaded again.
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
-        let poll = try engine.loader.poll(dataset.spec, catalog)
+        let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog) }
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
         let isSame = poll.mark == dataset.record.sourceMark && dataset.published != nil
         guard isSame, SourceAdapters.make(catalog, engine.configuration).marksAreExact || !isForced, !isPastWindow(dataset) else {
@@ -71,7 +71,7 @@ struct RefreshRun: Sendable {
             "ready": .array(dataset.ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll),
         ]
         try engine.configuration.check(catalog)
-        return try engine.loader.use(key.tenant) { loader throws(LeibrixError) in
+        return try engine.loader.use(key.tenant, dataset: key.name) { loader throws(LeibrixError) in
             try engine.setRunning(key, generation, loader)
             let answer = try loader.ask(request)
             guard var plan = answer["plan"].flatMap({ LoadOutline(json: $0) }) else {
@@ -97,6 +97,16 @@ struct RefreshRun: Sendable {
             hint: "Choose a coarser granularity or a shorter range, or ask an administrator to raise the bound.")
     }
 
+    /// Refuses what will not fit. A load near the budget is begun: its row groups are counted as they come, which is exact.
+    private func checkBudget(_ plan: LoadOutline, _ loader: LoaderWorker) throws(LeibrixError) {
+        guard !engine.state.withLock({ $0.hasRoom(for: plan.bytes * DatasetLimits.roughBytesError) }) else { return }
+        let bytes = try loader.ask(["do": "estimate"])["bytes"]?.integer ?? plan.bytes
+        try engine.state.withLock { state throws(LeibrixError) in
+            guard !state.hasRoom(for: Int64(Double(bytes) / DatasetLimits.sampledBytesError)) else { return }
+            try state.checkBudget(bytes, for: "loading \(plan.rows) rows of dataset \"\(key.name)\"")
+        }
+    }
+
     private func perform(_ plan: LoadOutline, _ loadID: Int64, _ loader: LoaderWorker) throws(LeibrixError) -> Bool {
         if plan.isEmpty {
             _ = try loader.ask(["do": "end"])
@@ -104,6 +114,7 @@ struct RefreshRun: Sendable {
             engine.endLoad(loadID, phase: nil)
             return true
         }
+        try checkBudget(plan, loader)
         let load = try EpochLoad(engine: engine, plan: plan, loadID: loadID)
         do throws(LeibrixError) {
             try load.write(loader)

@@ -32,6 +32,7 @@ struct EpochWriter {
         }
         let router = EpochRouter(writers: writers, columnCount: columns.count) { [engine] rows in engine.tell(rows: rows) }
         do throws(LeibrixError) {
+            try plan.append?.copy(columns, into: writers, threads: threads)
             try connection.copy(plan.query(group), into: router, isConfined: isConfined)
             for (key, writer) in writers { files[key] = try writer.finish().filter { $0.rows > 0 } }
         } catch {

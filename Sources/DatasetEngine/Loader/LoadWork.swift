@@ -20,13 +20,20 @@ struct LoadWork {
         else { throw LoaderService.unknown(request) }
         let poll = try adapter.poll(table, pinned: record.spec.snapshot, connection)
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
-        let found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), poll, connection)
-        let planner = LoadPlanner(record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false)
+        let found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
+        let planner = LoadPlanner(
+            record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
         let plan = try planner.plan(found, connection)
         try service.link.send(["plan": plan.outline.json])
-        guard let answer = try service.link.receive(), answer["do"]?.string == "write", let folder = answer["folder"]?.string else { return [:] }
+        let isConfined = service.database.isConfined(record.spec.tenant)
+        var answer = try service.link.receive()
+        if answer?["do"]?.string == "estimate" {
+            try service.link.send(["bytes": .integer(SizeSample(plan: plan, isConfined: isConfined, connection: connection).estimatedBytes())])
+            answer = try service.link.receive()
+        }
+        guard let answer, answer["do"]?.string == "write", let folder = answer["folder"]?.string else { return [:] }
         let writer = EpochWriter(
-            plan: plan, threads: service.configuration.loaderThreads, directory: folder, isConfined: service.database.isConfined(record.spec.tenant),
+            plan: plan, threads: service.configuration.loaderThreads, directory: folder, isConfined: isConfined,
             engine: EngineLine(service.link))
         let files = try writer.write(connection)
         try recheck(found, poll, record)
@@ -49,7 +56,8 @@ struct LoadWork {
                 .validationFailed, "the source's table changed while it was read, and its server's isolation level is \(level)",
                 hint: "At REPEATABLE-READ a table is read while others write to it: SET GLOBAL transaction_isolation = 'REPEATABLE-READ'.")
         }
-        guard now.mark != poll.mark else { return }
+        // Files that came meanwhile are the next refresh's: a table that is appended to faster than it loads would never be served.
+        guard !Set(now.files.map(\.mark)).isSuperset(of: poll.files.map(\.mark)) else { return }
         throw LeibrixError(.validationFailed, "the source's files changed while they were read", hint: "The load is tried again by itself.")
     }
 

@@ -12,6 +12,8 @@ final class Loader: Sendable {
 
     private struct State {
         var idle: [Idle] = []
+        /// Which loader read each dataset last.
+        var readers: [TenantName: ObjectIdentifier] = [:]
         /// By tenant; grows when a catalog goes, whose keys and attachments the loaders before it know.
         var generations: [String: Int] = [:]
     }
@@ -27,16 +29,18 @@ final class Loader: Sendable {
     private var nowMS: Int64 { Int64(configuration.clock.monotonicNanos() / 1_000_000) }
 
     /// Runs `body` with a loader that nobody else uses. One that met an error is not used again: its connections may be dead.
-    func use<T>(_ tenant: String, _ body: (LoaderWorker) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
-        var (known, generation) = idle(of: tenant)
+    /// For a `dataset`, the one that read it last is preferred: it knows its footers and manifests.
+    func use<T>(_ tenant: String, dataset: String? = nil, _ body: (LoaderWorker) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        var (known, generation) = idle(of: tenant, dataset)
         // One that was killed meanwhile is no reason for a load to fail.
-        while let worker = known, !worker.isThere { (known, generation) = idle(of: tenant) }
+        while let worker = known, !worker.isThere { (known, generation) = idle(of: tenant, dataset) }
         let worker: LoaderWorker
         if let known { worker = known } else { worker = try LoaderWorker(tenant: tenant, generation: generation, configuration) }
         watches.withLock { $0[ObjectIdentifier(worker)] = worker }
         defer { _ = watches.withLock { $0.removeValue(forKey: ObjectIdentifier(worker)) } }
         do throws(LeibrixError) {
             let value = try body(worker)
+            if let dataset { state.withLock { $0.readers[TenantName(tenant, dataset)] = ObjectIdentifier(worker) } }
             giveBack(worker)
             return value
         } catch {
@@ -48,9 +52,10 @@ final class Loader: Sendable {
     /// For tests.
     var idleProcesses: [Int32] { state.withLock { $0.idle.compactMap(\.worker.processID) } }
 
-    private func idle(of tenant: String) -> (LoaderWorker?, generation: Int) {
+    private func idle(of tenant: String, _ dataset: String?) -> (LoaderWorker?, generation: Int) {
         state.withLock { state in
-            let place = state.idle.lastIndex { $0.worker.tenant == tenant }
+            let last = dataset.flatMap { state.readers[TenantName(tenant, $0)] }
+            let place = state.idle.lastIndex { $0.worker.tenant == tenant && ObjectIdentifier($0.worker) == last } ?? state.idle.lastIndex { $0.worker.tenant == tenant }
             return (place.map { state.idle.remove(at: $0).worker }, state.generations[tenant, default: 0])
         }
     }
@@ -63,7 +68,7 @@ final class Loader: Sendable {
 
     func ask(_ tenant: String, _ request: JSON) throws(LeibrixError) -> JSON {
         try use(tenant) { worker throws(LeibrixError) in
-            let deadline = deadlines.arm(milliseconds: DatasetLimits.answerMS) { worker.giveUp() }
+            let deadline = deadlines.arm(milliseconds: DatasetLimits.answerMS) { worker.giveUp(afterMS: DatasetLimits.answerMS) }
             defer { deadlines.disarm(deadline) }
             return try worker.ask(request)
         }
@@ -94,13 +99,14 @@ final class Loader: Sendable {
     /// Ends those that nobody has used for a while, and those that wait for their source for too long.
     func tidy() {
         let now = nowMS
-        for worker in watches.withLock({ Array($0.values) }) where worker.isStalled(now) { worker.giveUp() }
+        for worker in watches.withLock({ Array($0.values) }) where worker.isStalled(now) { worker.giveUp(afterMS: Int(DatasetLimits.stallMS)) }
         let gone = state.withLock { state in
             let last = Dictionary(state.idle.map { ($0.worker.tenant, ObjectIdentifier($0.worker)) }, uniquingKeysWith: { $1 })
             let isDue = { (idle: Idle) in
                 let isLast = last[idle.worker.tenant] == ObjectIdentifier(idle.worker)
                 return now - idle.sinceMS > (isLast ? DatasetLimits.lastLoaderMS : DatasetLimits.idleLoaderMS)
             }
+            if state.readers.count > DatasetLimits.readersRememberedMax { state.readers = [:] }
             defer { state.idle.removeAll(where: isDue) }
             return state.idle.filter(isDue)
         }
@@ -116,13 +122,20 @@ extension Loader {
 
     func check(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) {
         try configuration.check(catalog)
-        _ = try use(catalog.tenant) { worker throws(LeibrixError) in
+        _ = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
             try worker.ask(["do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json])
         }
     }
 
     /// The source's mark, and whether another one proves that something changed.
-    func poll(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) -> (mark: String, isCertain: Bool) {
+    typealias Poll = (mark: String, isCertain: Bool)
+
+    func poll(all specs: [DatasetSpec], _ catalog: CatalogSpec) throws(LeibrixError) -> [Poll?] {
+        let answer = try ask(catalog, ["do": "polls", "catalog": catalog.json, "tables": .array(specs.map(Self.table))])
+        return (answer["polls"]?.array ?? []).map { poll in poll["mark"]?.string.map { ($0, poll["certain"]?.bool ?? true) } }
+    }
+
+    func poll(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) -> Poll {
         let request: JSON = ["do": "poll", "catalog": catalog.json, "table": Self.table(spec), "snapshot": .optional(spec.snapshot)]
         let answer = try ask(catalog, request)
         return (answer["mark"]?.string ?? "", answer["certain"]?.bool ?? true)

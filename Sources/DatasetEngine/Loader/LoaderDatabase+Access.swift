@@ -35,12 +35,14 @@ extension LoaderDatabase {
 extension DatasetEngineConfiguration {
     /// Throws for a catalog that names what its tenant may not.
     func check(_ catalog: CatalogSpec) throws(LeibrixError) {
-        guard let access = access(catalog.tenant) else { return }
-        guard catalog.type != .flightsql else {
+        let access = access(catalog.tenant)
+        let namesPort = catalog["flight_port"].map { Int($0) != 0 } ?? false
+        if catalog.type == .flightsql && access != nil || namesPort && catalog.tenant != TenantRecord.defaultName {
             throw LeibrixError(
-                .permissionDenied, "catalog \"\(catalog.name)\" is of type flightsql, whose servers may send a reader to any address",
+                .permissionDenied, "catalog \"\(catalog.name)\" is read by Arrow Flight SQL (flightsql), whose servers may send a reader to any address",
                 hint: "Administrators may make it in the tenant \(TenantRecord.defaultName).")
         }
+        guard let access else { return }
         for place in try catalog.places() { try access.check(place) }
     }
 }

@@ -5,6 +5,8 @@ internal import ProcessLink
 
 /// A loader's process, from its first message to its last.
 public enum LoaderMain {
+    /// Of the messages. A program that embeds the engine may name a `loaderProgram` of another release.
+    private static let version: Int64 = 1
     private static let known = Lock<String?>(nil)
 
     /// The running program, once it has said that it knows the command.
@@ -17,6 +19,11 @@ public enum LoaderMain {
     public static func run() -> Int32 {
         let link = ChildProcess.linkToParent()
         guard let opening = try? link.receive(), let configuration = configuration(opening) else { return 2 }
+        guard opening["version"]?.integer == version else {
+            let error = LeibrixError(.configuration, "the loader is of another version than its engine", hint: "Name a loaderProgram of the same release.")
+            while (try? link.receive()) != nil { try? link.send(["error": error.json]) }
+            return 2
+        }
         // Whoever stops a server means it, not what reads for it: it ends loads itself, and each loader ends with its link.
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_IGN) }
         boundMemory(configuration)
@@ -42,7 +49,7 @@ public enum LoaderMain {
     static func opening(_ configuration: DatasetEngineConfiguration, tenant: String) -> JSON {
         [
             "data": .string(configuration.dataDirectory), "extensions": .string(configuration.extensionDirectory),
-            "threads": .integer(Int64(configuration.loaderThreads)),
+            "version": .integer(version), "threads": .integer(Int64(configuration.loaderThreads)),
             "memory": .integer(Int64(configuration.loaderMemoryBytes / max(configuration.concurrentLoads, 1))),
             "directories": configuration.access(tenant)?.directories.map { .array($0.map { .string($0) }) } ?? .null,
         ]

@@ -6,8 +6,9 @@
 //   greet                                             {}
 //   tables   catalog                                  tables
 //   poll     catalog, table, snapshot                 mark, certain
+//   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec                            {}
-//   load     catalog, dataset, ready, now_ms, all     plan, after which the engine says `write` with a folder, or ends the request;
+//   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
 //                                                     rows and reserve while it writes; written, and disagreement
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
 //   answer   reads, sql, parameters, time_zone, folder  columns, and files of the rows
@@ -66,15 +67,16 @@ final class LoaderService: Sendable {
         do throws(LeibrixError) {
             switch request["do"]?.string {
             case "tables": return ["tables": .array(try adapter.tables(connection).map { .array($0.map { .string($0) }) })]
-            case "poll":
-                let poll = try adapter.poll(table, pinned: request["snapshot"]?.string, connection)
-                return ["mark": .string(poll.mark), "certain": .bool(poll.isCertain)]
+            case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, connection))
+            case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "check": return try check(request, adapter, table, connection)
-            case "load": return try LoadWork(service: self, request: request, adapter: adapter, table: table, connection: connection).run()
+            case "load": return try LoadWork(service: self, request: request, adapter: adapter.negotiated(connection), table: table, connection: connection).run()
             default: throw Self.unknown(request)
             }
         } catch { throw adapter.explained(error, table, connection).ofSource(dataDirectory: configuration.dataDirectory) }
     }
+
+    private static func json(_ poll: SourcePoll?) -> JSON { poll.map { ["mark": .string($0.mark), "certain": .bool($0.isCertain)] } ?? .null }
 
     static func unknown(_ request: JSON) -> LeibrixError {
         LeibrixError(.internal, "the loader does not understand \(request["do"]?.string ?? "a message"): it is of another version")

@@ -15,7 +15,8 @@ final class LoaderWorker: Sendable {
     let generation: Int
     private let link: MessageLink
     private let place: Place
-    private let wasLate = Atomic(false)
+    /// How long its source had been silent when it was ended for that; otherwise 0.
+    private let silenceMS = Atomic(0)
     /// When it last had done anything, by its processor time.
     private let seen = Lock<(atMS: Int64, ticks: Int)?>(nil)
 
@@ -91,8 +92,8 @@ final class LoaderWorker: Sendable {
     }
 
     /// Ends it because its source does not answer.
-    func giveUp() {
-        wasLate.store(true, ordering: .relaxed)
+    func giveUp(afterMS: Int) {
+        silenceMS.store(afterMS, ordering: .relaxed)
         interrupt()
     }
 
@@ -108,8 +109,8 @@ final class LoaderWorker: Sendable {
 
     private func ended() -> LeibrixError {
         let hint = "Epochs that are READY keep serving; the source is asked again by itself, later and later."
-        if wasLate.load(ordering: .relaxed) {
-            return LeibrixError(.sourceUnavailable, "the source did not answer within \(DatasetLimits.answerMS / 1_000) seconds", hint: hint)
+        if case let waitedMS = silenceMS.load(ordering: .relaxed), waitedMS > 0 {
+            return LeibrixError(.sourceUnavailable, "the source did not answer within \(waitedMS / 1_000) seconds", hint: hint)
         }
         guard case .process(let child) = place else { return LeibrixError(.cancelled, "the load was ended") }
         return LeibrixError(.sourceUnavailable, "the process that read the source ended: \(child.outcome())", hint: hint)

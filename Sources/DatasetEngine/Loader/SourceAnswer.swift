@@ -87,11 +87,11 @@ struct SourceAnswer {
     private func makeView(_ read: Read, _ database: String) throws(LeibrixError) -> String {
         try service.database.prepare(connection, for: read.adapter, table: read.table)
         let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
-        let found = try read.adapter.fetched(read.adapter.describe(read.table, poll, for: SourceUse(read.record), connection), poll, connection)
+        let found = try read.adapter.fetched(read.adapter.describe(read.table, poll, for: SourceUse(read.record), connection), read.table, poll, connection)
         let nowMS = service.configuration.clock.wallMicros() / 1_000
         let plan = try LoadPlanner(record: read.record, ready: [], nowMS: nowMS, reloadsAll: false).plan(found, connection)
         let name = SQLText.name(read.record.spec.name)
-        try connection.execute("CREATE VIEW \(database).public.\(name) AS \(plan.wholeQuery)")
+        try connection.execute("CREATE VIEW \(database).public.\(name) AS \(plan.wholeQuery())")
         try connection.execute("CREATE VIEW \(database).main.\(name) AS SELECT * FROM \(database).public.\(name)")
         return poll.mark
     }

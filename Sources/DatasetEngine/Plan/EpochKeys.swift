@@ -144,6 +144,12 @@ struct EpochKeys: Sendable {
         return EpochSlot(range: granularity.range(ofPeriod: period), dimensionValues: combinations[Int(combination)])
     }
 
+    /// Of an epoch of a dataset without dimensions; nil for one that these keys do not make.
+    func key(of epoch: EpochRecord) -> Int64? {
+        let key = granularity.map { granularity in epoch.range.map { granularity.period(holding: $0.startMS) } ?? Self.nullBase } ?? 0
+        return slot(key).epochID == epoch.epochID ? key : nil
+    }
+
     /// The keys of every epoch of a range, whether rows are there or not.
     func keys(from startMS: Int64, to endMS: Int64) throws(LeibrixError) -> [Int64] {
         guard let granularity else { return [] }

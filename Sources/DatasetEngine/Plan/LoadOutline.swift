@@ -20,6 +20,8 @@ struct LoadOutline: Sendable {
     var retired: [(version: EpochVersion, reason: String)]
     /// What the epochs to be written will take, roughly.
     var bytes: Int64
+    /// Some of the rows to be served were read by an earlier load.
+    var reusesRows: Bool
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
@@ -30,7 +32,8 @@ extension LoadPlan {
     var outline: LoadOutline {
         LoadOutline(
             dataset: dataset, snapshotID: table.snapshotID, mark: table.mark, timeColumn: keys.timeColumn, columns: columns, loads: loads,
-            kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: estimatedBytes)
+            kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
+            reusesRows: !kept.isEmpty || append != nil)
     }
 }
 
@@ -39,7 +42,7 @@ extension LoadOutline {
         [
             "tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "snapshot": .optional(snapshotID), "mark": .string(mark),
             "time_column": .optional(timeColumn), "columns": .array(columns.map(\.json)), "loads": .array(loads.map(\.json)),
-            "kept": .array(kept.map(\.json)), "bytes": .integer(bytes),
+            "kept": .array(kept.map(\.json)), "bytes": .integer(bytes), "reuses": .bool(reusesRows),
             "retired": .array(retired.map { .object([JSON.Member("epoch", $0.version.json), JSON.Member("reason", .string($0.reason))]) }),
         ]
     }
@@ -54,7 +57,7 @@ extension LoadOutline {
         else { return nil }
         self.init(
             dataset: TenantName(tenant, name), snapshotID: json["snapshot"]?.string, mark: mark, timeColumn: json["time_column"]?.string,
-            columns: columns, loads: loads, kept: kept, retired: retired, bytes: bytes)
+            columns: columns, loads: loads, kept: kept, retired: retired, bytes: bytes, reusesRows: json["reuses"]?.bool ?? false)
     }
 }
 

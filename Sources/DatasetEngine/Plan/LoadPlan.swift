@@ -15,6 +15,8 @@ struct LoadPlan: Sendable {
     var kept: [EpochRecord]
     /// READY versions that are replaced, are gone from the source, or are past the window; with the reason.
     var retired: [(record: EpochRecord, reason: String)]
+    /// Set where only new files are read.
+    var append: Append?
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
@@ -35,8 +37,8 @@ extension LoadPlan {
     }
 
     /// The same by what the source says of its values: integers are stored as narrow as their span allows, and a text's column takes about
-    /// what it takes in the source's own pages.
-    var estimatedBytes: Int64 {
+    /// what it takes in the source's own pages. It costs nothing and may be off by half or double: `SizeSample` is nearer.
+    var roughBytes: Int64 {
         let share = Double(rows) / Double(max(table.rowsTotal ?? rows, 1))
         return columns.reduce(Int64(0)) { sum, column in
             let plain = Self.estimatedBytes(rows: rows, columns: [column])
@@ -91,37 +93,39 @@ extension LoadPlan {
     }
 
     /// The dataset's columns in order, as the source's table gives them.
-    var selection: String { selection(castsAll: false) }
-
-    private func selection(castsAll: Bool) -> String {
+    var selection: String {
         let names = Dictionary(table.columns.map { ($0.foldedName, $0) }, uniquingKeysWith: { first, _ in first })
         let picked = columns.map { column in
             guard let source = names[column.foldedName] else { return "NULL::\(column.type) AS \(SQLText.name(column.name))" }
             let name = SQLText.name(source.name)
-            return source.type == column.type && !castsAll ? name : "CAST(\(name) AS \(column.type)) AS \(SQLText.name(column.name))"
+            return source.type == column.type ? name : "CAST(\(name) AS \(column.type)) AS \(SQLText.name(column.name))"
         }
         return picked.joined(separator: ", ")
     }
 
     /// The rows of the dataset as one query of the source.
-    var wholeQuery: String {
+    func wholeQuery() throws(LeibrixError) -> String {
         let isAll = keys.isWhole || (keys.dimensions.isEmpty && keys.filter.isOpen)
-        return "SELECT \(selection) FROM \(table.relation)" + (isAll ? "" : " WHERE (\(keys.expression)) IS NOT NULL")
+        return "SELECT \(selection) FROM \(try table.whole())" + (isAll ? "" : " WHERE (\(keys.expression)) IS NOT NULL")
     }
 
     /// The statement that reads a group: the dataset's columns, then the key.
-    func query(_ group: [PlannedEpoch]) -> String {
-        // Each file keeps its own types, which may be narrower than the table's.
-        let part = part(of: group)
-        return "SELECT \(selection(castsAll: part != nil)), \(keys.expression) AS __lbx_key FROM \(part ?? table.relation) WHERE \(predicate(group))"
+    func query(_ group: [PlannedEpoch]) throws(LeibrixError) -> String {
+        "SELECT \(selection), \(keys.expression) AS __lbx_key FROM \(try relation(of: group)) WHERE \(predicate(group))"
+    }
+
+    /// The rows of one epoch and no others, without their key.
+    func query(of epoch: PlannedEpoch) throws(LeibrixError) -> String {
+        "SELECT \(selection) FROM \(try relation(of: [epoch])) WHERE (\(predicate([epoch]))) AND (\(keys.expression)) = \(epoch.key)"
     }
 
     /// The files that hold rows of the group, where they can be told and read apart: opening one costs as much as reading many rows.
-    private func part(of group: [PlannedEpoch]) -> String? {
+    private func relation(of group: [PlannedEpoch]) throws(LeibrixError) -> String {
+        let table = append?.table ?? table
         let ranges = group.compactMap(\.slot.range)
-        guard let part = table.part, keys.timeColumn != nil, ranges.count == group.count else { return nil }
+        guard let part = table.part, keys.timeColumn != nil, ranges.count == group.count else { return try table.whole() }
         let touching = table.files.filter { file in file.timeBounds.map { bounds in ranges.contains { bounds.overlaps($0) } } ?? true }
-        return touching.isEmpty || touching.count == table.files.count ? nil : part(touching)
+        return try touching.isEmpty || touching.count == table.files.count ? table.whole() : part(touching)
     }
 
     /// Skips files and row groups by time. What is left of rows outside the group has a key that the router does not know.

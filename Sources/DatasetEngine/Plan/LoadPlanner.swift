@@ -10,13 +10,17 @@ struct LoadPlanner {
     let nowMS: Int64
     /// Load again what did not change.
     let reloadsAll: Bool
+    /// Where the segments of `ready` are.
+    var dataDirectory = ""
 
     private var spec: DatasetSpec { record.spec }
 
     func plan(_ table: SourceTable, _ connection: Connection) throws(LeibrixError) -> LoadPlan {
         let (columns, widened) = try columns(table)
         var keys = try EpochKeys(spec: spec, filter: spec.filter, columns: table.columns)
-        let survey = try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection)
+        let append = reloadsAll || widened ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
+        let survey =
+            if let append { try append.survey(keys, connection) } else { try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection) }
         try survey.check(against: table)
         let cutoff = cutoffMS(of: survey, keys)
         if let cutoff {
@@ -25,18 +29,17 @@ struct LoadPlanner {
         }
         let wanted = try wantedEpochs(survey, keys, table, columns, cutoff)
         var plan = LoadPlan(
-            dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [])
+            dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [], append: append)
         assign(wanted, survey, widened, cutoff, &plan)
         return plan
     }
 
     /// READY epochs by key that nothing at the source touched since: their rows need not be counted again.
     private func known(_ table: SourceTable, _ keys: EpochKeys) -> [Int64: Survey.Epoch] {
-        guard !reloadsAll, let granularity = keys.granularity, keys.dimensions.isEmpty, keys.filter.isOpen, !table.files.isEmpty else { return [:] }
+        guard !reloadsAll, keys.granularity != nil, keys.dimensions.isEmpty, keys.filter.isOpen, !table.files.isEmpty else { return [:] }
         var known: [Int64: Survey.Epoch] = [:]
         for epoch in ready where table.isUnchanged(epoch, epoch.range, isWhole: false) {
-            let key = epoch.range.map { granularity.period(holding: $0.startMS) } ?? EpochKeys.nullBase
-            if keys.slot(key).epochID == epoch.epochID { known[key] = Survey.Epoch(rows: epoch.rows) }
+            if let key = keys.key(of: epoch) { known[key] = Survey.Epoch(rows: epoch.rows) }
         }
         return known
     }

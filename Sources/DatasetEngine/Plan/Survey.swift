@@ -27,14 +27,14 @@ struct Survey: Sendable {
     /// Rows of each combination of the values of `SourceTable.partitions`.
     var partitions: [[String?]: Int64] = [:]
     /// `partitions` are of the rows that were read.
-    private var isPartial = false
+    var isPartial = false
     var rowsTotal: Int64 { epochs.values.reduce(rowsOutside) { $0 + $1.rows } }
 
     /// `known`: epochs that hold what the source has still.
     static func take(_ table: SourceTable, _ keys: EpochKeys, known: [Int64: Epoch], _ connection: Connection) throws(LeibrixError) -> Survey {
         var survey = Survey(epochs: known, rowsOutside: 0)
         survey.isPartial = !known.isEmpty
-        guard let relation = survey.rest(of: table, keys, known) else { return survey }
+        guard let relation = try survey.rest(of: table, keys, known) else { return survey }
         let time = keys.time ?? "NULL::TIMESTAMP"
         let partitions = (table.partitions?.columns ?? []).enumerated().map { "CAST(\(SQLText.name($1)) AS VARCHAR) AS p\($0)" }
         let more = partitions.indices.map { ", p\($0)" }.joined()
@@ -58,8 +58,8 @@ struct Survey: Sendable {
     }
 
     /// Counts the files that tell enough. Returns what reads the others; nil when there are none.
-    private mutating func rest(of table: SourceTable, _ keys: EpochKeys, _ known: [Int64: Epoch]) -> String? {
-        guard let granularity = keys.granularity, keys.dimensions.isEmpty, keys.filter.isOpen, !table.files.isEmpty else { return table.relation }
+    private mutating func rest(of table: SourceTable, _ keys: EpochKeys, _ known: [Int64: Epoch]) throws(LeibrixError) -> String? {
+        guard let granularity = keys.granularity, keys.dimensions.isEmpty, keys.filter.isOpen, !table.files.isEmpty else { return try table.whole() }
         let files = table.files.filter { !Self.isHeld($0, by: known, granularity) }
         if files.isEmpty { return nil }
         guard let part = table.part else { return Self.relation(table, files, keys, known) }
@@ -73,7 +73,7 @@ struct Survey: Sendable {
             }
             if known[key] == nil { epochs[key, default: Epoch(rows: 0)].add(Epoch(rows: rows, minMicros: times.lowerBound, maxMicros: times.upperBound)) }
         }
-        return rest.isEmpty ? nil : rest.count == table.files.count ? table.relation : part(rest)
+        return try rest.isEmpty ? nil : rest.count == table.files.count ? table.whole() : part(rest)
     }
 
     /// Whether all of a file's rows are in epochs that are known.

@@ -71,6 +71,9 @@ struct PollSchedule: Sendable {
     /// A dataset without a period is polled again only while it failed.
     func isDue(_ nowMS: Int64) -> Bool { nowMS >= dueMS && (periodMS != nil || failures > 0) }
 
+    /// Whether it may as well be asked now, with others of its source.
+    func isNearlyDue(_ nowMS: Int64) -> Bool { failures == 0 && isDue(nowMS + (periodMS ?? 0) / DatasetLimits.earlyPollDivisor) }
+
     mutating func succeeded(_ nowMS: Int64) {
         failures = 0
         dueMS = nowMS + (periodMS ?? 0)

@@ -19,6 +19,11 @@ enum SQLText {
         "unnest(from_json(\(literal(JSON.array(values).text())), '[\"\(type)\"]')) AS \(self.name(name))"
     }
 
+    static func unnested(_ texts: [String], _ name: String) -> String { unnested(texts.map { .string($0) }, "VARCHAR", name) }
+
+    /// A field of a structure, or of one inside it.
+    static func field(_ path: some Sequence<String>, of value: String) -> String { path.reduce(value) { "struct_extract(\($0), \(literal($1)))" } }
+
     /// Files by their very names: DuckDB takes `*`, `?` and `[` for patterns, and a set of one character for that character.
     static func files(_ paths: [String]) -> String { list(paths.map(pattern)) }
 

@@ -51,9 +51,18 @@ def delete_equal(name, data):
     import pyarrow.parquet as pq
 
     t = load(name)
-    ids = [t.schema().find_field(column).field_id for column in data.column_names]
     path = t.location() + "/data/equal-%d.parquet" % len(t.metadata.snapshots)
-    fields = pa.schema([field.with_metadata({"PARQUET:field_id": str(id)}) for field, id in zip(data.schema, ids)])
+    ids = []
+
+    def numbered(field, above=""):
+        id = t.schema().find_field(above + field.name).field_id
+        if pa.types.is_struct(field.type):
+            field = field.with_type(pa.struct([numbered(inner, above + field.name + ".") for inner in field.type]))
+        else:
+            ids.append(id)
+        return field.with_metadata({"PARQUET:field_id": str(id)})
+
+    fields = pa.schema(map(numbered, data.schema))
     pq.write_table(data.cast(fields), path.removeprefix("file://"))
     commit_deletes(t, path, data.num_rows, equality_ids=ids)
 
@@ -64,12 +73,31 @@ def give_up(name):
     path = t.location() + "/data/vector.puffin"
     open(path.removeprefix("file://"), "wb").write(b"PFA1")
     commit_deletes(t, path, 1, "PUFFIN")
+    to_version_3(name)
+
+
+def delete_by_vector(name, positions):
+    """A deletion vector for the table's largest data file. pyiceberg writes no more to the table afterwards."""
+    import json, struct
+
+    t = load(name)
+    entries = [entry for manifest in t.current_snapshot().manifests(t.io) for entry in manifest.fetch_manifest_entry(t.io)]
+    target = max((entry.data_file for entry in entries if entry.data_file.content == 0), key=lambda file: file.record_count).file_path
+    path, blob = t.location() + "/data/vector.puffin", stored_vector(positions)
+    footer = json.dumps({"blobs": [{"type": "deletion-vector-v1", "fields": [], "snapshot-id": -1, "sequence-number": -1, "offset": 4, "length": len(blob),
+        "properties": {"referenced-data-file": target, "cardinality": str(len(positions))}}]}).encode()
+    open(path.removeprefix("file://"), "wb").write(b"PFA1" + blob + b"PFA1" + footer + struct.pack("<II", len(footer), 0) + b"PFA1")
+    commit_deletes(t, path, len(positions), "PUFFIN", referenced_data_file=target, content_offset=4, content_size_in_bytes=len(blob))
+    to_version_3(name)
+
+
+def to_version_3(name):
     metadata = load(name).metadata_location.removeprefix("file://")
     text = open(metadata).read()
     open(metadata, "w").write(text.replace('"format-version":2', '"format-version":3,"next-row-id":0'))
 
 
-def commit_deletes(t, path, count, file_format=None, equality_ids=None):
+def commit_deletes(t, path, count, file_format=None, equality_ids=None, **vector):
     from pyiceberg import manifest as m
     from pyiceberg.table.snapshots import Operation
     from pyiceberg.table.update.snapshot import _FastAppendFiles
@@ -77,6 +105,11 @@ def commit_deletes(t, path, count, file_format=None, equality_ids=None):
     class DeleteManifest(m.ManifestWriterV2):
         def content(self):
             return m.ManifestContent.DELETES
+
+        def new_writer(self):
+            if not vector: return super().new_writer()
+            schema = self._with_partition(3)
+            return m.AvroOutputFile(output_file=self._output_file, file_schema=schema, record_schema=schema, schema_name="manifest_entry", metadata=self._meta)
 
         @property
         def _meta(self):
@@ -88,6 +121,7 @@ def commit_deletes(t, path, count, file_format=None, equality_ids=None):
                 spec, self._transaction.table_metadata.schema(), self.new_manifest_output(), self._snapshot_id, "deflate")
 
     file = m.DataFile.from_args(
+        3 if vector else 2, **vector,
         content=m.DataFileContent.EQUALITY_DELETES if equality_ids else m.DataFileContent.POSITION_DELETES, file_path=path,
         file_format=m.FileFormat.PARQUET, partition=m.Record(), record_count=count, equality_ids=equality_ids,
         file_size_in_bytes=os.path.getsize(path.removeprefix("file://")))
@@ -114,15 +148,28 @@ def delta_commit(name, version, actions):
     open("%s/%s/_delta_log/%020d.json" % (root, name, version), "w").write("".join(json.dumps(a) + "\n" for a in actions))
 
 
-def inline_vector(rows):
-    """A deletion vector inside the log: a 64-bit roaring bitmap behind its magic, in Z85."""
+def vector_bytes(rows):
+    """A 64-bit roaring bitmap behind its magic."""
     import pyroaring, struct
-    data = struct.pack("<I", 1681511377) + pyroaring.BitMap64(rows).serialize()
-    size, data = len(data), data + b"\0" * (-len(data) % 4)
+    return struct.pack("<I", 1681511377) + pyroaring.BitMap64(rows).serialize()
+
+
+def stored_vector(rows):
+    import struct, zlib
+    data = vector_bytes(rows)
+    return struct.pack(">I", len(data)) + data + struct.pack(">I", zlib.crc32(data))
+
+
+def inline_vector(rows):
+    data = vector_bytes(rows)
+    return {"storageType": "i", "pathOrInlineDv": z85(data), "sizeInBytes": len(data), "cardinality": len(rows)}
+
+
+def z85(data):
+    data += b"\0" * (-len(data) % 4)
     letters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#"
     words = [int.from_bytes(data[i:i + 4], "big") for i in range(0, len(data), 4)]
-    text = "".join(letters[w // 85 ** place % 85] for w in words for place in (4, 3, 2, 1, 0))
-    return {"storageType": "i", "pathOrInlineDv": text, "sizeInBytes": size, "cardinality": len(rows)}
+    return "".join(letters[w // 85 ** place % 85] for w in words for place in (4, 3, 2, 1, 0))
 
 
 def delta_table(name, fields, partitions, files, mode="name"):

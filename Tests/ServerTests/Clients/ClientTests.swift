@@ -29,7 +29,7 @@ import Testing
     }
 
     /// Tables as others write them, and what becomes of them in a year, each held to what its writer reads.
-    @Test(arguments: ["lake_kinds.py", "lake_year.py"]) func lakes(script: String) throws {
+    @Test(arguments: ["lake_kinds.py", "lake_rare.py", "lake_year.py"]) func lakes(script: String) throws {
         let folder = TemporaryFolder("lakes")
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", try port(), folder.path], seconds: 900)
     }

@@ -1,0 +1,89 @@
+// Data files of a Delta table, read as Parquet with what the log says of them: names, partition values, deletion vectors.
+//
+// `delta_scan` reads a whole version, and most tables. This reads some of the files, and tables that it refuses (`void` columns) or
+// misreads (lists as Hive and Spark's legacy format write them come as lists of NULLs).
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import DuckDBKit
+
+struct DeltaReader: Sendable {
+    /// What a table may ask of its readers and still be read here.
+    private static let features: Set = [
+        "columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck", "variantType",
+    ]
+
+    private let folder: String
+    private let schema: DeltaSchema
+    private let fields: [DeltaType.Field]
+    private let connection: Connection
+
+    /// nil for a table with a feature or a type that is not known here.
+    init?(folder: String, _ log: DeltaLog, _ connection: Connection) {
+        guard log.readerVersion <= 3, Self.features.isSuperset(of: log.readerFeatures), case .structure(let fields)? = log.schema.type else { return nil }
+        self.folder = folder
+        self.fields = fields
+        self.connection = connection
+        schema = log.schema
+    }
+
+    /// The table's columns without a row.
+    var empty: String { "(SELECT \(fields.map { "NULL::\($0.type.sql(by: \.name)) AS \(SQLText.name($0.name))" }.joined(separator: ", ")) WHERE false)" }
+
+    /// A FROM item for these files. `scan` is another one for the same, which is preferred where it is right.
+    func relation(_ files: [DeltaFile], scan: String?) throws(LeibrixError) -> String {
+        guard !files.isEmpty else { return empty }
+        let stored = files.map { SourceFile(uri: $0.location(in: folder), mark: "\(folder)|\($0.path)|\($0.bytes ?? 0)|\($0.modifiedMS ?? 0)") }
+        let footers = try ParquetFooters(stored, connection)
+        if let scan, !footers.forms.values.contains(where: { $0.needsRewrite || $0.hasLegacyLists }) { return scan }
+        let paths = try footers.readable(stored.map(\.uri))
+        var vectors: [(data: String, place: DeletionVector.Place)] = []
+        for (file, path) in zip(files, paths) { if let place = try file.vectorPlace(in: folder) { vectors.append((path, place)) } }
+        var (values, absent, log): ([String], [String], [String]) = ([], ["NULL AS __lbx_path"], [SQLText.unnested(paths, "__lbx_path")])
+        for field in fields {
+            let (name, type) = (SQLText.name(field.stored), field.type.sql(by: \.stored))
+            let isPartition = schema.isPartition(field.name)
+            if isPartition { log.append(SQLText.unnested(files.map { $0.partitionValue(field.stored) }, "VARCHAR", field.stored)) }
+            // Columns and fields that came after all of these files.
+            absent.append("NULL\(field.type.isNested ? "::" + type : "") AS \(name)")
+            values.append("\(field.type.renamed("CAST(\(isPartition ? "l" : "f").\(name) AS \(type))")) AS \(SQLText.name(field.name))")
+        }
+        let options = "union_by_name = true, hive_partitioning = false, filename = '__lbx_path', file_row_number = \(!vectors.isEmpty)"
+        return """
+            (SELECT \(values.joined(separator: ", "))
+            FROM (FROM read_parquet(\(SQLText.files(paths)), \(options)) UNION ALL BY NAME SELECT \(absent.joined(separator: ", ")) WHERE false) f
+            \(log.count > 1 ? "JOIN (SELECT \(log.joined(separator: ", "))) l ON l.__lbx_path = f.__lbx_path" : "")
+            \(try DeletionVector.filter(vectors, file: "f.__lbx_path", row: "f.file_row_number", connection)))
+            """
+    }
+}
+
+extension DeltaFile {
+    /// In the log itself, at a path, or in the table's folder under a prefix and a UUID.
+    fileprivate func vectorPlace(in folder: String) throws(LeibrixError) -> DeletionVector.Place? {
+        guard let vector, let text = vector["pathOrInlineDv"]?.string else { return nil }
+        let offset = Int(vector["offset"]?.integer ?? 1)
+        switch vector["storageType"]?.string {
+        case "i": return .inline(try z85(text[...]))
+        case "p": return .file(SourceAdapters.path(Place.unescaped(text)), offset: offset)
+        default:
+            let digits = try z85(text.suffix(20)).enumerated().map { ([4, 6, 8, 10].contains($0) ? "-" : "") + String(Int($1) + 256, radix: 16).dropFirst() }
+            let prefix = text.count > 20 ? "\(text.dropLast(20))/" : ""
+            return .file("\(folder)/\(prefix)deletion_vector_\(digits.joined()).bin", offset: offset)
+        }
+    }
+
+    /// Four bytes as five digits to the base 85.
+    private func z85(_ text: Substring) throws(LeibrixError) -> [UInt8] {
+        let alphabet = Array("0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#".utf8)
+        var cursor = ByteCursor(ArraySlice(text.utf8), name: "the deletion vector of \(path)")
+        var bytes: [UInt8] = []
+        while !cursor.rest.isEmpty {
+            let digits = try cursor.bytes(5).compactMap(alphabet.firstIndex)
+            guard digits.count == 5 else { throw cursor.damaged }
+            let word = digits.reduce(0) { $0 * 85 + $1 }
+            for shift in [24, 16, 8, 0] { bytes.append(UInt8(truncatingIfNeeded: word >> shift)) }
+        }
+        return bytes
+    }
+}

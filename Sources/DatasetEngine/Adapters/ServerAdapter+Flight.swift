@@ -1,0 +1,96 @@
+// StarRocks and Doris offer Arrow Flight SQL on a second port. Tables are listed, polled, described and counted by MySQL's protocol, and their
+// rows come as columns from there: with the same types either way, so that a dataset stays what it is when the port comes or goes.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+
+extension ServerAdapter {
+    func negotiated(_ connection: Connection) -> any SourceAdapter {
+        var adapter = self
+        if flightDriverDirectory != nil { adapter.flightPort = catalog["flight_port"] ?? offeredPort(connection) }
+        return adapter
+    }
+
+    func fetched(_ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable {
+        guard let flightDriverDirectory, let port = flightPort, Int(port) != 0 else { return table }
+        // As MySQL's clients do: encrypted where the server can, and otherwise not unless that was asked for.
+        let mode = serverOption(["sslmode", "ssl_mode", "ssl-mode"])?.lowercased() ?? "preferred"
+        var reasons: [String] = []
+        for scheme in mode == "disabled" ? ["grpc"] : mode == "preferred" ? ["grpc+tls", "grpc"] : ["grpc+tls"] {
+            do throws(LeibrixError) {
+                let flight = FlightAdapter(catalog: try flightCatalog(scheme, port), extensionDirectory: flightDriverDirectory)
+                return try read(table, path, poll, flight, connection)
+            } catch  where error.code != .cancelled {
+                reasons.append("\(scheme): \(error.message)")
+            }
+        }
+        let reason = reasons.joined(separator: "; ")
+        guard catalog["flight_port"] == nil else {
+            throw LeibrixError(
+                .sourceUnavailable, "Arrow Flight SQL at port \(port) gives no rows: \(reason)", hint: "With flight_port = 0 rows come by MySQL's protocol.")
+        }
+        // A port that is offered need not be within reach, nor the back ends that it sends readers to.
+        Log.warning("source.flight", .text("catalog", catalog.name), .text("error", reason))
+        return table
+    }
+
+    /// nil where the server has none, or does not show its settings to this user.
+    private func offeredPort(_ connection: Connection) -> String? {
+        guard let rows = try? remote("ADMIN SHOW FRONTEND CONFIG LIKE 'arrow_flight%port'", connection) else { return nil }
+        let row = rows.first { ["arrow_flight_port", "arrow_flight_sql_port"].contains($0.first?.text) }
+        // The value is Doris's second column and StarRocks's third, and -1 while the port is off.
+        return row?.compactMap(\.text).first { UInt16($0) != nil }
+    }
+
+    private func flightCatalog(_ scheme: String, _ port: String) throws(LeibrixError) -> CatalogSpec {
+        guard let host = serverOption(["host"]) else { throw LeibrixError(.invalidOption, "the catalog names no host", hint: "Give host, or a uri with one.") }
+        var flight = catalog
+        flight.options = ["uri": "\(scheme)://\(host.contains(":") ? "[\(host)]" : host):\(port)", "user": serverOption(["user"]) ?? "root"]
+        flight.secrets = ["password": serverOption(["password", "passwd"]) ?? ""]
+        return flight
+    }
+
+    /// From the catalog's options, or from its `uri`: `mysql://user:password@host:port/database?name=value`, or `name=value name=value`.
+    private func serverOption(_ names: [String]) -> String? {
+        guard let uri = catalog["uri"] else { return catalog[names[0]] }
+        var found: [String: String] = [:]
+        var pairs = uri.split(separator: " ")
+        if let scheme = uri.firstRange(of: "://") {
+            let authority = uri[scheme.upperBound...].prefix { $0 != "/" && $0 != "?" }.split(separator: "@")
+            let login = authority.dropLast().joined(separator: "@").split(separator: ":", maxSplits: 1)
+            for (name, text) in zip(["user", "password"], login) { found[name] = Place.unescaped(String(text)) }
+            found["host"] = authority.last.map { String($0.hasPrefix("[") ? $0.dropFirst().prefix { $0 != "]" } : $0.prefix { $0 != ":" }) }
+            pairs = uri.drop { $0 != "?" }.dropFirst().split(separator: "&")
+        }
+        for pair in pairs.map({ $0.split(separator: "=", maxSplits: 1) }) where pair.count == 2 { found[pair[0].lowercased()] = String(pair[1]) }
+        return names.lazy.compactMap { found[$0] }.first
+    }
+
+    private func read(
+        _ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ flight: FlightAdapter, _ connection: Connection
+    ) throws(LeibrixError) -> SourceTable {
+        let (schema, name) = parts(path)
+        let query = { (cells: [String]) in "SELECT \(cells.joined(separator: ", ")) FROM \(spelled(schema)).\(spelled(name))" }
+        let offered = try SourceAdapters.columns(of: flight.read(query(table.columns.map { spelled($0.name) }) + " LIMIT 0", connection), connection)
+        // A DATETIME may come as an instant of the server's zone, which no cast here undoes: what is not of the same kind is asked for as its text.
+        let cells = zip(table.columns, offered).map { own, other in
+            Self.isSameKind(own.type, other.type) ? spelled(own.name) : "CAST(\(spelled(own.name)) AS STRING) AS \(spelled(own.name))"
+        }
+        let rows = try flight.read(query(cells), connection)
+        var table = table
+        let casts = table.columns.map { "CAST(\(SQLText.name($0.name)) AS \($0.type)) AS \(SQLText.name($0.name))" }
+        table.relation = "(SELECT \(casts.joined(separator: ", ")) FROM \(rows))"
+        // One statement is one snapshot. The count was another statement, and holds only if nothing was written since.
+        table.looseIsolation = nil
+        if try self.poll(path, pinned: nil, connection).mark != poll.mark { table.rowsTotal = nil }
+        return table
+    }
+
+    private static func isSameKind(_ own: DataType, _ other: DataType) -> Bool {
+        if case .decimal(_, let scale) = own, case .decimal(_, scale) = other { return true }
+        let kinds: [[DataType]] = [[.boolean, .tinyInt, .smallInt, .integer, .bigInt], [.timestamp, .timestampSeconds, .timestampMillis]]
+        return own == other || kinds.contains { $0.contains(own) && $0.contains(other) }
+    }
+}

@@ -1,0 +1,76 @@
+// A snapshot that is what the dataset serves, and some files more. Only those are read: the other rows of their epochs come from the segments
+// that hold them already.
+//
+// No list of files is stored for this. The oldest files that together have as many rows as the dataset are a guess, and the marks of the
+// epochs, which hash the files that they were made of, prove it or not.
+internal import Base
+internal import Catalog
+internal import ColumnStore
+internal import Columnar
+internal import DuckDBKit
+
+struct Append: Sendable {
+    /// The new files as a table.
+    let table: SourceTable
+    /// Every READY epoch, by key.
+    let epochs: [Int64: EpochRecord]
+    private let dataDirectory: String
+
+    /// nil where something else happened to the table too, or the dataset leaves rows out.
+    init?(_ whole: SourceTable, _ keys: EpochKeys, ready: [EpochRecord], dataDirectory: String) {
+        guard whole.part != nil, whole.rowsTotal != nil, whole.hasExactParts, keys.dimensions.isEmpty, keys.filter.isOpen else { return nil }
+        var (old, new) = (whole, whole)
+        let files = whole.files.sorted { $0.age < $1.age }
+        var (count, left) = (0, ready.reduce(0) { $0 + $1.rows })
+        // Files of one age may share a manifest, and are not read apart.
+        while count < files.count, left > 0 || files[count].rows == 0 || count > 0 && files[count].age == files[count - 1].age {
+            left -= files[count].rows ?? 0
+            count += 1
+        }
+        guard left == 0, count > 0, count < files.count else { return nil }
+        (old.files, new.files) = (Array(files[..<count]), Array(files[count...]))
+        var epochs: [Int64: EpochRecord] = [:]
+        for epoch in ready {
+            guard let key = keys.key(of: epoch), old.isUnchanged(epoch, epoch.range, isWhole: keys.isWhole) else { return nil }
+            epochs[key] = epoch
+        }
+        new.isReadByParts = true
+        new.rowsTotal = new.files.reduce(0) { $0 + ($1.rows ?? 0) }
+        table = new
+        self.epochs = epochs
+        self.dataDirectory = dataDirectory
+    }
+
+    private func segments(_ epoch: EpochRecord) throws(LeibrixError) -> [MappedSegment] {
+        try epoch.segments.map { file throws(LeibrixError) in try SegmentFile.map(dataDirectory + "/" + file.path) }
+    }
+
+    /// Of the whole snapshot.
+    func survey(_ keys: EpochKeys, _ connection: Connection) throws(LeibrixError) -> Survey {
+        var survey = try Survey.take(table, keys, known: [:], connection)
+        survey.isPartial = true
+        for (key, epoch) in epochs {
+            var held = Survey.Epoch(rows: epoch.rows)
+            if let recorded = epoch.timeBounds, let time = epoch.columns.firstIndex(where: { $0.foldedName == keys.timeColumn.map(ColumnDefinition.folded) }) {
+                let exact = EpochValidation.bounds(try segments(epoch), time, epoch.columns[time].type)
+                (held.minMicros, held.maxMicros) = (exact?.min ?? recorded.minMS * 1_000, exact?.max ?? recorded.maxMS * 1_000)
+            }
+            survey.epochs[key, default: Survey.Epoch(rows: 0)].add(held)
+        }
+        return survey
+    }
+
+    /// Hands the rows that are served to the writers of their epochs' next versions. The scan verifies their checksums.
+    func copy(_ columns: [RelationColumn], into writers: [Int64: SegmentWriter], threads: Int) throws(LeibrixError) {
+        guard writers.keys.contains(where: { epochs[$0] != nil }) else { return }
+        let connection = try Database(DatabaseConfiguration(threads: threads, settings: ["preserve_insertion_order": "false"])).connect()
+        let relations = try RelationCatalog(attachingTo: connection, name: "served")
+        for (key, writer) in writers {
+            guard let epoch = epochs[key] else { continue }
+            var groups: [RowGroup] = []
+            for segment in try segments(epoch) { groups += try segment.rowGroups(for: columns) }
+            try relations.publish([.put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))])
+            try connection.copy("SELECT * FROM served.public.rows", into: writer)
+        }
+    }
+}
