@@ -1,6 +1,8 @@
 // Comparisons of an enumeration with a text: in PostgreSQL the text is one of the labels, and the labels' order is that of the type. The engine casts the
 // enumeration instead and compares texts. Which types meet is known when a statement is bound, so its plan is changed before the engine optimises it; what
 // the client casts to text itself stands in a call of lbx_text there, and stays a text.
+//
+// Datasets have PostgreSQL's enumerations too and are read in the engine's dialect. There only orders are changed, and a text that is no label is no error.
 #include "dialect.hpp"
 #include "functions.hpp"
 
@@ -11,6 +13,7 @@
 #include "duckdb/planner/expression/bound_comparison_expression.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 #include "duckdb/planner/expression/bound_operator_expression.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
 
 namespace lbx {
@@ -45,13 +48,45 @@ bool IsWritten(Expression &expression) {
 	return (kind == ExpressionClass::BOUND_CONSTANT || kind == ExpressionClass::BOUND_PARAMETER) && bare.return_type.InternalType() == PhysicalType::VARCHAR;
 }
 
+// A cast that the engine made has its operand's place in the statement. BETWEEN copies it, and the copy keeps that place while its operand has none.
+void FindImplicitCasts(const Expression &expression, unordered_set<idx_t> &places) {
+	auto place = expression.GetQueryLocation();
+	if (LabelsOf(expression) && place.IsValid() && place == expression.Cast<BoundCastExpression>().child->GetQueryLocation()) {
+		places.insert(place.GetIndex());
+	}
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { FindImplicitCasts(child, places); });
+}
+
+// In the engine's dialect: a cast that the client wrote, and a constant that is no label.
+bool StaysText(Expression &part, const LogicalType &labels, const unordered_set<idx_t> &implicit) {
+	if (LabelsOf(part)) {
+		return part.GetQueryLocation().IsValid() && implicit.count(part.GetQueryLocation().GetIndex()) == 0;
+	}
+	auto &bare = WithoutTextCasts(part);
+	if (bare.GetExpressionClass() != ExpressionClass::BOUND_CONSTANT) {
+		return false;
+	}
+	auto &value = bare.Cast<BoundConstantExpression>().value;
+	return value.IsNull() || EnumType::GetPos(labels, string_t(StringValue::Get(value))) < 0;
+}
+
 class LabelReader final : public LogicalOperatorVisitor {
 public:
-	explicit LabelReader(ClientContext &context) : context(context) {}
+	LabelReader(ClientContext &context, bool is_postgres) : context(context), is_postgres(is_postgres) {}
+
+	void VisitOperator(LogicalOperator &step) override {
+		if (!is_postgres) {
+			EnumerateExpressions(step, [&](Part *part) { FindImplicitCasts(**part, implicit); });
+		}
+		LogicalOperatorVisitor::VisitOperator(step);
+	}
 
 protected:
 	Part VisitReplace(BoundComparisonExpression &comparison, Part *) override {
-		Read({&comparison.left, &comparison.right});
+		auto type = comparison.GetExpressionType();
+		if (is_postgres || (type >= ExpressionType::COMPARE_LESSTHAN && type <= ExpressionType::COMPARE_GREATERTHANOREQUALTO)) {
+			Read({&comparison.left, &comparison.right});
+		}
 		return nullptr;
 	}
 	Part VisitReplace(BoundBetweenExpression &between, Part *) override {
@@ -60,7 +95,7 @@ protected:
 	}
 	Part VisitReplace(BoundOperatorExpression &list, Part *) override {
 		auto type = list.GetExpressionType();
-		if (type == ExpressionType::COMPARE_IN || type == ExpressionType::COMPARE_NOT_IN) {
+		if (is_postgres && (type == ExpressionType::COMPARE_IN || type == ExpressionType::COMPARE_NOT_IN)) {
 			vector<Part *> parts;
 			for (auto &child : list.children) {
 				parts.push_back(&child);
@@ -88,6 +123,11 @@ private:
 		}
 		auto type = *labels;
 		for (auto part : parts) {
+			if (!is_postgres && StaysText(**part, type, implicit)) {
+				return;
+			}
+		}
+		for (auto part : parts) {
 			*part = LabelsOf(**part) ? std::move((*part)->Cast<BoundCastExpression>().child) : Label(std::move(*part), type);
 		}
 	}
@@ -110,12 +150,12 @@ private:
 	}
 
 	ClientContext &context;
+	const bool is_postgres;
+	unordered_set<idx_t> implicit;
 };
 
 void ReadLabels(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-	if (DialectState::Of(input.context)->IsPostgres(input.context)) {
-		LabelReader(input.context).VisitOperator(*plan);
-	}
+	LabelReader(input.context, DialectState::Of(input.context)->IsPostgres(input.context)).VisitOperator(*plan);
 }
 
 } // namespace
