@@ -60,7 +60,7 @@ extension StreamHost {
             do throws(LeibrixError) {
                 try check?()
                 let number = state.withLock { $0.position } + 1
-                let micros = max(configuration.clock.wallMicros(), moment.micros)
+                let micros = moment.next(by: configuration.clock)
                 if log != nil { for index in 0..<8 { payload[index] = UInt8(truncatingIfNeeded: micros >> (Int64(index) * 8)) } }
                 if state.withLock({ $0.asksLookups }) {
                     let end = try toldFirst(number, micros, payload, kind, urgency, body)
@@ -138,7 +138,7 @@ extension StreamHost {
                 number = state.position
                 return state.asksLookups
             }
-            moment.enter(number, micros: max(configuration.clock.wallMicros(), moment.micros))
+            moment.enter(number, micros: moment.next(by: configuration.clock))
             if checkpointStore != nil { countRecord() }
             push(handle)
             // There is no log that wants the answers.
