@@ -12,11 +12,11 @@ import Testing
     private static let clean = "id,first,last\n1,Zoë,Łuk\n2,\"a, b\",c\n"
     private static let rows: [[Value]] = [[.integer(1), .string("Zoë"), .string("Łuk")], [.integer(2), .string("a, b"), .string("c")]]
 
-    private func read(_ bytes: [UInt8], encoding: String? = nil, header: Bool = true, pieces: Int = 3) throws -> [[Value]] {
+    private func read(_ bytes: [UInt8], encoding: String? = nil, header: Bool = true, pieces: Int = 3, columns: [ResultColumn] = Self.columns) throws -> [[Value]] {
         var format = CopyFormat(kind: .csv, delimiter: 0x2C, null: "", header: header)
         format.encoding = encoding
         format.relation = "t"
-        var reader = CopyReader(format, columns: Self.columns, context: FormatContext())
+        var reader = CopyReader(format, columns: columns, context: FormatContext())
         for start in stride(from: 0, to: bytes.count, by: pieces) {
             reader.gather(Array(bytes[start..<min(start + pieces, bytes.count)]))
             try reader.read()
@@ -39,6 +39,7 @@ import Testing
         ("another order", Array("last,id,first\nŁuk,1,Zoë\nc,2,\"a, b\"\n".utf8)),
         ("an empty column", Array("id,first,last,\n1,Zoë,Łuk,\n2,\"a, b\",c,\n".utf8)),
         ("a title", Array(("People,,\n,,\n\n" + clean).utf8)), ("empty lines", Array("ID,First,Last\n\n1,Zoë,Łuk\n\n2,\"a, b\",c\n\n".utf8)),
+        ("a long title and semicolons", Array("People;;\nExported today\n;;\nid;first;last\n1;Zoë;Łuk\n;;\n2;a, b;c\n".utf8)),
         // PostgreSQL passes over names that are other words.
         ("other names", Array("Number,Given name,Family name\n1,Zoë,Łuk\n2,\"a, b\",c\n".utf8)),
     ]
@@ -61,5 +62,16 @@ import Testing
     func whatDoesNotFitIsNamed(_ text: String, _ header: Bool, _ word: String) {
         let error = #expect(throws: LeibrixError.self) { _ = try read(Array(text.utf8), header: header) }
         #expect(error?.message.contains(word) == true, "\(String(describing: error))")
+    }
+
+    @Test func sparseRowsAreNoTitle() throws {
+        #expect(try read(Array("a,b,c\n1,,\n,,\n".utf8)) == [[.integer(1), .null, .null], [.null, .null, .null]])
+    }
+
+    @Test func decimalCommasComeWithSemicolons() throws {
+        let columns = [ResultColumn("x", .double), ResultColumn("n", .integer)]
+        #expect(try read(Array("x;n\n1.234,5;1.200\n".utf8), columns: columns) == [[.double(1_234.5), .integer(1_200)]])
+        let error = #expect(throws: LeibrixError.self) { _ = try read(Array("x;n\n1,234;1\n".utf8), columns: columns) }
+        #expect(error?.message.contains("decimal comma") == true)
     }
 }

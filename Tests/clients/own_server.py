@@ -23,7 +23,7 @@ class Server:
         while not os.path.exists(ready):
             assert self.process.poll() is None, open(f"{self.folder}/log").read()[-500:]
             time.sleep(0.02)
-        self.port = int(json.load(open(ready))["pg"].split(":")[-1])
+        self.port, self.http_port = (int(json.load(open(ready))[door].split(":")[-1]) for door in ("pg", "http"))
         self.execute = self.connect().execute
         return self
 

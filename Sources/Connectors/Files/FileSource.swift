@@ -35,7 +35,6 @@ final class FileSource: SourceConnector {
         self.schema = schema
         self.readers = readers
         files = FileSet(settings.path)
-        self.settings.isOneFile = files.kind == .one
         builder = try BatchBuilder(schema.map(\.type), capacity: settings.batchRows)
         if case .table(let name) = settings.format, readers[name] == nil {
             throw LeibrixError(.streamConnector, "\(name.uppercased()) files cannot be read here", hint: "Formats are JSON and CSV.")
@@ -111,6 +110,8 @@ final class FileSource: SourceConnector {
             guard let format = readers[name] else { return nil }
             return try WholeFileReader(path, from: from, format, schema)
         default:
+            // Known only now: a path that was not there may have become a folder.
+            settings.isOneFile = path == files.path
             return try RecordFileReader(path, from: from, settings, schema, builder)
         }
     }

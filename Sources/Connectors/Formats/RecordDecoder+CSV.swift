@@ -106,7 +106,10 @@ extension RecordDecoder {
             } else if csv.style.dates == nil, DateSpelling.iso(written, isDayFirst: true) != nil {
                 hint = ": say what comes first in it, dates = 'dmy' or 'mdy'"
             }
-        default: value = try csv.numbers.plain(value[...]) ?? value
+        default:
+            do throws(NumberSpelling.Doubt) { value = try csv.numbers.plain(value[...]) ?? value } catch {
+                throw RecordFault(error.reason + ": say decimal = ',' or '.'")
+            }
         }
         do throws(Misfit) { try builder.set(column, text: value, value.indices) } catch {
             var fault = RecordFault.misfit(error, fields[column], text)

@@ -2,6 +2,7 @@
 // last holds. Members that are no column are passed over, unless a column has none: it may be the one that was misspelt.
 internal import Base
 internal import Columnar
+internal import PostgresInput
 
 extension RecordDecoder {
     func readJSON(_ bytes: [UInt8], _ range: Range<Int>, _ builder: BatchBuilder) throws(RecordFault) {
@@ -57,6 +58,12 @@ extension RecordDecoder {
             case .nested: try builder.setNested(column, bytes, range)
             }
         } catch {
+            if kind == .string, [.date, .timestamp, .timestampTZ].contains(fields[column].type.base),
+                let iso = DateSpelling.iso(String(decoding: hasEscapes ? scratch[...] : bytes[range], as: UTF8.self)),
+                (try? builder.set(column, text: Array(iso.utf8), 0..<iso.utf8.count)) != nil
+            {
+                return
+            }
             throw .misfit(error, fields[column], bytes[range])
         }
     }

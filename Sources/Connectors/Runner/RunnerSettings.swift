@@ -21,13 +21,15 @@ public struct RunnerSettings: Sendable, Hashable {
     public var alignmentGroup: String?
     /// How far ahead of the slowest of its group a source may be.
     public var driftMaxMS = 60_000
+    /// Streams, views and sinks that must be there before the first row is read.
+    public var readersAwaited = 0
 
     public init() {}
 
     static let options = [
         "batch_rows", "max_rows_per_second", "poll_interval", "retry_attempts", "retry_initial", "retry_max", "breaker_failures",
         "breaker_cooldown", "dead_letter", "dead_letter_max", "bad_records_max",
-        "alignment_group", "max_drift",
+        "alignment_group", "max_drift", "wait_for_readers",
     ]
 
     static func take(from options: inout OptionReader) throws(LeibrixError) -> RunnerSettings {
@@ -44,6 +46,7 @@ public struct RunnerSettings: Sendable, Hashable {
         settings.deadLetterPath = try options.text("dead_letter")
         if let bytes = try options.size("dead_letter_max") { settings.deadLetterBytesMax = bytes }
         settings.badRecordsMax = try options.integer("bad_records_max", in: 0...1_000_000_000).map { Int($0) }
+        settings.readersAwaited = Int(try options.integer("wait_for_readers", in: 0...1_000) ?? 0)
         settings.alignmentGroup = try options.text("alignment_group")
         if let drift = try milliseconds("max_drift", &options) {
             guard settings.alignmentGroup != nil else {

@@ -126,6 +126,10 @@ public final class SourceRunner: @unchecked Sendable {
         if blocked > 0 { return .wait(milliseconds: max(1, Int(blocked / 1_000_000))) }
         do throws(LeibrixError) {
             if let pending { return try push(pending, target) }
+            if settings.readersAwaited > 0, target.position.isEmpty, statistics.rows == 0, target.readers() < settings.readersAwaited {
+                note { $0.state = .waiting }
+                return .wait(milliseconds: settings.pollMS)
+            }
             if settings.alignmentGroup != nil, !target.mayRead() {
                 note { $0.state = .ahead }
                 return .wait(milliseconds: 10)

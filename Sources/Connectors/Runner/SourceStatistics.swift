@@ -4,6 +4,8 @@ public import Base
 public struct SourceStatistics: Sendable, Hashable {
     public enum State: String, Sendable, Hashable {
         case created = "CREATED"
+        /// Has fewer readers than it was told to wait for.
+        case waiting = "WAITING"
         case running = "RUNNING"
         /// Found nothing at its last look.
         case idle = "IDLE"

@@ -11,6 +11,8 @@ public struct SourceTarget: Sendable {
     public var push: @Sendable (Batch?, String) throws(LeibrixError) -> Void
     /// False while the source is too far ahead of others of its alignment group.
     public var mayRead: @Sendable () -> Bool = { true }
+    /// How many streams, views and sinks read the source.
+    public var readers: @Sendable () -> Int = { .max }
     /// The source has given all it had. Called once a life.
     public var end: @Sendable () throws(LeibrixError) -> Void
 

@@ -30,6 +30,10 @@ struct CopyReader {
     private var skipsBlanks = false
     /// Lines behind the header among which the names may still be, because it named no column.
     private var titleLines = 0
+    /// Those of them that were seen: a title if the names follow, otherwise rows.
+    private var held: [(line: Int, bytes: [UInt8])] = []
+    /// Set once the header has shown a file that PostgreSQL would not read. Numbers and empty rows are then a spreadsheet's.
+    private var numbers: NumberSpelling?
     /// Where the search for the end of the line goes on.
     private var searched = 0
     private var inQuotes = false
@@ -136,6 +140,7 @@ struct CopyReader {
         }
         if !rest.isEmpty { try read(0..<rest.count) }
         rest = []
+        try releaseHeld()
     }
 
     /// The rows that were read and make a piece of useful size, or all.
@@ -167,7 +172,7 @@ struct CopyReader {
 
     /// Whether the line went into the columns as it is.
     private mutating func isPlain(_ line: Range<Int>) -> Bool {
-        guard let plain, !isHeaderPending, isPlainFormat, order == nil, !skipsBlanks, titleLines == 0 else { return false }
+        guard let plain, !isHeaderPending, isPlainFormat, order == nil, !skipsBlanks, titleLines == 0, numbers == nil else { return false }
         if plain.isFull { flush() }
         let special = format.kind == .csv ? format.quote : 0x5C
         return unsafe rest.withUnsafeBytes { bytes in
@@ -221,7 +226,7 @@ struct CopyReader {
         let line = rest[range.lowerBound..<end]
         if line.count == 2, line[range.lowerBound] == 0x5C, line[range.lowerBound + 1] == 0x2E {
             isOver = true
-            return
+            return try releaseHeld()
         }
         if isHeaderPending {
             isHeaderPending = false
@@ -231,11 +236,26 @@ struct CopyReader {
         if titleLines > 0 {
             titleLines -= 1
             if try isHeader(line) { return }
-            // Between a title and the names stands a row of empty fields.
-            if format.kind == .csv, columns.count > 1, line.allSatisfy({ $0 == 0x20 || $0 == format.delimiter }) { return }
+            let filled = try names(line).count { !$0.isEmpty }
+            if titleLines > 0, filled <= 2, filled < columns.count { return held.append((self.line, Array(line))) }
+            try releaseHeld()
         }
-        // Spreadsheets and editors leave empty lines.
-        if format.kind == .csv, columns.count > 1, line.allSatisfy({ $0 == 0x20 }) { return }
+        try read(row: line)
+    }
+
+    private mutating func releaseHeld() throws(LeibrixError) {
+        let (lines, last) = (held, line)
+        (held, titleLines) = ([], 0)
+        for (number, bytes) in lines {
+            line = number
+            try read(row: bytes[...])
+        }
+        line = last
+    }
+
+    private mutating func read(row line: ArraySlice<UInt8>) throws(LeibrixError) {
+        // Spreadsheets and editors leave empty lines. One of delimiters alone is how COPY TO writes a row of NULLs.
+        if format.kind == .csv, columns.count > 1, line.allSatisfy({ $0 == 0x20 || $0 == format.delimiter && numbers != nil }) { return }
         var fields = try format.kind == .csv ? csv(line) : text(line)
         if let order { fields = try arranged(fields, order) }
         if fields.count != columns.count {
@@ -247,8 +267,19 @@ struct CopyReader {
         }
         var values: [Value] = []
         values.reserveCapacity(fields.count)
-        for (index, field) in fields.enumerated() { values.append(try value(field, index)) }
+        for (index, field) in fields.enumerated() { values.append(try value(plainNumber(field, index), index)) }
         keep(values)
+    }
+
+    private mutating func plainNumber(_ field: [UInt8]?, _ place: Int) throws(LeibrixError) -> [UInt8]? {
+        guard numbers != nil, let field else { return field }
+        switch columns[place].type.base {
+        case .smallInt, .integer, .bigInt, .real, .double, .decimal: break
+        default: return field
+        }
+        do throws(NumberSpelling.Doubt) { return try numbers?.plain(field[...]) ?? field } catch {
+            throw located(LeibrixError(.invalidValue, error.reason, hint: "Save the file with decimal points, and nothing between thousands."))
+        }
     }
 
     private func match(header line: ArraySlice<UInt8>) throws(LeibrixError) {
@@ -265,14 +296,17 @@ struct CopyReader {
         try (format.kind == .csv ? csv(line) : text(line)).map { String(decoding: $0 ?? [], as: UTF8.self) }
     }
 
+    private var delimiters: [UInt8] { format.delimiter == 0x2C && format.kind == .csv ? TableHeader.separators : [format.delimiter] }
+
     /// The names say what is which only where they are the columns': PostgreSQL passes over any.
     private mutating func arrange(header line: ArraySlice<UInt8>) throws(LeibrixError) {
         let given = format.delimiter
         let known = columns.map(\.name)
-        for delimiter in [given] + TableHeader.separators where delimiter == given || given == 0x2C && format.kind == .csv {
+        for delimiter in delimiters {
             format.delimiter = delimiter
             guard let header = TableHeader(try names(line), columns: known) else { continue }
             skipsBlanks = header.hasBlanks
+            if delimiter != given || self.line > 1 { numbers = NumberSpelling(mark: nil) }
             if header.places == Array(known.indices) { return }
             guard header.unknown.isEmpty, header.missing.isEmpty else {
                 // Names at their own places, and others between them: places count.
@@ -295,10 +329,16 @@ struct CopyReader {
 
     /// A line further down that has all the names.
     private mutating func isHeader(_ line: ArraySlice<UInt8>) throws(LeibrixError) -> Bool {
-        guard let header = TableHeader(try names(line), columns: columns.map(\.name)), header.unknown.isEmpty, header.missing.isEmpty else { return false }
-        titleLines = 0
-        try arrange(header: line)
-        return true
+        let given = format.delimiter
+        for delimiter in delimiters {
+            format.delimiter = delimiter
+            guard let header = TableHeader(try names(line), columns: columns.map(\.name)), header.unknown.isEmpty, header.missing.isEmpty else { continue }
+            (held, titleLines) = ([], 0)
+            try arrange(header: line)
+            return true
+        }
+        format.delimiter = given
+        return false
     }
 
     private func arranged(_ fields: [[UInt8]?], _ order: [Int?]) throws(LeibrixError) -> [[UInt8]?] {

@@ -60,11 +60,13 @@ extension SQLSession {
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return [try await computed(create, object, parsed, host, instead: error)]
             }
+            return host.missedRows(of: name.name)
         case .createSink(let create):
             let name = try streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             let (object, query) = try sink(create, name, parsed)
             try await made(object, create.name, create.orReplace, query, host)
+            return host.missedRows(of: name.name)
         case .createLookup(let create):
             let name = try streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }

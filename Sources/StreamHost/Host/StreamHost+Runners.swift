@@ -37,7 +37,22 @@ extension StreamHost {
             _ = try push(name, batch.map { [$0] } ?? [], position: position)
         } end: { [weak self] () throws(LeibrixError) in try self?.end(name) }
         target.mayRead = { [weak self] in self?.isAligned(name) ?? true }
+        target.readers = { [weak self] in self?.readers(of: object).count ?? 0 }
         runner.start(target)
+    }
+
+    /// A notice for each source of files that had begun to read when this stream, view or sink of it was made.
+    public func missedRows(of name: String) -> [LeibrixError] {
+        guard let reader = object(name) else { return [] }
+        let inputs = inputs(of: reader)
+        return objects.filter { $0.connector?.lowercased() == "files" && inputs.contains($0.name.lowercased()) }.compactMap { source in
+            guard let runner = runners.withLock({ $0[source.name] }), readers(of: source).count > runner.settings.readersAwaited,
+                let rows = engine.report.offset(of: source.name), rows > 0
+            else { return nil }
+            return LeibrixError(
+                .streamConnector, "source \"\(source.name)\" has read \(rows) rows; those from before \"\(name)\" was made are not in it",
+                hint: "A source made with FILES (…, wait_for_readers = 1) reads nothing until so many streams, views and sinks of it are there.")
+        }
     }
 
     /// Whether no source of the same group is so far behind that this one must wait. The slowest never waits, and nobody waits for one that finds

@@ -34,6 +34,12 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", try port(), folder.path], seconds: 900)
     }
 
+    /// Each starts a server of its own.
+    @Test(arguments: ["lake_outages.py", "saved_files.py"]) func sources(script: String) throws {
+        let folder = TemporaryFolder("sources")
+        try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
+    }
+
     @Test func psql() throws { try expectAll("/bin/bash", ["\(Self.folder)/psql_meta.sh", try port()]) }
 
     @Test func jdbc() throws {

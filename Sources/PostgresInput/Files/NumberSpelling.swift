@@ -1,8 +1,11 @@
 // Numbers as spreadsheets of different countries write them: 1234.5, 1,234.5, 1234,5 and 1.234,5. What the marks mean is learnt from numbers that
 // can be read in one way only; one that may be read in two ways is refused until then, never guessed.
-internal import Base
 
-struct NumberSpelling {
+package struct NumberSpelling {
+    package struct Doubt: Error {
+        package let reason: String
+    }
+
     private static let point: UInt8 = 46
     private static let comma: UInt8 = 44
 
@@ -11,10 +14,10 @@ struct NumberSpelling {
     /// A number like 1.234 was read as it stands: a decimal comma behind it would make it another.
     private var hasDoubtful = false
 
-    init(mark: UInt8?) { self.mark = mark }
+    package init(mark: UInt8?) { self.mark = mark }
 
     /// The number as 1234.5, or nil when it is written so. Throws for what may mean two numbers.
-    mutating func plain(_ text: ArraySlice<UInt8>) throws(RecordFault) -> [UInt8]? {
+    package mutating func plain(_ text: ArraySlice<UInt8>) throws(Doubt) -> [UInt8]? {
         guard let last = text.lastIndex(where: { $0 == Self.point || $0 == Self.comma }) else { return nil }
         let kind = text[last]
         let isAlone = text[..<last].allSatisfy { $0 != Self.point && $0 != Self.comma }
@@ -35,8 +38,8 @@ struct NumberSpelling {
         return Self.joined(text, decimal)
     }
 
-    private func doubt(_ text: ArraySlice<UInt8>) -> RecordFault {
-        RecordFault("\"\(String(decoding: text.prefix(80), as: UTF8.self))\" may have a decimal comma or one between thousands: say decimal = ',' or '.'")
+    private func doubt(_ text: ArraySlice<UInt8>) -> Doubt {
+        Doubt(reason: "\"\(String(decoding: text.prefix(80), as: UTF8.self))\" may have a decimal comma or one between thousands")
     }
 
     /// Without what stands between thousands; nil, and so no number, where that does not stand between groups of three.
