@@ -8,16 +8,16 @@ import Testing
 
 @testable import DatasetEngine
 
-/// A server of Arrow Flight SQL over a DuckDB of its own, on a free port, ended with the object.
+/// A server of Arrow Flight SQL over a DuckDB of its own, or another script of Support, on a free port, ended with the object.
 private final class FlightServer {
     let port: Int
     private let server = Process()
     private let input = Pipe()
     private let output = Pipe()
 
-    init() throws {
+    init(_ script: String = "flight_sql.py", _ arguments: [String] = [":memory:", "0"]) throws {
         server.executableURL = URL(filePath: Lake.venv)
-        server.arguments = [packageRoot + "/Tests/DatasetEngineTests/Support/flight_sql.py", ":memory:", "0"]
+        server.arguments = [packageRoot + "/Tests/DatasetEngineTests/Support/" + script] + arguments
         server.standardInput = input
         server.standardOutput = output
         try server.run()
@@ -71,5 +71,38 @@ struct FlightTests {
         #expect(wrong?.code == .sourceUnavailable && wrong?.description.contains("guess") == false)
         try await bench.createCatalog("flightsql", options(server))
         #expect(await failure { try await bench.create("t", from: ["main", "nothing"]) }?.code == .undefinedSourceTable)
+    }
+
+    /// The two servers have the same rows but for one column, which tells the way that they came.
+    @Test(.enabled(if: MariaDBServer.isInstalled)) func starRocksIsReadByFlightWhereItIsOffered() async throws {
+        let (flight, mysql) = (try FlightServer(), try MariaDBServer())
+        let frontend = try FlightServer("frontend.py", ["\(mysql.port)"])
+        defer { withExtendedLifetime((flight, mysql, frontend)) {} }
+        try flight.run("CREATE SCHEMA shop; CREATE TABLE shop.t AS SELECT 'columns' AS way, 1 AS id, 1.50 AS price, true AS ok, '2024-01-02 03:04:05' AS seen")
+        try mysql.run(
+            """
+            CREATE TABLE t (way TEXT, id BIGINT, price DECIMAL(9,2), ok BOOLEAN, seen DATETIME); INSERT INTO t VALUES ('text', 1, 1.5, 1, '2024-01-02 03:04:05');
+            CREATE TABLE config (name TEXT, aliases TEXT, value TEXT); INSERT INTO config VALUES ('arrow_flight_port', '[]', '-1');
+            CREATE USER reader@'127.0.0.1' IDENTIFIED BY 'secret'; GRANT SELECT ON shop.* TO reader@'127.0.0.1'
+            """)
+        let bench = try await Bench(Folder())
+        func create(_ name: String, port: Int, _ more: [SpecOption] = []) async throws {
+            let options = [SpecOption("type", "starrocks"), SpecOption("uri", .string("mysql://reader:secret@127.0.0.1:\(port)/shop"))]
+            try await bench.engine.createCatalog(tenant: "default", name: name, options: options + more)
+            try await bench.engine.createDataset(tenant: "default", name: name, source: [name, "t"], options: [], wait: true)
+        }
+        try await create("offered", port: frontend.port)
+        let asText = try bench.rows("FROM offered")[0]
+        let asColumns = ["columns"] + asText.dropFirst()
+        try mysql.run("UPDATE config SET value = '\(flight.port)'")
+        try await bench.refresh("offered")
+        try await create("told", port: mysql.port, [SpecOption("flight_port", .integer(Int64(flight.port)))])
+        try await create("declined", port: frontend.port, [SpecOption("flight_port", .integer(0))])
+        #expect(asText[0] == "text")
+        #expect(try ["offered", "told", "declined"].map { try bench.rows("FROM \($0)")[0] } == [asColumns, asColumns, asText])
+        try flight.run("DROP TABLE shop.t")
+        try await bench.refresh("offered")
+        #expect(try bench.rows("FROM offered") == [asText])
+        #expect(await failure { try await bench.refresh("told") }?.hint?.contains("flight_port") == true)
     }
 }

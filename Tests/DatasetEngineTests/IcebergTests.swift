@@ -325,4 +325,19 @@ import Testing
         try await bench.create("good", from: ["ns", "good"])
         #expect(try bench.count("good") == 10)
     }
+
+    @Test func anEncodingThatIsNotReadIsNamedWithItsFile() async throws {
+        let folder = try Folder()
+        try Lake.python(
+            folder,
+            """
+            import pyarrow.parquet as pq
+            pq.write_table(rows(10, 10), root + '/split.parquet', use_dictionary=False, column_encoding={'id': 'BYTE_STREAM_SPLIT'})
+            table('t', rows(0, 10)).add_files([root + '/split.parquet'])
+            """)
+        let bench = try await Bench(folder)
+        try await bench.createCatalog("iceberg")
+        let error = await failure { try await bench.create("t", from: ["ns", "t"]) }
+        #expect(error?.code == .notSupported && error?.message.contains("split.parquet has column \"id\"") == true, "\(String(describing: error))")
+    }
 }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import DatasetEngine
 
-/// MySQL's protocol, by MariaDB. Catalogs of type starrocks go the same way.
+/// MySQL's protocol, by MariaDB. Catalogs of type starrocks go the same way where no other is offered.
 @Suite(.enabled(if: MariaDBServer.isInstalled, "needs MariaDB")) struct MySQLTests {
     private static let password = "it's a \"x\\ y"
 
@@ -67,6 +67,7 @@ import Testing
             CREATE TABLE t (id INT, stars TINYINT(1), is_open BOOLEAN, at TIMESTAMP NULL, wide DECIMAL(40,20), big DECIMAL(10,2));
             INSERT INTO t VALUES (1, 5, 1, '2024-06-01 12:00:00', 1.25, 1.5), (2, 0, 0, NULL, NULL, NULL), (3, NULL, NULL, NULL, 3, 3);
             CREATE TABLE digits (wide DECIMAL(40,20)); INSERT INTO digits VALUES (12345678901234567890.12345678901234567891);
+            CREATE TABLE texts (a TIME, b JSON, c ENUM('x', 'y'), d SET('x', 'y'), e DATE); INSERT INTO texts VALUES ('-100:01:02', '[1]', 'y', 'x,y', '0000-00-00');
             CREATE TABLE days (id INT, day DATE); INSERT INTO days VALUES (1, '2024-00-00')
             """)
         try await bench.create("t", from: ["t"])
@@ -74,6 +75,8 @@ import Testing
             try bench.rows("SELECT stars, is_open, \"at\"::VARCHAR, wide, big::VARCHAR FROM t ORDER BY id") == [
                 [5, true, "2024-06-01 10:00:00", .double(1.25), "1.50"], [0, false, .null, .null, .null], [.null, .null, .null, .double(3), "3.00"],
             ])
+        try await bench.create("texts", from: ["texts"])
+        #expect(try bench.rows("FROM texts") == [["-100:01:02", "[1]", "y", "x,y", .null]])
         for (name, column) in [("digits", "wide"), ("days", "day")] {
             let error = await failure { try await bench.create(name, from: [name]) }
             #expect(error?.code == .notSupported && error?.message.contains("\"\(column)\"") == true, "\(String(describing: error))")
@@ -109,5 +112,34 @@ import Testing
         try server.run("UPDATE t SET id = 2")
         for _ in 0..<3_000 where try bench.rows("SELECT id FROM v") != [[2]] { usleep(10_000) }
         #expect(try bench.rows("SELECT id FROM v") == [[2]])
+        // Nor has this engine; and a table's is the same for all changes of a second.
+        try server.run("CREATE TABLE m ENGINE = MEMORY AS SELECT 1 AS id")
+        for name in ["m", "t"] { try await bench.create(name, from: [name], ["refresh": "1s"]) }
+        try server.run("UPDATE t SET id = 3")
+        try await bench.refresh("t")
+        try server.run("UPDATE t SET id = 4; UPDATE m SET id = 4")
+        try eventually { try bench.rows("SELECT t.id, m.id FROM t, m") == [[4, 4]] }
+    }
+
+    @Test func aTableIsReadWhileItIsWrittenTo() async throws {
+        let (server, bench) = try await served(
+            """
+            CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES (); SET GLOBAL event_scheduler = ON;
+            DELIMITER //
+            CREATE EVENT writer ON SCHEDULE AT NOW() DO LOOP INSERT INTO t VALUES (); DO SLEEP(0.002); END LOOP //
+            """)
+        defer { withExtendedLifetime(server) {} }
+        try await bench.create("t", from: ["t"])
+        var counts: Set<Int64> = []
+        for _ in 0..<1_000 where counts.count < 4 {
+            try await bench.refresh("t")
+            counts.insert(try bench.count("t"))
+            #expect(try bench.rows("SELECT count(*) = max(id) FROM t") == [[true]])
+        }
+        #expect(counts.count == 4)
+        try server.run("SET GLOBAL tx_isolation = 'READ-COMMITTED'")
+        bench.engine.loader.forget(tenant: "default")
+        let error = await failure { try await bench.refresh("t") }
+        #expect(error?.message.contains("READ-COMMITTED") == true, "\(String(describing: error))")
     }
 }

@@ -35,6 +35,9 @@ import Testing
         for key in ["_temporary/0/c.parquet", ".spark-staging/d.parquet", "_e.parquet"] { try write("rows(5000, 10)", "base/t/" + key) }
         try await bench.refresh("t")
         #expect(try bench.count("t") == 1_000)
+        server.stop()
+        let error = await failure { try await bench.refresh("t") }
+        #expect(error?.code == .sourceUnavailable && error?.hint?.contains("keep serving") == true, "\(String(describing: error))")
     }
 
     @Test func icebergInABucket() async throws {
@@ -46,12 +49,35 @@ import Testing
                 from pyiceberg.catalog.sql import SqlCatalog
                 c = SqlCatalog('lake', uri='sqlite:///' + root + '/catalog.db', warehouse='s3://lake/wh', **props)
                 c.create_namespace('ns')
-                c.create_table('ns.t', schema=rows(0, 1).schema).append(rows(0, 900))
+                # As Hadoop's writers spell the same bucket.
+                c.create_table('ns.t', schema=rows(0, 1).schema, location='s3a://lake/wh/ns/t', properties={'write.data.path': 's3n://lake/wh/ns/t/data'}).append(rows(0, 900))
                 """)
         let bench = try await Bench(folder)
         try await bench.createCatalog("iceberg", options(server, "s3://lake/wh"))
         try await bench.create("t", from: ["ns", "t"], ["time_column": "d", "granularity": "month"])
         #expect(try bench.rows("SELECT count(*), sum(id) FROM t") == [[900, .hugeInt(404_550)]])
         #expect(try bench.epochs("t").count == 3)
+    }
+
+    @Test func deltaInABucket() async throws {
+        let server = try ObjectStoreServer()
+        defer { server.stop() }
+        let bench = try await Bench(Folder())
+        func append(_ start: Int) throws {
+            try Lake.python(
+                bench.folder,
+                server.prelude + """
+                    import glob
+                    from deltalake import write_deltalake
+                    write_deltalake(root + '/t', rows(\(start), 10), mode='append', partition_by=['ts'])
+                    for path in glob.glob(root + '/t/*/*'): s3.upload_file(path, 'lake', 'base' + path[len(root):])
+                    """)
+        }
+        try append(0)
+        try await bench.createCatalog("delta", options(server, "s3://lake/base"))
+        try await bench.create("t", from: ["t"])
+        try append(10)
+        try await bench.refresh("t")
+        #expect(try bench.rows("SELECT count(*), sum(id), max(ts)::VARCHAR FROM t") == [[20, .hugeInt(190), "2024-01-01 00:19:00"]])
     }
 }

@@ -116,20 +116,20 @@ private func writeEvents(_ folder: Folder, file: Int, rows: Int = 30_000, extra:
         #expect(try bench.rows("SELECT count(*), sum(id) FROM part") == expected)
     }
 
-    @Test(.enabled(if: Lake.hasPython)) func anEncodingThatIsNotReadIsNamedWithItsFile() async throws {
+    /// Footers say nothing of nested columns, nor how near to each other the values of a row group are.
+    @Test func aLoadIsRefusedByWhatItWouldTake() async throws {
         let folder = try Folder()
-        try Lake.python(
-            folder,
-            """
-            import pyarrow.parquet as pq
-            os.makedirs(root + '/t')
-            pq.write_table(pa.table({'a': pa.array(range(10), pa.int32())}), root + '/t/good.parquet')
-            pq.write_table(pa.table({'a': pa.array(range(10), pa.int32())}), root + '/t/split.parquet', use_dictionary=False, column_encoding={'a': 'BYTE_STREAM_SPLIT'})
-            """)
+        try Lake.duckDB("COPY (SELECT i AS id, [i % 9] AS l, {'x': i % 5, 's': 'same'} AS p FROM range(60000) t(i)) TO '\(folder.path)/lake/t.parquet'")
         let bench = try await Bench(folder)
         try await bench.createCatalog("parquet")
-        let error = await failure { try await bench.create("t", from: ["t"]) }
-        #expect(error?.code == .notSupported && error?.message.contains("t/split.parquet has column \"a\"") == true, "\(String(describing: error))")
+        try await bench.create("first", from: ["t"])
+        let bytes = bench.engine.residentBytes
+        bench.engine.setBudget(bytes + bytes * 3 / 4)
+        let error = await failure { try await bench.create("second", from: ["t"]) }
+        #expect(error?.code == .memoryBudget && error?.message.hasPrefix("loading 60000 rows") == true, "\(String(describing: error))")
+        bench.engine.setBudget(bytes + bytes * 11 / 10)
+        try await bench.refresh("second")
+        #expect(try bench.count("second") == 60_000)
     }
 
     @Test func hivePartitionsAreColumns() async throws {

@@ -89,6 +89,20 @@ import Testing
             try bench.rows("SELECT i, c, array_to_string(\"is\", ' ') FROM t ORDER BY d") == [
                 ["10.0.0.1", "10.0.0.1/32", "10.0.0.1 10.0.0.0/8"], ["::1", .null, "::1"], ["2001:db8::/32", "10.0.0.0/8", .null],
             ])
+        try bench.connection.installDialect()
+        bench.connection.setDialect(.duckDB)
+        for (condition, labels) in [("e > 'ok'", "happy"), ("e BETWEEN 'sad' AND 'ok'", "sad,ok"), ("e::VARCHAR > 'ok'", "sad"), ("e > 'p' OR e = 'p'", "sad")] {
+            #expect(try bench.rows("SELECT string_agg(e ORDER BY e) FROM t WHERE \(condition)") == [[.string(labels)]], "\(condition)")
+        }
+        try server.psql(
+            """
+            CREATE TABLE texts AS SELECT '08:00:2b:01:02:03'::macaddr a, '{"a":  1}'::json b, '<a/>'::xml c, int4range(1, 5) d, B'101' e, 1.5::money f;
+            CREATE TABLE grid AS SELECT '{{1,2},{3,4}}'::int[] AS cells
+            """)
+        try await bench.create("texts", from: ["texts"])
+        #expect(try bench.rows("FROM texts") == [["08:00:2b:01:02:03", "{\"a\":  1}", "<a/>", "[1,5)", "101", "$1.50"]])
+        let error = await failure { try await bench.create("grid", from: ["grid"]) }
+        #expect(error?.code == .notSupported && error?.message.contains("\"cells\"") == true, "\(String(describing: error))")
         withExtendedLifetime(server) {}
     }
 
@@ -109,5 +123,28 @@ import Testing
         }
         let rows = try bench.engine.systemTables().first { $0.name == "datasets" }!.rows()
         #expect(rows.map { [$0[1], $0.last!] } == [["p", false], ["v", true]])
+        // No row is written for this.
+        try server.psql("ALTER TABLE p ADD COLUMN more int DEFAULT 7")
+        try eventually { try bench.rows("FROM p WHERE id = 1") == [[1, 1, 7]] }
+    }
+
+    /// A replica counts no rows. And while its primary stands still, that keeps nobody from others.
+    @Test func aReplicaIsFollowed() async throws {
+        let primary = try PostgresServer()
+        try primary.psql("CREATE TABLE t AS SELECT 1 AS id")
+        let replica = try PostgresServer(replicaOf: primary)
+        defer { withExtendedLifetime((primary, replica)) {} }
+        let bench = try await Bench(Folder())
+        let uris = [primary, replica].map { SpecOption("uri", .string("postgresql://admin@127.0.0.1:\($0.port)/postgres?connect_timeout=600")) }
+        primary.send(signal: SIGSTOP)
+        async let waiting = failure { try await bench.engine.createCatalog(tenant: "default", name: "stopped", options: [SpecOption("type", "postgres"), uris[0]]) }
+        do {
+            defer { primary.send(signal: SIGCONT) }
+            try await bench.createCatalog("postgres", [uris[1]])
+            try await bench.create("t", from: ["t"], ["refresh": "1s"])
+        }
+        #expect(await waiting == nil)
+        try primary.psql("UPDATE t SET id = 2")
+        try eventually { try bench.rows("FROM t") == [[2]] }
     }
 }

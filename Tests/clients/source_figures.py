@@ -101,10 +101,12 @@ def estimate(server, lake, folder):
                 each.execute(f"CREATE DATASET d FROM lake_{source}{options}")
                 try:
                     each.execute("REFRESH DATASET d")
+                    assert each is server
                     found += each.execute("SELECT bytes FROM leibrix.datasets").fetchone()
                 except psycopg.Error as error:
-                    number, unit = re.search(r"needs ([\d.]+) ?([KMG])", str(error)).groups()
-                    found.append(float(number) * 1024 ** ("KMG".index(unit) + 1))
+                    assert each is small, error
+                    number, unit = re.search(r"rows of .* needs ([\d.]+) ?([kMG])", str(error)).groups()
+                    found.append(float(number) * 1024 ** ("kMG".index(unit) + 1))
                 each.execute("DROP DATASET d")
             ratio = found[0] / found[1]
             check(f"estimate of {source}{' by month' if column else ''}: {ratio:.2f} of {found[1] >> 20} MB (within 1.2)", lambda: 1 / 1.2 <= ratio <= 1.2)

@@ -52,22 +52,6 @@ extension ServerAdapter {
         return flight
     }
 
-    /// From the catalog's options, or from its `uri`: `mysql://user:password@host:port/database?name=value`, or `name=value name=value`.
-    private func serverOption(_ names: [String]) -> String? {
-        guard let uri = catalog["uri"] else { return catalog[names[0]] }
-        var found: [String: String] = [:]
-        var pairs = uri.split(separator: " ")
-        if let scheme = uri.firstRange(of: "://") {
-            let authority = uri[scheme.upperBound...].prefix { $0 != "/" && $0 != "?" }.split(separator: "@")
-            let login = authority.dropLast().joined(separator: "@").split(separator: ":", maxSplits: 1)
-            for (name, text) in zip(["user", "password"], login) { found[name] = Place.unescaped(String(text)) }
-            found["host"] = authority.last.map { String($0.hasPrefix("[") ? $0.dropFirst().prefix { $0 != "]" } : $0.prefix { $0 != ":" }) }
-            pairs = uri.drop { $0 != "?" }.dropFirst().split(separator: "&")
-        }
-        for pair in pairs.map({ $0.split(separator: "=", maxSplits: 1) }) where pair.count == 2 { found[pair[0].lowercased()] = String(pair[1]) }
-        return names.lazy.compactMap { found[$0] }.first
-    }
-
     private func read(
         _ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ flight: FlightAdapter, _ connection: Connection
     ) throws(LeibrixError) -> SourceTable {

@@ -232,4 +232,18 @@ extension ServerAdapter {
         guard column.isDomain, let base = column.base, served == nil || served == base else { return nil }
         return "CAST(\(name) AS \(base))"
     }
+
+    /// An array with other dimensions than its column declares ends a load with a message that has no place.
+    func postgresPlace(of error: LeibrixError, _ table: [String], _ connection: Connection) throws(LeibrixError) -> LeibrixError {
+        try? connection.execute("ROLLBACK")
+        let (schema, name) = parts(table)
+        for column in try SourceAdapters.columns(of: SQLText.names([attached, schema, name]), connection) {
+            var (type, declared) = (column.type, 0)
+            while case .list(let element) = type { (type, declared) = (element, declared + 1) }
+            let sql = "SELECT 1 AS found FROM \(SQLText.names([schema, name])) WHERE array_ndims(\(spelled(column.name))) <> \(declared) LIMIT 1"
+            guard declared > 0, try !remote(sql, connection).isEmpty else { continue }
+            return Self.unfit(column.name, "of \(schema).\(name) has arrays of other dimensions than it declares", hint: "Load a view that casts it to text.")
+        }
+        return error
+    }
 }

@@ -27,7 +27,7 @@ struct ServerAdapter: SourceAdapter {
 
     /// The attachment's name in the loader's instance.
     var attached: String { "lbx_src_\(catalog.name)" }
-    private var defaultSchema: String { dialect == .postgres ? "public" : catalog["database"] ?? "" }
+    private var defaultSchema: String { dialect == .postgres ? "public" : serverOption(["database", "db"]) ?? "" }
 
     func setup(table: [String]) -> [String] {
         let type = dialect == .postgres ? "postgres" : "mysql"
@@ -110,6 +110,7 @@ struct ServerAdapter: SourceAdapter {
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
+        if dialect == .postgres, error.message.contains("dimensions") { return (try? postgresPlace(of: error, table, connection)) ?? error }
         guard dialect == .mysql, error.message.contains("Date out of range") else { return error }
         return (try? mysqlPlace(of: error, table, connection)) ?? error
     }

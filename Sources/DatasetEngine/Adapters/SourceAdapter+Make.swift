@@ -62,6 +62,12 @@ enum SourceAdapters {
             .invalidOption, "a table of type \(catalog.type.rawValue) has no snapshots to stay at", hint: "Leave option \"snapshot\" out.")
     }
 
+    static func changedWhileRead(isolation level: String) -> LeibrixError {
+        LeibrixError(
+            .validationFailed, "the source's table changed while it was read, and its server's isolation level is \(level)",
+            hint: "At REPEATABLE-READ a table is read while others write to it: SET GLOBAL transaction_isolation = 'REPEATABLE-READ'.")
+    }
+
     static func unavailable(_ catalog: CatalogSpec, _ what: String) -> LeibrixError {
         LeibrixError(
             .sourceUnavailable, "the source of catalog \"\(catalog.name)\" does not answer: \(what)",

@@ -52,9 +52,7 @@ struct LoadWork {
         let now = try adapter.poll(table, pinned: record.spec.snapshot, connection)
         if let level = found.looseIsolation {
             guard !poll.isSettled || now.location != poll.location else { return }
-            throw LeibrixError(
-                .validationFailed, "the source's table changed while it was read, and its server's isolation level is \(level)",
-                hint: "At REPEATABLE-READ a table is read while others write to it: SET GLOBAL transaction_isolation = 'REPEATABLE-READ'.")
+            throw SourceAdapters.changedWhileRead(isolation: level)
         }
         // Files that came meanwhile are the next refresh's: a table that is appended to faster than it loads would never be served.
         guard !Set(now.files.map(\.mark)).isSuperset(of: poll.files.map(\.mark)) else { return }

@@ -103,6 +103,7 @@ struct Survey: Sendable {
     func check(against table: SourceTable) throws(LeibrixError) {
         let hint = "The source's metadata and its data disagree: repair the table, and it is loaded again by itself."
         if let expected = table.rowsTotal, expected != rowsTotal {
+            if let level = table.looseIsolation { throw SourceAdapters.changedWhileRead(isolation: level) }
             throw LeibrixError(.validationFailed, "\(expected) rows by \(table.rowsTotalOrigin), but reading finds \(rowsTotal)", hint: hint)
         }
         if let reason = table.partitions?.disagreement(partitions, isPartial: isPartial) {

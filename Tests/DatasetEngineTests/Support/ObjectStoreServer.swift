@@ -20,7 +20,10 @@ final class ObjectStoreServer {
         try server.run()
     }
 
-    deinit {
+    deinit { stop() }
+
+    func stop() {
+        guard server.isRunning else { return }
         kill(server.processIdentifier, SIGKILL)
         server.waitUntilExit()
     }

@@ -11,12 +11,14 @@ final class PostgresServer {
     private let folder: String
     private let server: Process
 
-    init() throws {
+    init(replicaOf primary: PostgresServer? = nil) throws {
         folder = "/tmp/leibrix-postgres-\(Random.integer(UInt64.self))"
         port = Int.random(in: 20_000...59_000)
         try Files.createDirectory(folder)
         try Self.run("/bin/chown", ["postgres", folder])
-        try Self.asPostgres([Self.binaries + "/initdb", "-D", folder + "/data", "-A", "trust", "-U", "admin", "--no-sync"])
+        let making =
+            primary.map { [Self.binaries + "/pg_basebackup", "-h", "127.0.0.1", "-p", "\($0.port)", "-R", "-c", "fast"] } ?? [Self.binaries + "/initdb", "-A", "trust"]
+        try Self.asPostgres(making + ["-D", folder + "/data", "-U", "admin", "--no-sync"])
         server = Process()
         server.executableURL = URL(filePath: "/usr/bin/setpriv")
         server.arguments =
@@ -37,6 +39,8 @@ final class PostgresServer {
         server.waitUntilExit()
         try? Files.removeTree(folder)
     }
+
+    func send(signal: Int32) { kill(server.processIdentifier, signal) }
 
     func psql(_ sql: String) throws {
         try Self.run(

@@ -79,7 +79,7 @@ class Server(flight.FlightServerBase):
         command = fields(descriptor.command)
         if not command[1].endswith(b".CommandStatementQuery"):
             raise flight.FlightServerError(f"{command[1]} is not known here")
-        query = fields(command[2])[1]
+        query = fields(command[2])[1].replace(b"`", b'"')  # StarRocks quotes names as MySQL does.
         try:
             schema = database.cursor().execute(query.decode()).to_arrow_reader(1).schema
         except duckdb.Error as error:
