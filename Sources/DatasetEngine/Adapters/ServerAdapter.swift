@@ -13,6 +13,9 @@ struct ServerAdapter: SourceAdapter {
 
     let catalog: CatalogSpec
     let dialect: Dialect
+    /// nil where rows are never read by Arrow Flight SQL.
+    var flightDriverDirectory: String?
+    var flightPort: String?
 
     var extensions: [String] { [dialect == .postgres ? "postgres_scanner" : "mysql_scanner"] }
     var readsInTransaction: Bool { true }
@@ -24,7 +27,7 @@ struct ServerAdapter: SourceAdapter {
 
     /// The attachment's name in the loader's instance.
     var attached: String { "lbx_src_\(catalog.name)" }
-    private var defaultSchema: String { dialect == .postgres ? "public" : catalog["database"] ?? "" }
+    private var defaultSchema: String { dialect == .postgres ? "public" : serverOption(["database", "db"]) ?? "" }
 
     func setup(table: [String]) -> [String] {
         let type = dialect == .postgres ? "postgres" : "mysql"
@@ -80,12 +83,17 @@ struct ServerAdapter: SourceAdapter {
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
-        let (schema, name) = parts(table)
-        guard var found = try dialect == .postgres ? postgresPoll(schema, name, connection) : mysqlPoll(schema, name, connection) else {
-            throw try SourceAdapters.noTable(table, catalog, tables(connection))
-        }
-        found.snapshotID = MarkHash.of([found.mark])
+        guard let found = try poll(all: [table], connection)[0] else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         return found
+    }
+
+    func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?] {
+        let found = try dialect == .postgres ? postgresPolls(tables.map(parts), connection) : mysqlPolls(tables.map(parts), connection)
+        return tables.indices.map { place in
+            guard var poll = found[Int64(place)] else { return nil }
+            poll.snapshotID = MarkHash.of([poll.mark])
+            return poll
+        }
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
@@ -102,6 +110,7 @@ struct ServerAdapter: SourceAdapter {
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
+        if dialect == .postgres, error.message.contains("dimensions") { return (try? postgresPlace(of: error, table, connection)) ?? error }
         guard dialect == .mysql, error.message.contains("Date out of range") else { return error }
         return (try? mysqlPlace(of: error, table, connection)) ?? error
     }

@@ -10,8 +10,18 @@ enum SourceAdapters {
         case .iceberg: (catalog["uri"] ?? "").hasPrefix("http") ? RESTAdapter(catalog: catalog) : IcebergAdapter(catalog: catalog)
         case .delta: DeltaAdapter(catalog: catalog)
         case .postgres: ServerAdapter(catalog: catalog, dialect: .postgres)
+        case .starrocks where catalog.tenant == TenantRecord.defaultName:
+            ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)
         case .mysql, .starrocks: ServerAdapter(catalog: catalog, dialect: .mysql)
         case .flightsql: FlightAdapter(catalog: catalog, extensionDirectory: configuration.extensionDirectory)
+        }
+    }
+
+    /// Whether asking for many tables takes hardly longer than for one. Over HTTP each is a request, and those are better made side by side.
+    static func pollsTogether(_ catalog: CatalogSpec) -> Bool {
+        switch catalog.type {
+        case .postgres, .mysql, .starrocks, .flightsql: true
+        case .parquet, .iceberg, .delta: isLocal(path(catalog["warehouse"] ?? "/")) && isLocal(path(catalog["uri"] ?? ""))
         }
     }
 
@@ -50,6 +60,12 @@ enum SourceAdapters {
         guard pinned != nil else { return }
         throw LeibrixError(
             .invalidOption, "a table of type \(catalog.type.rawValue) has no snapshots to stay at", hint: "Leave option \"snapshot\" out.")
+    }
+
+    static func changedWhileRead(isolation level: String) -> LeibrixError {
+        LeibrixError(
+            .validationFailed, "the source's table changed while it was read, and its server's isolation level is \(level)",
+            hint: "At REPEATABLE-READ a table is read while others write to it: SET GLOBAL transaction_isolation = 'REPEATABLE-READ'.")
     }
 
     static func unavailable(_ catalog: CatalogSpec, _ what: String) -> LeibrixError {

@@ -29,9 +29,15 @@ import Testing
     }
 
     /// Tables as others write them, and what becomes of them in a year, each held to what its writer reads.
-    @Test(arguments: ["lake_kinds.py", "lake_year.py"]) func lakes(script: String) throws {
+    @Test(arguments: ["lake_kinds.py", "lake_rare.py", "lake_year.py"]) func lakes(script: String) throws {
         let folder = TemporaryFolder("lakes")
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", try port(), folder.path], seconds: 900)
+    }
+
+    /// Each starts a server of its own.
+    @Test(arguments: ["lake_outages.py", "saved_files.py"]) func sources(script: String) throws {
+        let folder = TemporaryFolder("sources")
+        try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
     }
 
     @Test func psql() throws { try expectAll("/bin/bash", ["\(Self.folder)/psql_meta.sh", try port()]) }
