@@ -36,7 +36,6 @@ enum BinaryDecoding {
 
     private static func float(_ number: Double, _ text: String) -> String {
         if number.isNaN { return "NaN" }
-        if shorts[2] > 0xC000 { return shorts[2] == 0xD000 ? "Infinity" : "-Infinity" }
         if number.isInfinite { return number > 0 ? "Infinity" : "-Infinity" }
         return text.hasSuffix(".0") ? String(text.dropLast(2)) : text
     }
