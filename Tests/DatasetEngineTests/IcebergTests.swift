@@ -292,7 +292,7 @@ import Testing
             def renamed(t, name, opened=open):
                 with opened(folder + name, 'wb') as out: out.write(open(t.metadata_location[7:], 'rb').read())
                 for old in os.listdir(folder):
-                    if old.startswith('0'): os.remove(folder + old)
+                    if old.startswith('0') and old.endswith('.json'): os.remove(folder + old)
 
             """
         let hint = "renamed(t, 'v1.metadata.json')\nopen(folder + 'version-hint.text', 'w').write('1')\nos.remove(root + '/catalog.db')"
