@@ -42,6 +42,8 @@ def commit(number):
     if number % 25 == 2:
         DeltaTable(f"{folder}/dl/t").optimize.compact()
         table.overwrite(table.scan().to_arrow())
+        # pyiceberg gets slower with every snapshot that it keeps.
+        table.maintenance.expire_snapshots().by_ids([snapshot.snapshot_id for snapshot in table.metadata.snapshots[:-1]]).commit()
 
 
 def commits_in(connection, name):
