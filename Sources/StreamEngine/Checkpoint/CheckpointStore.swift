@@ -9,13 +9,14 @@
 // fall back to. Format 1, in which a part is one segment, is read too.
 public import Base
 internal import CLinux
-internal import Platform
+package import Platform
 
 public final class CheckpointStore: Sendable {
     static let version = 2
     public let directory: String
     /// Checkpoints kept beside the newest.
     public let keep: Int
+    private let disk: any Disk
     /// Called before each step with its name; a test throws here to crash.
     let fault: @Sendable (String) throws(LeibrixError) -> Void
 
@@ -24,11 +25,12 @@ public final class CheckpointStore: Sendable {
         try self.init(directory: directory, keep: keep) { (_: String) throws(LeibrixError) in }
     }
 
-    package init(directory: String, keep: Int, fault: @escaping @Sendable (String) throws(LeibrixError) -> Void) throws(LeibrixError) {
+    package init(directory: String, keep: Int, disk: any Disk = LinuxDisk(), fault: @escaping @Sendable (String) throws(LeibrixError) -> Void) throws(LeibrixError) {
         self.directory = directory
         self.keep = max(keep, 0)
+        self.disk = disk
         self.fault = fault
-        try Files.createDirectory(directory)
+        try disk.createDirectory(directory)
     }
 
     /// An operator's state, or a source's.
@@ -89,8 +91,8 @@ public final class CheckpointStore: Sendable {
     /// change since is not written again, unless less than half of the folder that has it is needed.
     func write(_ number: Int, _ parts: [Part], body: JSON, previous: Contents?) throws(LeibrixError) -> Contents {
         let folder = folder(number)
-        try Files.removeTree(folder)
-        try Files.createDirectory(folder)
+        try disk.removeTree(folder)
+        try disk.createDirectory(folder)
         let known = Known(previous ?? Contents())
         var contents = Contents()
         var written = 0
@@ -102,9 +104,9 @@ public final class CheckpointStore: Sendable {
         contents.written[number] = written
         for checkpoint in Set(contents.entries.map(\.checkpoint)) where checkpoint != number { contents.written[checkpoint] = previous?.written[checkpoint] }
         try fault("manifest")
-        try Files.syncDirectory(of: folder + "/MANIFEST")
-        try Files.replace(folder + "/MANIFEST", with: Self.manifest(number, contents, body))
-        try Files.syncDirectory(of: folder)
+        try disk.syncDirectory(folder)
+        try disk.replaceFile(folder + "/MANIFEST", with: Self.manifest(number, contents, body))
+        try disk.syncDirectory(directory)
         return contents
     }
 
@@ -127,7 +129,7 @@ public final class CheckpointStore: Sendable {
     private func write(
         _ part: Part, _ number: Int, _ known: Known, _ contents: inout Contents, _ writer: inout StateWriter
     ) throws(LeibrixError) -> Int {
-        var file: File?
+        var file: (any DiskFile)?
         var offset = 0
         for segment in part.segments {
             let old = known[part, segment]
@@ -144,7 +146,7 @@ public final class CheckpointStore: Sendable {
                 contents.entries.append(old)
                 continue
             }
-            if file == nil { file = try File(folder(number) + "/" + part.name, .create) }
+            if file == nil { file = try disk.openFile(folder(number) + "/" + part.name, .create) }
             try unsafe file?.write(writer.bytes.span.bytes, at: offset)
             contents.entries.append(
                 Entry(part: part.name, key: segment.key, checkpoint: number, offset: offset, count: writer.bytes.count, checksum: checksum))
@@ -176,7 +178,7 @@ public final class CheckpointStore: Sendable {
         for number in numbers.prefix(keep + 1) where number != newest {
             if let manifest = try? readManifest(number) { needed.formUnion(manifest.contents.entries.map(\.checkpoint)) }
         }
-        for number in numbers where !needed.contains(number) { try Files.removeTree(folder(number)) }
+        for number in numbers where !needed.contains(number) { try disk.removeTree(folder(number)) }
     }
 
     // MARK: reading

@@ -71,13 +71,13 @@ extension StreamHost {
         try settle(position, log == nil ? nil : end)
         try sinksReached(position)
         let rows = savedRows()
-        try Files.replace("\(directory)/host/\(number).rows", with: rows)
+        try configuration.disk.replaceFile("\(directory)/host/\(number).rows", with: rows)
         configuration.fault("checkpoint-rows")
         let elapsed = Int64((configuration.clock.monotonicNanos() &- begun) / 1_000)
         let record = CheckpointRecord(
             number: number, position: position, createdMicros: configuration.clock.wallMicros(), durationMicros: elapsed, bytes: rows.count,
             logEnd: logEnd.rawValue, objects: objects, following: following, voided: state.withLock { $0.voided })
-        try Files.replace("\(directory)/host/\(number).json", with: Array(record.json.text().utf8))
+        try configuration.disk.replaceFile("\(directory)/host/\(number).json", with: Array(record.json.text().utf8))
         configuration.fault("checkpoint-done")
         let dropped = state.withLock { state -> [CheckpointRecord] in
             state.checkpointError = nil

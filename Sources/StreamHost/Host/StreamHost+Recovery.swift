@@ -51,9 +51,9 @@ extension StreamHost {
 
     /// Steps 2 and 3. `first` is the position to go on from where there is no checkpoint.
     func restoreAll(_ objects: [StreamObject], _ directory: String, from first: Int64 = 0) throws(LeibrixError) {
-        try Files.createDirectory(directory)
-        try Files.createDirectory(directory + "/host")
-        let checkpoints = try CheckpointStore(directory: directory + "/checkpoints", keep: StreamHostLimits.checkpointsKept)
+        try configuration.disk.createDirectory(directory)
+        try configuration.disk.createDirectory(directory + "/host")
+        let checkpoints = try CheckpointStore(directory: directory + "/checkpoints", keep: StreamHostLimits.checkpointsKept, disk: configuration.disk) { _ in }
         checkpointStore = checkpoints
         let records = try checkpointRecords(directory)
         state.withLock { $0.checkpoints = records }
@@ -181,7 +181,7 @@ extension StreamHost {
         let skips = restored.skips
         let from = restored.log.flatMap { $0 == .zero ? nil : $0 }
         var end = LSN.zero
-        var logConfiguration = LogConfiguration(directory: directory + "/log", clock: configuration.clock)
+        var logConfiguration = LogConfiguration(directory: directory + "/log", disk: configuration.disk, clock: configuration.clock)
         logConfiguration.allocatesLate = configuration.allocatesLogLate
         let made = try WriteAheadLog(logConfiguration, from: from) { (record) throws(LeibrixError) in
             end = record.end

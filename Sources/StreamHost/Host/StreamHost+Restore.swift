@@ -158,7 +158,7 @@ extension StreamHost {
     }
 
     func removeCheckpoint(_ number: Int, _ directory: String) {
-        for suffix in ["json", "rows"] { try? Files.remove("\(directory)/host/\(number).\(suffix)") }
+        for suffix in ["json", "rows"] { try? configuration.disk.removeFile("\(directory)/host/\(number).\(suffix)") }
     }
 
     /// Throws for an epoch that RESTORE has taken back.

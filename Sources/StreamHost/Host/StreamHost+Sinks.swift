@@ -44,7 +44,7 @@ extension StreamHost {
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: columns)
         let sink = try configuration.connectors.makeSink(spec, context)
         let path = configuration.directory.map { "\($0)/host/sink-\(object.number).state" }
-        return ConnectorWriter(sink, path: path, fault: configuration.fault)
+        return ConnectorWriter(sink, path: path, disk: configuration.disk, fault: configuration.fault)
     }
 
     func startSink(_ object: StreamObject) {

@@ -24,6 +24,8 @@ internal import WriteAheadLog
 public struct StreamHostConfiguration: Sendable {
     /// Where log and checkpoints lie; nil: nothing survives.
     public var directory: String?
+    /// What the directory is written through: the machine's disk, or one that also feeds a standby.
+    public var disk: any Disk = LinuxDisk()
     /// Whose streams they are: several hosts may share a control store.
     public var tenant = "default"
     public var checkpointMS = StreamHostLimits.checkpointMS

@@ -1,18 +1,21 @@
 internal import Base
 internal import Connectors
 internal import Platform
+internal import StreamEngine
 
 /// A connector's sink. How far it is lies in a file beside it: the connector prepares rows and gives a token, the file gets position
 /// and token in one step, then the rows are shown.
 final class ConnectorWriter: SinkWriter, @unchecked Sendable {
     private let sink: ConnectedSink
     private let path: String?
+    private let disk: any Disk
     private let fault: @Sendable (String) -> Void
 
     /// `path` is of the file that keeps the position; nil where nothing survives.
-    init(_ sink: ConnectedSink, path: String?, fault: @escaping @Sendable (String) -> Void) {
+    init(_ sink: ConnectedSink, path: String?, disk: any Disk, fault: @escaping @Sendable (String) -> Void) {
         self.sink = sink
         self.path = path
+        self.disk = disk
         self.fault = fault
     }
 
@@ -36,7 +39,7 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
         fault("sink-prepared")
         if let path {
             let json: JSON = ["position": .integer(position), "token": .string(token)]
-            try Files.replace(path, with: Array(json.text().utf8))
+            try disk.replaceFile(path, with: Array(json.text().utf8))
         }
         fault("sink-decided")
         try sink.commit(Int(position), token)
@@ -46,6 +49,6 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
 
     func forget() {
         sink.close()
-        if let path { try? Files.remove(path) }
+        if let path { try? disk.removeFile(path) }
     }
 }
