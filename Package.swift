@@ -90,7 +90,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
-    Room(4, "ClusterStore", uses: ["Base", "Platform", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
+    Room(4, "ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     // Floor 5: doors.
     Room(5, "PostgresDoor", uses: ["Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog"]),
     Room(5, "HTTPDoor", uses: [
@@ -98,7 +98,9 @@ let rooms: [Room] = [
     ]),
     Room(5, "PostgresClient", uses: ["Base", "Platform", "Reactor"]),
     Room(5, "RPCDoor", uses: ["CHTTP2", "Base", "Platform", "Reactor"]),
-    Room(5, "Gateway", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Session", "PostgresDoor", "PostgresClient"]),
+    Room(5, "Gateway", uses: [
+        "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Session", "PostgresDoor", "HTTPDoor", "PostgresClient",
+    ]),
     // Floor 6: what a user holds.
     Room(6, "Leibrix", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",

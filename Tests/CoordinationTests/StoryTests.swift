@@ -1,5 +1,6 @@
 // What other systems failed at, told to the machines that decide it: an event, and what must be true afterwards. The simulation meets all of them
 // together; here each has its name.
+import Base
 import Coordination
 import Testing
 
@@ -141,6 +142,47 @@ import Testing
         #expect(worker.handle(.failed, nowMS: 1_100).isEmpty)
         #expect(worker.isRegistered)
         #expect(worker.handle(.tick, nowMS: 2_200) == [.keepLease(8)])
+    }
+
+    /// What the release before says lacks members, what the next one says has more.
+    @Test func versionsRunSideBySide() throws {
+        func worker(_ name: String, _ version: String, _ more: String) throws -> WorkerReport {
+            try #require(WorkerReport(json: try JSON.parse(#"{"name": "\#(name)", "address": "h:1", "version": "\#(version)", "serving": {"t/d": 5}\#(more)}"#)))
+        }
+        let (old, new) = (try worker("a", "0.9.3", #", "link": "h:2""#), try worker("b", "0.10.0", #", "link": "h:2", "zone": [1]"#))
+        let all = [old, new, try worker("c", "0.9.0", "")]
+        let map = map(all, assigned: ["a", "b", "c"])
+        #expect((0..<3).allSatisfy { map.route("t", turn: $0).map(\.name) == ["b", "a", "c"] })
+
+        // Tables go from an older release to a newer one, and never back.
+        for (name, standby) in [("a", "b"), ("b", nil)] {
+            let record = HomeRecord(origin: "o", primary: .init(worker: name, id: "1"))
+            var home = HomeState(worker: name, wantsStandby: true)
+            (home.copies, home.opened) = (["1": record], "1")
+            #expect(home.step(record, tenant: "t", workers: map.workers) == standby.map { .copy(record.with(standby: nil), to: $0) })
+        }
+        var visitor = HomeState(worker: "a", wantsStandby: true)
+        visitor.blank = "1"
+        #expect(visitor.claim(nil) != nil && visitor.claim(HomeRecord(#"{"format": 2}"#)) == nil)
+    }
+
+    @Test func aHomeAndItsStandbyHoldEveryDataset() {
+        var master = master(["a", "b", "c"].map { report($0) }, assigned: [])
+        master.handle(.unit("t", .init(copies: 1, pinned: ["c", "b"])), nowMS: 0)
+        master.handle(.unit("t/d", .init(copies: 1, parent: "t")), nowMS: 0)
+        #expect(master.decide(nowMS: 0) == ["t", "t/d"].map { .init(unit: $0, workers: ["c", "b"]) })
+    }
+
+    @Test func aStoreThatLostItsPastDoesNotBringBackAnOldHome() {
+        let saved = HomeRecord(origin: "o", primary: .init(worker: "a", id: "1"))
+        let last = saved.with(standby: nil).with(standby: .init(worker: "b", id: "2"))
+        let promoted = last.with(primary: last.standby)
+        var (old, new) = (HomeState(worker: "a", wantsStandby: true), HomeState(worker: "b", wantsStandby: true))
+        (old.copies, new.copies) = (["1": last], ["2": promoted])
+        for record in [saved, nil] {
+            #expect(old.step(record, tenant: "t", workers: [:]) == nil)
+            #expect(new.step(record, tenant: "t", workers: [:]) == .open(promoted.with(standby: nil)))
+        }
     }
 
     @Test func aRestoredStoreCountsFromBelow() {

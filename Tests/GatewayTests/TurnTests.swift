@@ -59,25 +59,4 @@ import Testing
         #expect(answer(&turn, "G") == .copyIn)
         #expect(answer(&turn, "CZI") == .clients)
     }
-
-    @Test(arguments: [
-        ("SELECT 1", true, false), ("  -- a comment; DROP\nselect 1;", true, false), ("with a as (select 1) table a", true, false),
-        ("SELECT 1; CREATE DATASET a FROM b.c", false, false), ("REFRESH DATASET a", false, false), ("SET datestyle = iso", true, true),
-        ("select set_config('a', 'b', false)", true, true), ("PREPARE a AS SELECT 1", true, true), ("", true, false),
-    ])
-    func words(text: String, isRepeatable: Bool, isLasting: Bool) {
-        let found = StatementWords.read(text.utf8)
-        #expect(found.isRepeatable == isRepeatable && found.isLasting == isLasting)
-    }
-
-    @Test func theJournalHoldsWhatASessionNeeds() {
-        var journal = SessionJournal()
-        journal.done(.init(bytes: [1]))
-        #expect(journal.replay.isEmpty)
-        journal.done(.init(bytes: [2], isLasting: true))
-        journal.done(.init(bytes: [3], parsed: ["s": .init()]))
-        #expect(journal.replay == [[2], [3]] && journal.isMovable && journal.statement("s") != nil)
-        journal.done(.init(bytes: [4], isHeld: true))
-        #expect(!journal.isMovable)
-    }
 }

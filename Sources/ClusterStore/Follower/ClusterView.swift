@@ -1,5 +1,5 @@
 // The cluster as gateways and operators see it, from the store's news alone.
-internal import Base
+public import Base
 public import Catalog
 internal import ControlStore
 public import Coordination
@@ -12,7 +12,11 @@ public struct ClusterView: Sendable {
     /// Datasets that are defined, and what is READY of them.
     public private(set) var datasets: [TenantName: ReadySummary] = [:]
     public private(set) var leader: String?
-    public private(set) var assignments: [String: [String]] = [:]
+    private var assignments: [String: [String]] = [:]
+    /// Copies of a dataset that is made without `replicas`.
+    public private(set) var replicas = 1
+    /// Each tenant's datasets as workers' reports name them, with their own names in lower case.
+    private var names: [String: [String: String]] = [:]
     /// What gateways prove to workers; nil until a first master has led.
     public private(set) var secret: String?
     public private(set) var generation: Int64 = 0
@@ -56,18 +60,24 @@ public struct ClusterView: Sendable {
         } else if let path = ClusterKeys.tail(key, after: keys.sets), let dataset = LeaderRecords.dataset(path) {
             let set = value.flatMap { EpochSet($0) }
             let ready = set?.epochs.filter { $0.state == .ready } ?? []
+            // A set is deleted after its dataset.
+            guard set != nil || datasets[dataset] != nil else { return }
             datasets[dataset] = ReadySummary(
                 token: set?.token ?? 0, epochs: ready.count, rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
-            map.ready(dataset.tenant, dataset: LeaderRecords.name(dataset), token: set?.token)
+            map.ready(ControlKey.part(dataset.tenant), dataset: LeaderRecords.name(dataset), token: set?.token)
         } else if let name = ClusterKeys.tail(key, after: keys.workers) {
             reports[name] = value.flatMap { try? JSON.parse($0) }.flatMap { WorkerReport(json: $0) }
             tell(name)
         } else if let name = ClusterKeys.tail(key, after: keys.drained) {
             if value == nil { drained.remove(name) } else { drained.insert(name) }
             tell(name)
-        } else if let tenant = ClusterKeys.tail(key, after: keys.assignments).map({ ClusterKeys.name($0) }) {
-            assignments[tenant] = value.map(Assignments.read)
-            map.assign(tenant, assignments[tenant] ?? [])
+        } else if let unit = ClusterKeys.tail(key, after: keys.assignments) {
+            assignments[unit] = value.map(Assignments.read)
+            map.assign(unit, assignments[unit] ?? [])
+        } else if let tenant = ClusterKeys.tail(key, after: keys.homes) {
+            map.homes[ClusterKeys.name(tenant)] = value.map { HomeRecord($0) }
+        } else if key == keys.replicas {
+            replicas = value.flatMap { Int($0) } ?? 1
         } else if key == keys.leader {
             leader = value
         } else if key == keys.secret {
@@ -84,14 +94,17 @@ public struct ClusterView: Sendable {
             tenants = tenants.filter { ControlKey.tenant($0.key).path != path }
             for dataset in datasets.keys where ControlKey.dataset(dataset).path == path {
                 datasets[dataset] = nil
-                map.ready(dataset.tenant, dataset: LeaderRecords.name(dataset), token: nil)
+                names[dataset.tenant]?[LeaderRecords.name(dataset)] = nil
+                map.ready(ControlKey.part(dataset.tenant), dataset: LeaderRecords.name(dataset), token: nil)
             }
             return
         }
         switch ControlRecord(etcdValue: value) {
         case .user(let user): users[user.name] = user
         case .tenant(let tenant): tenants[tenant.name] = tenant
-        case .dataset(let dataset): if datasets[dataset.spec.key] == nil { datasets[dataset.spec.key] = ReadySummary() }
+        case .dataset(let dataset):
+            names[dataset.spec.tenant, default: [:]][LeaderRecords.name(dataset.spec.key)] = dataset.spec.name.lowercased()
+            if datasets[dataset.spec.key] == nil { datasets[dataset.spec.key] = ReadySummary() }
         default: break
         }
     }
@@ -110,6 +123,33 @@ extension ClusterView {
         let (entries, revision) = try client.get(.prefix(keys.prefix))
         hear(.all(entries, revision: revision), keys: keys)
     }
+
+    /// The worker that has a tenant's tables and streams, whether it runs or not.
+    public func home(of tenant: String) -> String? { map.homes[tenant]?.primary?.worker }
+
+    public static func homeIsAway(_ tenant: String, _ worker: String, detail: String? = nil) -> LeibrixError {
+        LeibrixError(
+            .notReady, "worker \(worker), which has the tables and streams of tenant \"\(tenant)\", does not serve them", detail: detail,
+            hint: "Try again; leibrix status tells whether a standby takes over. If there is none, start the worker.")
+    }
+
+    /// The tenant's datasets that are among these words in lower case; none stands for all.
+    public func datasets(of tenant: String, among words: Set<String>) -> [String] { (names[tenant] ?? [:]).filter { words.contains($0.value) }.keys.sorted() }
+
+    /// Who may answer a statement over these datasets: the tenant's home alone, if it has one.
+    public func rank(_ tenant: String, datasets: [String]) -> (best: [WorkerReport], others: [WorkerReport]) {
+        if let home = home(of: tenant) { return (map.workers[home].map { [$0] } ?? [], []) }
+        return map.rank(ControlKey.part(tenant), datasets: datasets.isEmpty ? names[tenant].map { Array($0.keys) } : datasets)
+    }
+
+    /// Tenants of which a worker is to hold anything.
+    public func tenants(at worker: String) -> [String] {
+        let placed = assignments.filter { $0.value.contains(worker) }.keys.map { ClusterKeys.name($0.prefix { $0 != "/" }) }
+        return Set(placed + map.homes.filter { $0.value.workers.contains(worker) }.keys).sorted()
+    }
+
+    /// Workers that are to hold a dataset.
+    public func assigned(_ dataset: TenantName) -> [String] { assignments[LeaderRecords.name(dataset)] ?? assignments[ControlKey.part(dataset.tenant)] ?? [] }
 
     /// Workers that serve the newest READY set of a dataset.
     public func holders(of dataset: TenantName) -> [String] {

@@ -13,8 +13,8 @@ struct WorkerRecords: Sendable {
     private var epochs: [TenantName: [EpochKey: EpochRecord]] = [:]
     /// The READY set that was known when a refresh began.
     var begun: [TenantName: Int64] = [:]
-    /// Whose datasets this worker is to hold; nil until the cluster said so.
-    var tenants: Set<String>?
+    /// For each tenant and dataset that is placed, whether on this worker; nil until the cluster said so.
+    var assigned: [String: Bool]?
     /// Of the last change that this worker made through the leader.
     var ownRevision: Int64 = 0
 
@@ -130,11 +130,14 @@ struct WorkerRecords: Sendable {
     }
 
     /// Whether this worker is to have it; one that was never told holds what it held.
-    func holds(_ dataset: TenantName) -> Bool { tenants?.contains(dataset.tenant) ?? (datasets[dataset]?.flippedMicros != nil) }
+    func holds(_ dataset: TenantName) -> Bool {
+        guard let assigned else { return datasets[dataset]?.flippedMicros != nil }
+        return assigned[LeaderRecords.name(dataset)] ?? assigned[ControlKey.part(dataset.tenant)] ?? false
+    }
 
     /// Datasets of which others have a newer set than this worker, which should have it.
     var behind: [TenantName] {
-        sets.filter { dataset, set in tenants?.contains(dataset.tenant) ?? false && datasets[dataset].map { $0.sourceMark != set.mark } ?? false }.keys.sorted()
+        sets.filter { dataset, set in assigned != nil && holds(dataset) && datasets[dataset].map { $0.sourceMark != set.mark } ?? false }.keys.sorted()
     }
 
     /// Tokens of the sets that are read here as the cluster has them.

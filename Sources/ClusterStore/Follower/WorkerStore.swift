@@ -17,18 +17,18 @@ public import Platform
 public enum ClusterChange: Sendable {
     /// Records that others changed; they are in the store already.
     case records([ControlWrite])
-    /// The tenants whose datasets this worker is to hold.
-    case tenants(Set<String>)
+    /// Datasets that this worker is to hold now, or to let go of: `mayLoad` tells which.
+    case assigned([TenantName])
     /// The cluster has a newer READY set of a dataset than this worker.
     case behind(TenantName)
 }
 
 public final class WorkerStore: ControlStore {
     private let local: SQLiteControlStore
-    private let client: EtcdClient
-    private let keys: ClusterKeys
+    let client: EtcdClient
+    let keys: ClusterKeys
     private let tie: WorkerTie
-    private let name: String
+    public let name: String
     /// What gateways prove. It lies beside the worker's own store, so that a restart needs nobody.
     public let secret: String
     private let state = Lock(WorkerRecords())
@@ -102,7 +102,10 @@ public final class WorkerStore: ControlStore {
             }
         }
         if let proposal = state.withLock({ $0.proposal(in: writes) }) {
-            guard mayLoad(proposal.dataset) else { throw LeibrixError(.cancelled, "dataset \"\(proposal.dataset.name)\" went to other workers while it loaded") }
+            guard mayLoad(proposal.dataset) else {
+                throw LeibrixError(
+                    .notReady, "dataset \"\(proposal.dataset.name)\" went to other workers while it loaded", hint: "Run the statement again.")
+            }
             let answer = try tie.ask(.ready(proposal))
             state.withLock { state in
                 guard state.sets[proposal.dataset]?.token ?? 0 <= answer.token else { return }
@@ -146,27 +149,27 @@ public final class WorkerStore: ControlStore {
         switch news {
         case .all(let entries, let revision):
             hear(entries.filter { $0.key.hasPrefix(keys.data) }, revision, tell)
-            let mine = entries.filter { $0.key.hasPrefix(keys.assignments) }.filter { Assignments.read($0.value).contains(name) }
-            assigned(Set(mine.compactMap { ClusterKeys.tail($0.key, after: keys.assignments).map { ClusterKeys.name($0) } }), tell)
+            assign(entries.map { .put($0) }, isAll: true, tell)
         case .changes(let changes, _):
             let data = changes.filter { $0.key.hasPrefix(keys.data) }
             if !data.isEmpty { absorb(data, tell) }
-            var tenants = state.withLock { $0.tenants } ?? []
-            for change in changes {
-                guard let tenant = ClusterKeys.tail(change.key, after: keys.assignments).map({ ClusterKeys.name($0) }) else { continue }
-                if case .put(let entry) = change, Assignments.read(entry.value).contains(name) { tenants.insert(tenant) } else { tenants.remove(tenant) }
-            }
-            assigned(tenants, tell)
+            if changes.contains(where: { $0.key.hasPrefix(keys.assignments) }) { assign(changes, isAll: false, tell) }
         case .silent(_, let reason): Log.warning("worker.store-away", .text("reason", reason))
         }
     }
 
-    private func assigned(_ tenants: Set<String>, _ tell: (ClusterChange) -> Void) {
-        let isNew = state.withLock { state in
-            defer { state.tenants = tenants }
-            return state.tenants != tenants
+    private func assign(_ changes: [EtcdChange], isAll: Bool, _ tell: (ClusterChange) -> Void) {
+        let changed = state.withLock { state in
+            let old = state
+            var assigned = isAll ? [:] : state.assigned ?? [:]
+            for change in changes {
+                guard let unit = ClusterKeys.tail(change.key, after: keys.assignments) else { continue }
+                if case .put(let entry) = change { assigned[unit] = Assignments.read(entry.value).contains(name) } else { assigned[unit] = nil }
+            }
+            state.assigned = assigned
+            return state.datasets.keys.filter { isAll || old.holds($0) != state.holds($0) }.sorted()
         }
-        if isNew { tell(.tenants(tenants)) }
+        if !changed.isEmpty { tell(.assigned(changed)) }
     }
 
     private func hear(_ entries: [EtcdEntry], _ revision: Int64, _ tell: (ClusterChange) -> Void) {

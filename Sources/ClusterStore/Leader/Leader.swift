@@ -15,6 +15,8 @@ final class Leader: Sendable {
         var reports: [String: WorkerReport] = [:]
         /// Requests by the revision that made them, which is their order.
         var requests: [Int64: EtcdEntry] = [:]
+        var homes: [String: HomeRecord] = [:]
+        var replicas: String?
         var isKnown = false
     }
 
@@ -86,8 +88,12 @@ final class Leader: Sendable {
         } else if let name = ClusterKeys.tail(change.key, after: keys.drained) {
             if value == nil { state.drained.remove(name) } else { state.drained.insert(name) }
             Self.tell(name, &state, nowMS)
-        } else if let tenant = ClusterKeys.tail(change.key, after: keys.assignments) {
-            state.machine.handle(.assigned(ClusterKeys.name(tenant), value.map(Assignments.read) ?? []), nowMS: nowMS)
+        } else if let tenant = ClusterKeys.tail(change.key, after: keys.homes) {
+            state.homes[ClusterKeys.name(tenant)] = value.map { HomeRecord($0) }
+        } else if change.key == keys.replicas {
+            state.replicas = value
+        } else if let unit = ClusterKeys.tail(change.key, after: keys.assignments) {
+            state.machine.handle(.assigned(unit, value.map(Assignments.read) ?? []), nowMS: nowMS)
         } else if change.key.hasPrefix(keys.requests) {
             switch change {
             case .put(let entry): state.requests[entry.createRevision] = entry
@@ -107,6 +113,7 @@ final class Leader: Sendable {
     private func work() {
         guard state.withLock({ $0.isKnown }) || reload() else { return }
         do throws(LeibrixError) {
+            try publishReplicas()
             try makeFirstRecords()
             while let request = state.withLock({ state in state.requests.min { $0.key < $1.key }.map { state.requests.removeValue(forKey: $0.key) } ?? nil }) {
                 try answer(request)
@@ -125,6 +132,13 @@ final class Leader: Sendable {
         guard let entries = try? store.client.get(.prefix(store.keys.prefix)).entries else { return false }
         state.withLock { begin(&$0, entries) }
         return true
+    }
+
+    private func publishReplicas() throws(LeibrixError) {
+        let replicas = String(configuration.replicas)
+        guard state.withLock({ $0.replicas }) != replicas else { return }
+        _ = try store.commit([], [.put(store.keys.replicas, replicas)])
+        state.withLock { $0.replicas = replicas }
     }
 
     /// A cluster begins with the tenant and the administrator that a single server begins with.
@@ -170,7 +184,7 @@ final class Leader: Sendable {
     private func place() throws(LeibrixError) {
         let now = nowMS
         let changes = state.withLock { state in
-            let units = state.records.units(copies: configuration.replicas)
+            let units = state.records.units(copies: configuration.replicas, homes: state.homes)
             for (name, unit) in units { state.machine.handle(.unit(name, unit), nowMS: now) }
             for name in state.machine.assigned.keys where units[name] == nil { state.machine.handle(.unitGone(name), nowMS: now) }
             return state.machine.decide(nowMS: now)
@@ -178,12 +192,12 @@ final class Leader: Sendable {
         for start in stride(from: 0, to: changes.count, by: 100) {
             let part = changes[start..<min(start + 100, changes.count)]
             let operations = part.map { change -> EtcdOperation in
-                let key = store.keys.assignment(change.unit)
+                let key = store.keys.assignments + change.unit
                 return change.workers.isEmpty ? .delete(.key(key)) : .put(key, Assignments.text(change.workers))
             }
             _ = try store.commit([], operations)
             state.withLock { for change in part { $0.machine.handle(.assigned(change.unit, change.workers), nowMS: now) } }
-            for change in part { Log.info("leader.assigned", .text("tenant", change.unit), .text("workers", Assignments.text(change.workers))) }
+            for change in part { Log.info("leader.assigned", .text("unit", change.unit), .text("workers", Assignments.text(change.workers))) }
         }
     }
 }

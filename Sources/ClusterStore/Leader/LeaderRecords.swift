@@ -109,13 +109,19 @@ struct LeaderRecords: Sendable {
 
     // MARK: - Placement
 
-    /// A tenant's datasets are one unit: any worker that has them answers any of its queries alone.
-    func units(copies: Int) -> [String: MasterMachine.Unit] {
+    /// Tenants and datasets, by their keys below `assignments/`.
+    func units(copies: Int, homes: [String: HomeRecord]) -> [String: MasterMachine.Unit] {
         var units: [String: MasterMachine.Unit] = [:]
-        for case .tenant(let tenant) in records { units[tenant.name] = .init(copies: copies) }
-        for (dataset, set) in sets where units[dataset.tenant] != nil {
-            units[dataset.tenant]?.ready[Self.name(dataset)] = set.token
-            units[dataset.tenant]?.bytes += set.epochs.reduce(0) { $0 + $1.bytes }
+        for record in records {
+            switch record {
+            case .tenant(let tenant): units[ControlKey.part(tenant.name)] = .init(copies: copies, pinned: homes[tenant.name]?.workers ?? [])
+            case .dataset(let dataset):
+                let (name, set) = (Self.name(dataset.spec.key), sets[dataset.spec.key])
+                units[name] = .init(
+                    copies: dataset.spec.replicas, bytes: set?.epochs.reduce(0) { $0 + $1.bytes } ?? 0, ready: set.map { [name: $0.token] } ?? [:],
+                    parent: ControlKey.part(dataset.spec.tenant))
+            default: break
+            }
         }
         return units
     }

@@ -4,7 +4,7 @@ public struct MasterConfiguration: Sendable {
     /// Unique among masters.
     public var name: String
     public var leaseSeconds: Int
-    /// Copies of each tenant's datasets.
+    /// Copies of a dataset that is made without `replicas`.
     public var replicas: Int
     public var strategy: any PlacementStrategy
     /// How long a worker that is away keeps its place.

@@ -1,4 +1,3 @@
-internal import Catalog
 // Everything of the cluster in etcd, below one prefix:
 //
 //   generation                       which life of the store this is; one more after each restore
@@ -10,9 +9,13 @@ internal import Catalog
 //   last                             who committed last: the answer to a commit whose own answer was lost
 //   workers/{worker}                 a worker's report, under its lease
 //   drained/{worker}                 a worker that is to hold nothing
-//   assignments/{tenant}             who is to hold a tenant's datasets
+//   assignments/{tenant}             where a tenant's sessions begin, and its datasets until they are placed
+//   assignments/{tenant}/{dataset}   who is to hold a dataset
+//   replicas                         the leader's cluster.replicas, for datasets that are made without a number of their own
+//   homes/{tenant}                   where its tables and streams are; workers change it by compare-and-set
 //   requests/{worker}/{number}       what a worker asks the leader for, under the worker's lease
 //   answers/{worker}/{number}        the leader's answer, under the same
+internal import Catalog
 internal import ControlStore
 
 public struct ClusterKeys: Sendable, Hashable {
@@ -31,13 +34,15 @@ public struct ClusterKeys: Sendable, Hashable {
     var workers: String { prefix + "workers/" }
     var drained: String { prefix + "drained/" }
     var assignments: String { prefix + "assignments/" }
+    var replicas: String { prefix + "replicas" }
+    var homes: String { prefix + "homes/" }
     var requests: String { prefix + "requests/" }
     var answers: String { prefix + "answers/" }
 
     func record(_ key: ControlKey) -> String { records + key.path }
     func set(_ dataset: TenantName) -> String { "\(sets)\(ControlKey.part(dataset.tenant))/\(ControlKey.part(dataset.name))" }
     func worker(_ name: String) -> String { workers + name }
-    func assignment(_ tenant: String) -> String { assignments + ControlKey.part(tenant) }
+    func home(_ tenant: String) -> String { homes + ControlKey.part(tenant) }
 
     /// What follows a prefix of a key; nil for another's.
     static func tail(_ key: String, after prefix: String) -> String? {

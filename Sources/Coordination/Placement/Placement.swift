@@ -1,6 +1,6 @@
 // Which workers have a unit's copies. A unit is what must be together for one worker to answer alone: a tenant's datasets.
 //
-// A strategy says where copies should be; `Placement.next` says who is asked to hold them now. Old copies stay until the new ones
+// A strategy says where copies should be; `MasterMachine` says who is asked to hold them now. Old copies stay until the new ones
 // serve, so that moving never takes the last one away.
 
 public struct PlacementUnit: Sendable, Hashable {
@@ -103,7 +103,7 @@ public struct LeastLoaded: PlacementStrategy {
     }
 
     private static func least(_ load: [String: Double], except here: [String]) -> String? {
-        load.filter { !here.contains($0.key) }.min { ($0.value, $0.key) < ($1.value, $1.key) }?.key
+        load.lazy.filter { !here.contains($0.key) }.min { ($0.value, $0.key) < ($1.value, $1.key) }?.key
     }
 
     /// Moves one copy at a time from the fullest to the emptiest, as long as that brings the two nearer to each other.

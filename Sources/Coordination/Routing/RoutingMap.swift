@@ -3,6 +3,8 @@
 
 public struct RoutingMap: Sendable {
     private(set) public var workers: [String: WorkerReport] = [:]
+    /// By tenant.
+    public var homes: [String: HomeRecord] = [:]
     private var ready: [String: [String: Int64]] = [:]
     private var assigned: [String: [String]] = [:]
 
@@ -18,25 +20,32 @@ public struct RoutingMap: Sendable {
         if ready[unit]?.isEmpty == true { ready[unit] = nil }
     }
 
-    /// Workers for a client of a unit, the best first; `turn` spreads clients over equals.
+    /// Workers for a statement that reads these datasets of a unit (nil: any of them), the best first; `turn` spreads clients over equals.
     ///
-    ///   1  has every dataset's newest READY set
+    ///   1  has each dataset's newest READY set
     ///   2  has some: it asks the source for the others, or says that they are not ready
     ///   3  is leaving, or has none
     ///
     /// Nobody answers with a part: what a worker lacks it does not leave out.
-    public func route(_ unit: String, turn: Int) -> [WorkerReport] {
+    public func route(_ unit: String, datasets: [String]? = nil, turn: Int) -> [WorkerReport] {
+        let (best, others) = rank(unit, datasets: datasets)
+        let first = turn % max(1, best.count)
+        return best[first...] + best[..<first] + others
+    }
+
+    /// The workers that are equally good, and the rest in their order.
+    public func rank(_ unit: String, datasets: [String]?) -> (best: [WorkerReport], others: [WorkerReport]) {
         let sets = ready[unit] ?? [:]
-        let chosen = Set(assigned[unit] ?? [])
-        func rank(_ worker: WorkerReport) -> Int {
-            let lacking = sets.reduce(0) { $0 + (worker.serving[$1.key] == $1.value ? 0 : 1) }
-            // One that is leaving answers well, but its clients would have to move soon.
-            return lacking * 4 + (worker.isDraining ? 2 : 0) + (chosen.contains(worker.name) || chosen.isEmpty ? 0 : 1)
+        let wanted = datasets ?? Array(sets.keys)
+        let holders = (wanted.isEmpty ? [unit] : wanted).compactMap { assigned[$0] ?? assigned[unit] }
+        func rank(_ worker: WorkerReport) -> (Int, Int, Int, Int) {
+            let lacking = wanted.count { sets[$0] != nil && worker.serving[$0] != sets[$0] }
+            // One that is leaving answers well, but its clients would have to move soon. Equals are of one release, so that a client who is spread
+            // over them is not answered by two in turns.
+            return (lacking, holders.count { !$0.contains(worker.name) }, worker.isDraining ? 1 : 0, worker.release.reduce(0) { $0 &* 1_000 &- $1 })
         }
-        let ranked = workers.values.map { (rank: rank($0), worker: $0) }.sorted { ($0.rank, $0.worker.name) < ($1.rank, $1.worker.name) }
-        guard let best = ranked.first?.rank else { return [] }
-        let equals = ranked.prefix { $0.rank == best }.map(\.worker)
-        let first = turn % equals.count
-        return equals[first...] + equals[..<first] + ranked.dropFirst(equals.count).map(\.worker)
+        let ranked = workers.values.map { (rank: rank($0), worker: $0) }.sorted { $0.rank == $1.rank ? $0.worker.name < $1.worker.name : $0.rank < $1.rank }
+        let best = ranked.prefix { $0.rank == ranked[0].rank }.map(\.worker)
+        return (best, ranked.dropFirst(best.count).map(\.worker))
     }
 }

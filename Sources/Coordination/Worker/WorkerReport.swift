@@ -11,6 +11,12 @@ public struct WorkerReport: Sendable, Hashable {
     public var version: String
     /// The READY set of each dataset that it serves, by `tenant/dataset`: the set's token.
     public var serving: [String: Int64]
+    /// Where other processes of the cluster reach it for anything else; nil for a release without homes.
+    public var link: String?
+    /// Tenants whose tables and streams it serves.
+    public var homes: Set<String> = []
+    /// By tenant, the newest whole copy of tables and streams on its disk, served or not.
+    public var copies: [String: String] = [:]
 
     public init(
         name: String, address: String, capacityBytes: Int64 = 1, usedBytes: Int64 = 0, isDraining: Bool = false, version: String = "",
@@ -25,10 +31,21 @@ public struct WorkerReport: Sendable, Hashable {
         self.serving = serving
     }
 
+    /// `HOST:PORT` or `[HOST]:PORT` in its parts.
+    public static func endpoint(_ address: String) -> (host: String, port: UInt16)? {
+        guard let colon = address.lastIndex(of: ":"), let port = UInt16(address[address.index(after: colon)...]) else { return nil }
+        return (String(address[..<colon].filter { $0 != "[" && $0 != "]" }), port)
+    }
+
+    /// Major and minor version: what stored formats and the meaning of SQL may change with.
+    var release: [Int] { version.split(separator: ".").prefix(2).compactMap { Int($0) } }
+    func isOlder(than other: WorkerReport) -> Bool { release.lexicographicallyPrecedes(other.release) }
+
     public var json: JSON {
         [
             "name": .string(name), "address": .string(address), "capacity_bytes": .integer(capacityBytes), "used_bytes": .integer(usedBytes),
-            "draining": .bool(isDraining), "version": .string(version),
+            "draining": .bool(isDraining), "version": .string(version), "link": .optional(link), "homes": .array(homes.sorted().map { .string($0) }),
+            "copies": .object(copies.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
             "serving": .object(serving.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .integer($0.value)) }),
         ]
     }
@@ -39,5 +56,8 @@ public struct WorkerReport: Sendable, Hashable {
             name: name, address: address, capacityBytes: json["capacity_bytes"]?.integer ?? 1, usedBytes: json["used_bytes"]?.integer ?? 0,
             isDraining: json["draining"]?.bool ?? false, version: json["version"]?.string ?? "",
             serving: Dictionary(serving.compactMap { member in member.value.integer.map { (member.name, $0) } }) { $1 })
+        link = json["link"]?.string
+        homes = Set(json["homes"]?.array?.compactMap(\.string) ?? [])
+        for member in json["copies"]?.members ?? [] { copies[member.name] = member.value.string }
     }
 }

@@ -21,7 +21,8 @@ extension GatewayConnection {
         startup = Self.startup(parameters)
         let options = parameters.map(\.name).filter { $0.hasPrefix("_pq_.") }
         if minor > 0 || !options.isEmpty { output.negotiateProtocolVersion(unknown: options) }
-        let made = try await connected(socket.loop.nowNanos &+ GatewayLimits.movingNanos)
+        let made = try await connected([], socket.loop.nowNanos &+ configuration.waitNanos)
+        if let own = made.key { key = directory.renumber(key, as: own.processID) }
         output.authenticationOK()
         output.append(bytes: made.greeting)
         output.backendKeyData(key)
@@ -44,9 +45,7 @@ extension GatewayConnection {
         while true {
             let view = directory.view
             if !view.users.isEmpty { return view }
-            guard socket.loop.nowNanos < deadline else {
-                throw LeibrixError(.notReady, "this gateway has not heard of the cluster yet", hint: "Its store must answer once before clients can log in.")
-            }
+            guard socket.loop.nowNanos < deadline else { throw GatewayDirectory.unknownCluster }
             await socket.loop.sleep(nanos: GatewayLimits.pauseNanos)
         }
     }
@@ -96,18 +95,15 @@ extension GatewayConnection {
 
     // MARK: - Authentication
 
-    private static func refused(_ user: String) -> LeibrixError {
+    static func refused(_ user: String) -> LeibrixError {
         LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"")
     }
 
-    /// As a single server does: loopback trusts the administrator until a password is set; everybody else proves one, and who cannot have one gets
-    /// a challenge all the same.
     private func authenticate(_ name: String, _ view: ClusterView, _ deadline: UInt64) async throws(LeibrixError) {
-        let user = view.users[name].flatMap { $0.mayLogIn ? $0 : nil }
-        if let user, user.password == nil, name == UserRecord.adminName, socket.peer.isLoopback { return }
+        guard case .scramSHA256(let verifier) = view.authentication(of: name, isLoopback: socket.peer.isLoopback) else { return }
         let endPoint = socket.isEncrypted ? configuration.tls?.endPoint : nil
         var exchange = ScramExchange(
-            verifier: Self.verifier(user?.password, name, view.secret ?? ""), serverNonce: Base64.encode(Random.bytes(18)),
+            verifier: verifier, serverNonce: Base64.encode(Random.bytes(18)),
             endPoint: endPoint.flatMap { $0.isEmpty ? nil : $0 })
         output.authenticationSASL(exchange.mechanisms)
         let first = try exchange.begin(try await response(deadline))
@@ -118,15 +114,6 @@ extension GatewayConnection {
             guard error.code == .authenticationFailed, !isGone else { throw error }
             throw Self.refused(name)
         }
-    }
-
-    private static func verifier(_ password: PasswordVerifier?, _ name: String, _ secret: String) -> ScramVerifier {
-        if let password {
-            return ScramVerifier(iterations: password.iterations, salt: password.salt, storedKey: password.storedKey, serverKey: password.serverKey)
-        }
-        // The same salt for a name each time, as a real user would have, and keys that no password has.
-        let salt = Digest.hmacSHA256(key: Array(secret.utf8), Array(name.utf8))
-        return ScramVerifier(iterations: 4_096, salt: Array(salt[..<16]), storedKey: Random.bytes(32), serverKey: Random.bytes(32))
     }
 
     private func response(_ deadline: UInt64) async throws(LeibrixError) -> [UInt8] {

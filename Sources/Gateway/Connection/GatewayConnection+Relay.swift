@@ -1,4 +1,5 @@
 internal import Base
+internal import Coordination
 internal import PostgresDoor
 internal import Reactor
 internal import Session
@@ -6,152 +7,143 @@ internal import Session
 extension GatewayConnection {
     /// Until the client leaves or the gateway stops.
     func relay() async throws(LeibrixError) {
-        while let (exchange, awaits) = try await collect() { try await serve(exchange, awaits: awaits) }
+        while let exchange = try await collect() { try await serve(exchange) }
     }
 
-    /// The client's messages up to the one that wants an answer; nil when the client has left. `awaits` is false for a first part that is too long
-    /// to wait for its end.
-    private func collect() async throws(LeibrixError) -> (SessionJournal.Exchange, awaits: Bool)? {
-        var exchange = SessionJournal.Exchange(bytes: [])
-        var end = 0
+    /// The client's messages up to the one that wants an answer; nil when the client has left.
+    private func collect() async throws(LeibrixError) -> Exchange? {
+        var exchange = Exchange(journal)
         while true {
-            while input.count - end >= 5 {
-                let length = Int(input.integer(at: end + 1, as: UInt32.self)) + 1
+            while input.count >= 5 {
+                let (type, length) = (input[0], Int(input.integer(at: 1, as: UInt32.self)) + 1)
                 guard length >= 5, length <= DoorLimits.messageBytesMax else {
                     throw LeibrixError(.protocolViolation, "invalid length \(length - 1) of a message", hint: "At most \(DoorLimits.messageBytesMax) bytes are taken.")
                 }
-                guard input.count - end >= length else { break }
-                if input[end] == UInt8(ascii: "X") { return nil }
-                exchange.add(input, at: end, length: length, journal: journal)
-                let awaits = turn.sent(input[end])
-                end += length
-                guard awaits || end > GatewayLimits.exchangeBytes else { continue }
-                exchange.bytes = input.bytes(at: 0, count: end)
-                input.consume(end)
-                return (exchange, awaits)
+                guard input.count >= length else { break }
+                if type == UInt8(ascii: "X") { return nil }
+                exchange.add(input.bytes(at: 0, count: length), journal)
+                input.consume(length)
+                if turn.sent(type) { return exchange }
+                guard exchange.bytes.count > GatewayLimits.exchangeBytes else { continue }
+                // A long pipeline is answered in parts: a worker whose answers nobody reads stops reading.
+                exchange.add(Exchange.message("H"), journal)
+                return exchange
             }
             if input.isEmpty { input.release(keeping: 1_024) }
-            switch try await socket.read(into: input, max: GatewayLimits.readBytes, interruptible: true) {
-            case .bytes: continue
-            case .interrupted:
+            switch try await readClient() {
+            case .interrupted where socket.isInterrupted:
                 throw LeibrixError(.shuttingDown, "terminating connection: the gateway is shutting down", hint: "Connect again: another gateway takes you.")
+            case .bytes, .interrupted: continue
             case .end, .timedOut: return nil
             }
         }
     }
 
-    /// Has a worker answer an exchange: the one that has the session, or another one if that is lost.
-    private func serve(_ exchange: SessionJournal.Exchange, awaits: Bool) async throws(LeibrixError) {
-        let (owed, wasIdle) = (turn, turn.status == .idle)
-        let deadline = socket.loop.nowNanos &+ GatewayLimits.movingNanos
-        // A part of a longer exchange is nothing that can be sent again.
-        let isRepeatable = exchange.isRepeatable && wasIdle && awaits
+    /// Waits for the client. One that listens gets its notifications meanwhile, and is told when it would miss some.
+    private func readClient() async throws(LeibrixError) -> Socket.ReadResult {
+        guard journal.isListening, let worker else { return try await socket.read(into: input, max: GatewayLimits.readBytes, interruptible: true) }
+        while let length = worker.wholeMessage(at: 0) {
+            if worker.input[0] == UInt8(ascii: "E") { throw WorkerError.read(worker.input, length) }
+            output.append(first: length, of: worker.input)
+            worker.input.consume(length)
+        }
+        try await flush()
+        let watch = Task(executorPreference: socket.loop) { [socket, peer = worker.socket] in
+            while !Task.isCancelled {
+                guard await peer.waitReadable(interruptible: true) == .ready else { continue }
+                socket.nudge()
+                return true
+            }
+            return false
+        }
+        let result = try await socket.read(into: input, max: GatewayLimits.readBytes, interruptible: true)
+        watch.cancel()
+        worker.socket.nudge()
+        guard await watch.value else { return result }
+        guard try await worker.socket.read(into: worker.input, deadline: socket.loop.nowNanos) != .end || isGone else {
+            throw Self.lost("the session's worker was lost", hint: "Connect and LISTEN again.", isDone: false)
+        }
+        return result
+    }
+
+    /// Has a worker answer an exchange, and another one where that is lost and nothing can be done twice.
+    private func serve(_ exchange: Exchange) async throws(LeibrixError) {
+        let owed = turn
+        let deadline = socket.loop.nowNanos &+ configuration.waitNanos
+        let binds = exchange.binds || !owed.awaitsReady
+        let names = binds ? [] : exchange.names
+        var isGuarded = false
         while true {
             let made: WorkerConnection
-            do throws(LeibrixError) { made = try await connected(deadline) } catch {
-                guard !isGone else { throw error }
-                return try await give(up: error)
+            do throws(LeibrixError) { made = try await connected(names, deadline) } catch {
+                if let dismissal { throw dismissal.error }
+                return try await give(up: isGuarded ? Self.unknown : error)
             }
-            var progress = Progress()
+            try checkDismissal(made)
+            var progress = Progress(holds: owed.isIdle && exchange.repeats(hasHome: false) == .freely)
             do throws(LeibrixError) {
-                made.output.append(bytes: exchange.bytes)
-                try await made.socket.flush(made.output)
-                if awaits { try await answer(made, &progress) }
-                if !progress.hasFailed { journal.done(exchange) }
-                return
+                if owed.isIdle, made.isOpen, let refusal = try await catchUp(made, binds ? nil : exchange.needs, isReadOnly: isGuarded) {
+                    progress.isFinal = true
+                    throw refusal
+                }
+                try await run(exchange, made, &progress)
             } catch {
                 lose()
-                guard !isGone else { throw error }
-                guard isRepeatable, !progress.isSeen, journal.isMovable, socket.loop.nowNanos < deadline else {
-                    let lost = LeibrixError(
-                        .io, "the worker that ran the statement was lost\(exchange.isRepeatable ? "" : ": it may have been done")", detail: error.message,
-                        hint: wasIdle ? "Run it again." : "The transaction has ended: begin it again.", sqlState: exchange.isRepeatable ? "08006" : "08007")
-                    return try await give(up: lost)
-                }
+                if error.hint == LeibrixError.terminated.hint { dismissal = (made.name, made.term, error) }
                 output.truncate(to: 0)
                 turn = owed
+                guard !isGone, !progress.isFinal else { throw error }
+                let repeats = progress.mayHaveRun ? exchange.repeats(hasHome: hasHome) : .freely
+                guard owed.isIdle, journal.isMovable, !journal.isListening, !progress.isCopying else {
+                    let mayBeDone = progress.mayHaveRun && (owed.status == .idle || exchange.runs.contains { $0.kind == .commit })
+                    throw dismissal?.error ?? Self.lost("the session's worker was lost", hint: "Connect again.", isDone: mayBeDone)
+                }
+                guard repeats == .freely || (repeats == .readOnly && !binds), !progress.isSeen, socket.loop.nowNanos < deadline else {
+                    return try await give(
+                        up: repeats == .freely ? Self.lost("the worker that ran the statement was lost", hint: "Run it again.", isDone: false) : Self.unknown)
+                }
+                if repeats == .readOnly { (isGuarded, parked) = (true, []) }
+                continue
             }
+            let wouldWrite = isGuarded && progress.error?.code == .readOnlyTransaction && !progress.isSeen
+            let isAstray = if owed.isIdle, socket.loop.nowNanos < deadline { await isMisdirected(exchange, names, progress) } else { false }
+            if isGuarded || isAstray { lose() }
+            if wouldWrite || isAstray {
+                output.truncate(to: 0)
+                turn = owed
+                if wouldWrite { return try await give(up: Self.unknown) }
+                continue
+            }
+            if made.term == nil, directory.home(of: tenant) == made.name { made.term = directory.term(of: tenant) }
+            turn.answered(isSynced: owed.awaitsReady && !(progress.isCopying && !exchange.isSimple), hasRun: !exchange.portals.isEmpty || !exchange.runs.isEmpty)
+            journal.record(exchange, .init(completed: progress.completed, hasFailed: progress.error != nil, isIdle: turn.isIdle && turn.isSynced), &made.applied)
+            return try await flush()
         }
     }
 
-    /// The client is told, and has its turn again.
+    /// Whether one statement failed, to no effect, because what it names had just gone to another worker.
+    private func isMisdirected(_ exchange: Exchange, _ names: Set<String>, _ progress: Progress) async -> Bool {
+        guard let error = progress.error, [.notReady, .undefinedRelation].contains(error.code) || error.sqlState == "40001", !progress.isSeen, exchange.runs.count <= 1,
+            turn.status == .idle, journal.isMovable, directory.home(of: tenant) != worker?.name
+        else { return false }
+        // The worker may have heard of it first.
+        await socket.loop.sleep(nanos: GatewayLimits.newsNanos)
+        let best = directory.route(tenant, names).best
+        return !best.isEmpty && !best.contains { $0.name == worker?.name } && candidates(names).first?.name != worker?.name
+    }
+
+    static let unknown = lost("the worker that ran the statement was lost", hint: "Look whether it was before you run it again.", isDone: true)
+
+    private static func lost(_ message: String, hint: String, isDone: Bool) -> LeibrixError {
+        LeibrixError(.io, message + (isDone ? ": it may have been done" : ""), hint: hint, sqlState: isDone ? "08007" : "08006")
+    }
+
+    /// The client is told, and has its turn again. In the middle of a pipeline its connection ends: the rest would run without the beginning.
     private func give(up error: LeibrixError) async throws(LeibrixError) {
-        guard journal.isMovable else { throw error }
+        guard !isGone, turn.awaitsReady else { throw error }
         output.report(error, .error)
-        // After an error without a Sync the client sends one, which the next worker answers.
-        if turn.awaitsReady { output.readyForQuery(.idle) }
+        output.readyForQuery(.idle)
         turn.lost()
         try await flush()
-    }
-
-    /// How far an answer has come.
-    private struct Progress {
-        /// The client has seen some of it.
-        var isSeen = false
-        var hasFailed = false
-    }
-
-    private func answer(_ worker: WorkerConnection, _ progress: inout Progress) async throws(LeibrixError) {
-        while true {
-            _ = try await worker.message()
-            var run = 0
-            var step = Turn.Step.more
-            // All whole messages that are there go on in one piece.
-            while step == .more, worker.input.count - run >= 5 {
-                let length = Int(worker.input.integer(at: run + 1, as: UInt32.self)) + 1
-                guard worker.input.count - run >= length else { break }
-                let type = worker.input[run]
-                if type == UInt8(ascii: "E") { progress.hasFailed = true }
-                step = turn.received(type, length > 5 ? worker.input[run + 5] : 0)
-                run += length
-            }
-            output.append(first: run, of: worker.input)
-            worker.input.consume(run)
-            switch step {
-            case .more:
-                guard output.count > GatewayLimits.heldBytes || progress.isSeen else { continue }
-                progress.isSeen = true
-                try await flush()
-            case .clients:
-                progress.isSeen = true
-                try await flush()
-                return
-            case .copyIn:
-                progress.isSeen = true
-                try await flush()
-                try await copyIn(worker)
-            }
-        }
-    }
-
-    /// Rows of the client until it ends them.
-    private func copyIn(_ worker: WorkerConnection) async throws(LeibrixError) {
-        while true {
-            while input.count >= 5 {
-                let length = Int(input.integer(at: 1, as: UInt32.self)) + 1
-                guard length <= DoorLimits.messageBytesMax else { throw LeibrixError(.protocolViolation, "invalid length of a message of COPY") }
-                guard input.count >= length else { break }
-                let type = input[0]
-                worker.output.append(first: length, of: input)
-                input.consume(length)
-                if worker.output.count > GatewayLimits.readBytes { try await worker.socket.flush(worker.output) }
-                if type == UInt8(ascii: "c") || type == UInt8(ascii: "f") { return try await worker.socket.flush(worker.output) }
-            }
-            guard case .bytes = try await socket.read(into: input, max: GatewayLimits.readBytes) else {
-                isGone = true
-                throw LeibrixError(.io, "the client has left", sqlState: "08006")
-            }
-        }
-    }
-}
-
-extension ByteBuffer {
-    /// The first bytes of another buffer, which keeps them.
-    fileprivate func append(first count: Int, of other: ByteBuffer) {
-        guard count > 0 else { return }
-        unsafe withFreeSpace(count) { space in
-            other.withBytes { bytes in unsafe bytes.withUnsafeBytes { unsafe space.copyMemory(from: $0.baseAddress!, byteCount: count) } }
-            return count
-        }
     }
 }

@@ -7,7 +7,8 @@ internal import PostgresDoor
 internal import Reactor
 internal import Session
 
-struct WorkerConnection {
+/// Closed when it is let go of.
+final class WorkerConnection {
     let name: String
     let socket: Socket
     let input = ByteBuffer()
@@ -15,6 +16,10 @@ struct WorkerConnection {
     private(set) var key: CancelKey?
     /// What the worker said of the session's settings, as it said it.
     private(set) var greeting: [UInt8] = []
+    var applied = SessionJournal.Applied()
+    /// Of the tenant's home, when the session came here or made it.
+    var term: Int64?
+    private var hasLeft = false
 
     /// Throws what the worker says against the session, and `io` when it cannot be reached or takes too long.
     init(
@@ -30,15 +35,38 @@ struct WorkerConnection {
             socket.close()
             throw error
         }
+        socket.whenPeerCloses { [weak self] in self?.hasLeft = true }
+    }
+
+    deinit { socket.abort() }
+
+    var isOpen: Bool { socket.isOpen && !hasLeft }
+
+    /// Messages of the gateway's own, up to one ReadyForQuery. Returns the worker's error, if it had one.
+    func run(_ messages: [UInt8]) async throws(LeibrixError) -> LeibrixError? {
+        output.append(bytes: messages)
+        try await socket.flush(output)
+        var error: LeibrixError?
+        while true {
+            let length = try await message()
+            defer { input.consume(length) }
+            if input[0] == UInt8(ascii: "E") { error = WorkerError.read(input, length) }
+            if input[0] == UInt8(ascii: "Z") { return error }
+        }
+    }
+
+    /// The length of the message that begins there, if all of it has come.
+    func wholeMessage(at start: Int) -> Int? {
+        guard input.count - start >= 5 else { return nil }
+        let length = Int(input.integer(at: start + 1, as: UInt32.self)) + 1
+        return input.count - start >= length ? length : nil
     }
 
     /// Without a login.
     static func connect(_ worker: WorkerReport, _ tls: TLSClientContext?, on loop: EventLoop, deadline: UInt64) async throws(LeibrixError) -> Socket {
-        guard let colon = worker.address.lastIndex(of: ":"), let port = UInt16(worker.address[worker.address.index(after: colon)...]) else {
+        guard let (host, port) = WorkerReport.endpoint(worker.address) else {
             throw LeibrixError(.internal, "worker \(worker.name) says that it is at \(worker.address)")
         }
-        var host = String(worker.address[..<colon].drop { $0 == "[" })
-        if host.hasSuffix("]") { host.removeLast() }
         let socket = try await Socket.connect(host: host, port: port, on: loop, deadline: deadline)
         guard let tls else { return socket }
         do throws(LeibrixError) {
@@ -50,7 +78,7 @@ struct WorkerConnection {
         return socket
     }
 
-    private mutating func login(_ secret: String, _ deadline: UInt64) async throws(LeibrixError) {
+    private func login(_ secret: String, _ deadline: UInt64) async throws(LeibrixError) {
         var scram = ScramClient(password: secret)
         while true {
             let length = try await message(deadline)
@@ -93,10 +121,7 @@ struct WorkerConnection {
     /// The length of the next message, which then is whole in `input`. Throws `io` when the worker is gone.
     func message(_ deadline: UInt64 = .max) async throws(LeibrixError) -> Int {
         while true {
-            if input.count >= 5 {
-                let length = Int(input.integer(at: 1, as: UInt32.self)) + 1
-                if input.count >= length { return length }
-            }
+            if let length = wholeMessage(at: 0) { return length }
             switch try await socket.read(into: input, max: GatewayLimits.readBytes, deadline: deadline) {
             case .bytes: continue
             case .timedOut: throw LeibrixError(.io, "worker \(name) does not answer", sqlState: "08006")
@@ -108,9 +133,12 @@ struct WorkerConnection {
 
 /// ErrorResponse of a worker as an error of ours.
 enum WorkerError {
-    static func read(_ buffer: ByteBuffer, _ length: Int) -> LeibrixError {
+    /// The severity is a worker's first field.
+    static func isFatal(_ buffer: ByteBuffer, _ length: Int, at start: Int) -> Bool { length > 11 && buffer.bytes(at: start + 5, count: 6) == Array("SFATAL".utf8) }
+
+    static func read(_ buffer: ByteBuffer, _ length: Int, at start: Int = 0) -> LeibrixError {
         var fields: [UInt8: String] = [:]
-        for field in buffer.bytes(at: 5, count: length - 5).split(separator: 0) {
+        for field in buffer.bytes(at: start + 5, count: length - 5).split(separator: 0) {
             guard let type = field.first else { continue }
             fields[type] = String(decoding: field.dropFirst(), as: UTF8.self)
         }

@@ -1,46 +1,129 @@
-// What a session would need to be the same on another worker: its settings and prepared statements, as the messages that made them. Datasets are
-// read-only, so there is nothing else, but for cursors that are held and transactions, which end with their worker.
+// What a session needs to be the same on another worker: its committed settings and its prepared statements, each as messages that make it and do
+// nothing else. A worker is sent a prepared statement when it is first used there, for it may lack the datasets of the others.
 
 struct SessionJournal: Sendable {
-    static let bytesMax = 256 << 10
-
-    /// Messages of one exchange, up to and with what asks for its answer.
-    struct Exchange: Sendable {
-        var bytes: [UInt8]
-        var isRepeatable = true
-        var isLasting = false
-        var isHeld = false
-        /// Named statements that it parses, with what their texts do, and those it closes.
-        var parsed: [String: StatementWords.Found] = [:]
-        var closed: [String] = []
+    /// How much of the journal a worker's session has.
+    struct Applied: Sendable {
+        fileprivate var settings = 0
+        fileprivate var statements: [String: Int] = [:]
+        fileprivate var removals: Int?
     }
 
-    private var kept: [[UInt8]] = []
+    /// How the worker answered an exchange.
+    struct Outcome: Sendable {
+        /// Steps that it confirmed.
+        var completed = 0
+        var hasFailed = false
+        /// It ended outside a transaction.
+        var isIdle = false
+    }
+
+    private var number = 0
+    private var settings: [(number: Int, messages: [UInt8])] = []
+    /// Of the running transaction.
+    private var pending: [[UInt8]] = []
+    private var isAborted = false
+    private var statements: [String: (number: Int, statement: Exchange.Statement)] = [:]
     private var bytes = 0
-    private var statements: [String: StatementWords.Found] = [:]
+    private var removals = 0
+    private(set) var portals: [String: Exchange.Statement] = [:]
     private(set) var isMovable = true
+    private(set) var isListening = false
 
-    /// What another worker has to be sent first, in order.
-    var replay: [[UInt8]] { kept }
+    func statement(_ name: String) -> Exchange.Statement? { statements[name]?.statement }
 
-    /// What a named statement does; nil for one that was never parsed.
-    func statement(_ name: String) -> StatementWords.Found? { statements[name] }
+    /// False for a worker's session that has something that the client has since removed.
+    func admits(_ applied: Applied) -> Bool { applied.removals ?? removals == removals }
 
-    /// An exchange that the worker answered without an error.
-    mutating func done(_ exchange: Exchange) {
-        for (name, found) in exchange.parsed { statements[name] = found }
-        for name in exchange.closed { statements[name] = nil }
-        if exchange.isHeld { isMovable = false }
-        guard exchange.isLasting || exchange.parsed.keys.contains(where: { !$0.isEmpty }) || exchange.closed.contains(where: { !$0.isEmpty }) else { return }
-        bytes += exchange.bytes.count
-        guard bytes <= Self.bytesMax else {
-            isMovable = false
-            kept = []
-            return
-        }
-        kept.append(exchange.bytes)
+    /// Settings that a worker lacks, in order.
+    func settings(for applied: inout Applied) -> [[UInt8]] {
+        applied.removals = removals
+        guard let last = settings.last?.number, last > applied.settings else { return [] }
+        defer { applied.settings = last }
+        applied.statements[""] = nil
+        return settings.filter { $0.number > applied.settings }.map(\.messages)
     }
 
-    /// DISCARD ALL: the session is as it began.
-    mutating func discarded() { self = SessionJournal() }
+    /// Those of the named statements (nil: of all) that a worker lacks. The unnamed one comes last, because making the others may replace it.
+    func statements(_ names: Set<String>?, for applied: inout Applied) -> [[UInt8]] {
+        let wanted = names.map(Array.init) ?? Array(statements.keys)
+        var lacking = wanted.filter { !$0.isEmpty && statements[$0]?.number != applied.statements[$0] }
+        lacking.sort { statements[$0]?.number ?? 0 < statements[$1]?.number ?? 0 }
+        if !lacking.isEmpty { applied.statements[""] = nil }
+        if wanted.contains(""), statements[""]?.number != applied.statements[""] { lacking.append("") }
+        for name in lacking { applied.statements[name] = statements[name]?.number }
+        return lacking.compactMap { statement($0)?.messages }
+    }
+
+    /// Takes note of what a worker did, which has it thereby.
+    mutating func record(_ exchange: Exchange, _ outcome: Outcome, _ applied: inout Applied) {
+        if exchange.isSimple { statements[""] = nil }
+        for step in exchange.steps.prefix(outcome.completed) {
+            switch step {
+            case .parse(let name, let statement): add(name, statement, &applied)
+            case .close(let name): if let name { remove(name, &applied) }
+            case .run(let statement): ran(statement, &applied)
+            }
+        }
+        if outcome.hasFailed { isAborted = true }
+        if outcome.isIdle { endTransaction() }
+        portals = outcome.isIdle || exchange.portals.count > GatewayLimits.portalsMax ? [:] : exchange.portals
+        (applied.settings, applied.removals) = (number, removals)
+    }
+
+    private mutating func ran(_ statement: Exchange.Statement, _ applied: inout Applied) {
+        if statement.words.pins { isMovable = false }
+        switch statement.words.kind {
+        case .setting, .listen:
+            if statement.words.kind == .listen { isListening = true }
+            if reserve(statement.messages) { pending.append(statement.messages) }
+        case .prepare(let name): add(name, statement, &applied)
+        case .deallocate(let name): for name in name.map({ [$0] }) ?? Array(statements.keys) { remove(name, &applied) }
+        case .discardAll:
+            let removals = removals + 1
+            (self, applied) = (SessionJournal(), Applied())
+            self.removals = removals
+        case .commit: endTransaction()
+        case .rollback:
+            isAborted = true
+            endTransaction()
+        case .rollbackToSavepoint:
+            isAborted = false
+            // Which settings were undone only the worker knows.
+            if !pending.isEmpty { isMovable = false }
+        default: break
+        }
+    }
+
+    private mutating func endTransaction() {
+        for messages in pending {
+            // Pools send the same settings again and again.
+            let same = settings.firstIndex { $0.messages == messages }
+            if isAborted || same != nil { bytes -= messages.count }
+            if isAborted { continue }
+            if let same { settings.remove(at: same) }
+            number += 1
+            settings.append((number, messages))
+        }
+        (pending, isAborted) = ([], false)
+    }
+
+    private mutating func reserve(_ messages: [UInt8]) -> Bool {
+        let fits = bytes + messages.count <= GatewayLimits.journalBytes && settings.count + pending.count < GatewayLimits.settingsMax
+        if fits { bytes += messages.count } else { isMovable = false }
+        return fits
+    }
+
+    private mutating func add(_ name: String, _ statement: Exchange.Statement, _ applied: inout Applied) {
+        guard name.isEmpty || reserve(statement.messages) else { return }
+        number += 1
+        (statements[name], applied.statements[name]) = ((number, statement), number)
+    }
+
+    private mutating func remove(_ name: String, _ applied: inout Applied) {
+        applied.statements[name] = nil
+        guard let gone = statements.removeValue(forKey: name), !name.isEmpty else { return }
+        bytes -= gone.statement.messages.count
+        removals += 1
+    }
 }

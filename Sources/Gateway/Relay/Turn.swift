@@ -30,6 +30,13 @@ struct Turn: Sendable, Equatable {
     private var answers = 0
     /// After an error everything up to Sync goes unanswered.
     private var isSkipping = false
+    /// The last answer ended with ReadyForQuery.
+    private(set) var isSynced = true
+    /// Something was bound or run since: a transaction that the next Sync commits.
+    private var isInPipeline = false
+
+    /// Whether there is no transaction that would end with the worker.
+    var isIdle: Bool { status == .idle && !isInPipeline }
 
     /// Whether the worker owes an answer.
     var isOwed: Bool { readies > 0 || answers > 0 }
@@ -71,6 +78,14 @@ struct Turn: Sendable, Equatable {
         }
         return isOwed ? .more : .clients
     }
+
+    mutating func answered(isSynced: Bool, hasRun: Bool) {
+        self.isSynced = isSynced
+        isInPipeline = !isSynced && (isInPipeline || hasRun || isSkipping)
+    }
+
+    /// Of a COPY that Execute began: the worker has ignored the Sync behind that, and owes the COPY's end.
+    mutating func copyEnded() { (readies, answers) = (0, 1) }
 
     /// The worker is gone, and with it what it owed and the transaction.
     mutating func lost() { self = Turn() }

@@ -1,9 +1,10 @@
-// Clients of a cluster log in here and are brought to a worker that has their tenant's datasets. A gateway keeps nothing: any number of them may
+// Clients of a cluster log in here and are brought to a worker that has what they ask for. A gateway keeps nothing: any number of them may
 // run, and a client may come to any.
 public import Base
 public import ClusterStore
 internal import Coordination
 public import EtcdClient
+public import HTTPDoor
 internal import Platform
 public import Reactor
 
@@ -12,20 +13,22 @@ public final class Gateway: Sendable {
     private let directory: GatewayDirectory
     private let group: EventLoopGroup
     private let follower: ClusterFollower
+    /// For an HTTP door beside it.
+    public let requests: any RequestForwarder
 
     /// Listens at once; clients that come before the cluster is known wait for it. Throws when the address cannot be had.
     public init(_ configuration: GatewayConfiguration, _ client: EtcdClient, keys: ClusterKeys = ClusterKeys(), group: EventLoopGroup) throws(LeibrixError) {
         let directory = GatewayDirectory()
         self.directory = directory
         self.group = group
+        requests = RequestRouter(directory: directory, configuration: configuration)
         follower = ClusterFollower(client, keys: keys) { directory.hear($0, keys) }
         listener = try Listener(host: configuration.host, port: configuration.port, group: group) { socket in
             guard let key = directory.add(socket, most: configuration.connectionsMax) else { return socket.close() }
             Task(executorPreference: socket.loop) {
                 let connection = GatewayConnection(socket, key, directory, configuration)
                 await connection.run()
-                // Who watches for the client's leaving holds it weakly.
-                withExtendedLifetime(connection) { directory.remove(key) }
+                directory.remove(connection.key)
                 socket.close()
             }
         }

@@ -9,6 +9,10 @@ public struct GatewayConfiguration: Sendable {
     public var tls: TLSContext?
     /// How workers are spoken to; nil: in plain text.
     public var workers: TLSClientContext?
+    /// How long a statement waits for a worker that can take it.
+    public var waitMS = 45_000
+
+    var waitNanos: UInt64 { UInt64(min(waitMS, Int(Int32.max))) * 1_000_000 }
 
     public init(host: String = "127.0.0.1", port: UInt16 = 5_433, connectionsMax: Int = 4_000, tls: TLSContext? = nil, workers: TLSClientContext? = nil) {
         self.host = host

@@ -1,4 +1,5 @@
 // What all connections of a gateway share: the cluster as it was last heard of, and who is connected to which worker.
+internal import Base
 internal import ClusterStore
 internal import Coordination
 internal import EtcdClient
@@ -18,6 +19,9 @@ final class GatewayDirectory: Sendable {
         var view = ClusterView()
         var entries: [CancelKey: Entry] = [:]
         var turn = 0
+        /// By tenant and datasets.
+        var routes: [[String]: Route] = [:]
+        var shunnedUntilNanos: [String: UInt64] = [:]
         var isDraining = false
     }
 
@@ -28,6 +32,7 @@ final class GatewayDirectory: Sendable {
         let (lost, silent) = state.withLock { state -> ([Socket], Bool) in
             let wasSilent = state.view.silentSinceMS != nil
             state.view.hear(news, keys: keys)
+            state.routes = [:]
             let workers = state.view.map.workers
             let lost = state.entries.values.filter { $0.worker != nil && workers[$0.workerName] == nil }.compactMap(\.worker)
             return (lost, !wasSilent && state.view.silentSinceMS != nil)
@@ -38,12 +43,57 @@ final class GatewayDirectory: Sendable {
 
     var view: ClusterView { state.withLock { $0.view } }
 
-    /// Workers for a tenant's client, the best first.
-    func route(_ tenant: String) -> [WorkerReport] {
-        state.withLock { state in
-            state.turn &+= 1
-            return state.view.map.route(tenant, turn: state.turn)
+    static let unknownCluster = LeibrixError(.notReady, "this gateway has not heard of the cluster yet", hint: "Its store must answer once before clients can log in.")
+
+    struct Route {
+        var best: [WorkerReport]
+        var others: [WorkerReport]
+        /// More workers are the best for these datasets than for all of the tenant's.
+        var isWider: Bool
+        var shunned: [String] = []
+
+        func workers(turn: Int) -> [WorkerReport] {
+            let first = turn % max(1, best.count)
+            let all = Array(best[first...] + best[..<first]) + others
+            return shunned.isEmpty ? all : all.filter { !shunned.contains($0.name) } + all.filter { shunned.contains($0.name) }
         }
+    }
+
+    /// For a statement with these words.
+    func route(_ tenant: String, _ words: Set<String>) -> Route {
+        let now = Clock.system.monotonicNanos()
+        return state.withLock { state in
+            let datasets = state.view.datasets(of: tenant, among: words)
+            var route = state.routes[[tenant] + datasets] ?? Self.route(tenant, datasets, state.view)
+            if state.routes.count < GatewayLimits.routesMax { state.routes[[tenant] + datasets] = route }
+            route.shunned = state.shunnedUntilNanos.compactMap { $0.value > now ? $0.key : nil }
+            return route
+        }
+    }
+
+    private static func route(_ tenant: String, _ datasets: [String], _ view: ClusterView) -> Route {
+        let (best, others) = view.rank(tenant, datasets: datasets)
+        return Route(best: best, others: Array(others.prefix(GatewayLimits.triesMax)), isWider: best.count > view.rank(tenant, datasets: []).best.count)
+    }
+
+    func home(of tenant: String) -> String? { state.withLock { $0.view.home(of: tenant) } }
+
+    func term(of tenant: String) -> Int64? { state.withLock { $0.view.map.homes[tenant]?.term } }
+
+    /// A worker that died keeps its lease for a while: not every statement should find that out anew.
+    func shun(_ worker: String) { state.withLock { $0.shunnedUntilNanos[worker] = Clock.system.monotonicNanos() + GatewayLimits.shunNanos } }
+
+    func nextTurn() -> Int {
+        state.withLock { state in
+            state.turn += 1
+            return state.turn
+        }
+    }
+
+    func unreachable(_ tenant: String, _ reason: LeibrixError?) -> LeibrixError {
+        if let home = home(of: tenant) { return ClusterView.homeIsAway(tenant, home, detail: reason?.message) }
+        return LeibrixError(
+            .notReady, "no worker can be reached for tenant \"\(tenant)\"", detail: reason?.message, hint: "Try again; leibrix status tells which workers there are.")
     }
 
     /// nil when the gateway stops or is full.
@@ -54,6 +104,16 @@ final class GatewayDirectory: Sendable {
             guard !state.isDraining, state.entries.count < most, state.entries[key] == nil else { return nil }
             state.entries[key] = Entry(client: client)
             return key
+        }
+    }
+
+    /// Gives a client the number that its worker knows it by, which notifications and pg_backend_pid() show.
+    func renumber(_ key: CancelKey, as processID: Int32) -> CancelKey {
+        let new = CancelKey(processID: processID, secret: key.secret)
+        return state.withLock { state in
+            guard state.entries[new] == nil else { return key }
+            state.entries[new] = state.entries.removeValue(forKey: key)
+            return new
         }
     }
 

@@ -4,13 +4,24 @@ enum GatewayLimits {
     /// client as it comes.
     static let heldBytes = 1 << 20
     /// Bytes of a client's messages that wait for their end before they are sent on.
-    static let exchangeBytes = 1 << 20
+    static let exchangeBytes = 64 << 10
     static let readBytes = 64 << 10
     /// How long a worker may take to accept a connection and its login.
     static let loginNanos: UInt64 = 5_000_000_000
-    /// Workers that are tried for one statement, and how long that may take altogether.
+    /// Workers that are tried in one round.
     static let triesMax = 6
-    static let movingNanos: UInt64 = 20_000_000_000
+    /// How long a worker that could not be reached is tried last.
+    static let shunNanos: UInt64 = 2_000_000_000
+    /// How much later than a worker the gateway is expected to hear the store's news.
+    static let newsNanos: UInt64 = 50_000_000
+    /// Idle sessions that one client has at other workers.
+    static let parkedMax = 2
+    /// A session with more bytes of settings and prepared statements, or more distinct settings, stays at its worker.
+    static let journalBytes = 1 << 20
+    static let settingsMax = 256
+    static let portalsMax = 256
+    /// Routes that are remembered until the cluster changes.
+    static let routesMax = 4_096
     /// Between two rounds over the workers while none can be reached.
     static let pauseNanos: UInt64 = 200_000_000
 }

@@ -15,6 +15,12 @@ public protocol HTTPService: Sendable {
     var sessions: Sessions? { get }
     /// Origins (`https://host[:port]`) whose pages may read the answers; `*` is all.
     var allowedOrigins: [String] { get }
+    /// Who has statements answered elsewhere instead.
+    var forwarder: (any RequestForwarder)? { get }
+}
+
+extension HTTPService {
+    public var forwarder: (any RequestForwarder)? { nil }
 }
 
 enum HTTPRoutes {

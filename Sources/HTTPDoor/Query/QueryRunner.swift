@@ -29,11 +29,14 @@ final class QueryRunner<Service: HTTPService> {
         let fields = OriginAccess(request, allowed: service.allowedOrigins).fields
         let body = AnswerBody(request, to: socket, fields: fields)
         do throws(LeibrixError) {
+            if let forwarder = service.forwarder { return try await forward(request, forwarder) }
             guard let sessions = service.sessions else { throw LeibrixError(
                     .shuttingDown, "no statements are taken here now",
                     hint: "Beyond loopback this listener takes statements only with tls.allow_plaintext.")
             }
-            let user = try await user(request, sessions)
+            let user = try await user(request) { (user) throws(LeibrixError) in
+                try sessions.authentication(user: user, database: Self.database, isLoopback: socket.peer.isLoopback, isEncrypted: false)
+            }
             if let taker = try await sessions.taker(for: opening(user)) {
                 return try await RequestRelay(taker, socket).run(request, opening(user))
             }
@@ -47,6 +50,12 @@ final class QueryRunner<Service: HTTPService> {
             try await refuse(request, error, fields)
         }
         return !body.endsConnection
+    }
+
+    private func forward(_ request: HTTPRequest, _ forwarder: any RequestForwarder) async throws(LeibrixError) -> Bool {
+        let user = try await user(request) { (user) throws(LeibrixError) in try forwarder.authentication(user: user, isLoopback: socket.peer.isLoopback) }
+        let sql = request.path == HTTPRoutes.query ? try QueryRequest(request).sql : nil
+        return try await forwarder.forward(request.relayed, sql: sql, opening(user), from: socket) && request.keepsAlive && request.minorVersion == 1
     }
 
     private func refuse(_ request: HTTPRequest, _ error: LeibrixError, _ fields: [(name: String, value: String)]) async throws(LeibrixError) {
@@ -65,14 +74,12 @@ final class QueryRunner<Service: HTTPService> {
     // MARK: Who asks
 
     /// Basic authentication (RFC 7617) against the stored SCRAM keys. Without it, whoever loopback trusts.
-    private func user(_ request: HTTPRequest, _ sessions: Service.Sessions) async throws(LeibrixError) -> String {
+    private func user(_ request: HTTPRequest, _ authentication: (String) throws(LeibrixError) -> Authentication) async throws(LeibrixError) -> String {
         if let record { return record.opening.user }
         let authorization = request.values("authorization").first
         if let proved, proved.authorization == authorization { return proved.user }
         let (user, password) = try Self.credentials(authorization)
-        let authentication = try sessions.authentication(
-            user: user, database: Self.database, isLoopback: socket.peer.isLoopback, isEncrypted: false)
-        switch authentication {
+        switch try authentication(user) {
         case .trust: return user
         case .scramSHA256(let verifier):
             guard let password, try await passwords.run({ () throws(LeibrixError) in Self.proves(password, verifier) }), let authorization else {

@@ -40,7 +40,7 @@ struct RequestRelay {
 
 extension HTTPRequest {
     /// As it is sent on: who asks was proved here, and the body's length is known by now.
-    fileprivate var relayed: [UInt8] {
+    var relayed: [UInt8] {
         let own: Set<String> = ["authorization", "content-length", "transfer-encoding", "expect"]
         var head = "\(method) \(target) HTTP/1.\(minorVersion)\r\n"
         for header in headers where !own.contains(header.name) { head += "\(header.name): \(header.value)\r\n" }

@@ -36,6 +36,9 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
         group.adopt(descriptor, peer: record.peer) { socket in self.begin(socket, record, ended) }
     }
 
+    /// Answers the one request that comes over this socket, as the record's user, and leaves it open. False when the answer broke off.
+    public func answer(_ record: ConnectionRecord, over socket: Socket) async -> Bool { await serve(socket, record) }
+
     /// The listener is made before `self` is whole; this is how it finds it.
     private final class Box: Sendable {
         let server = Lock<HTTPServer?>(nil)
@@ -53,14 +56,14 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
 
     private func begin(_ socket: Socket, _ record: ConnectionRecord?, _ ended: @escaping @Sendable () -> Void) {
         Task(executorPreference: socket.loop) {
-            await self.serve(socket, record)
+            _ = await self.serve(socket, record)
             socket.close()
             self.sockets.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(socket)) }
             ended()
         }
     }
 
-    private func serve(_ socket: Socket, _ record: ConnectionRecord?) async {
+    private func serve(_ socket: Socket, _ record: ConnectionRecord?) async -> Bool {
         var exchange = HTTPExchange(service: service)
         let runner = QueryRunner(service: service, socket: socket, passwords: passwords, record: record)
         let input = ByteBuffer()
@@ -69,7 +72,7 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
             let deadline = socket.loop.nowNanos + UInt64(HTTPLimits.idleTimeoutMS) * 1_000_000
             do throws(LeibrixError) {
                 guard case .bytes(let count) = try await socket.read(into: input, max: HTTPLimits.readBytesMax, deadline: deadline, interruptible: true)
-                else { return }
+                else { return false }
                 let bytes = input.bytes(at: 0, count: count)
                 input.consume(count)
                 let answer = exchange.receive(bytes.span)
@@ -78,17 +81,17 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
                     case .answer(let bytes): output.append(bytes: bytes)
                     case .query(let request):
                         try await socket.flush(output)
-                        guard try await runner.run(request), record == nil else { return }
+                        guard try await runner.run(request), record == nil else { return true }
                     }
                 }
                 try await socket.flush(output)
                 input.release()
                 output.release()
                 if answer.lingers { try await linger(socket, input) }
-                if answer.close { return }
+                if answer.close { return true }
             } catch {
                 Log.debug("http.connection", .text("peer", socket.peer.description), .text("reason", error.message))
-                return
+                return false
             }
         }
     }

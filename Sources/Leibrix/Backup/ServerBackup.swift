@@ -5,11 +5,13 @@
 //   TARGET/tables, wal, BACKUP   the default tenant's tables (TableBackup)
 //   TARGET/streams               the default tenant's sources, views and sinks (StreamBackup), at the same moment
 //   TARGET/tenants/T/…           another tenant's, likewise
+//   TARGET/homes/T/ID/…          of a worker: each tenant whose home it is, likewise, with the definitions of its streams
 //   TARGET/CONTENTS              what belongs to the backup, JSON, written last
 //
 // The control store is copied first: a tenant that comes later is not in the backup, and one that goes meanwhile comes back empty.
 public import Base
 internal import Catalog
+internal import ClusterStore
 internal import ControlStore
 internal import Platform
 internal import StreamHost
@@ -33,6 +35,7 @@ public enum ServerBackup {
         var parts: [Part] = []
         for folder in try tenants(data) {
             let from = inherited.contains(folder) ? base.map { join($0, folder) } : nil
+            try copyDefinitions(join(data, folder), to: join(target, folder))
             let streams = try StreamBackup.begin(data: join(data, folder), to: join(target, folder), base: from)
             let tables = try TableBackup.make(data: join(data, folder), to: join(target, folder), base: from, fault: fault)
             parts.append((folder, with(try streams.map { (streams) throws(LeibrixError) in try StreamBackup.finish(streams) }, tables)))
@@ -57,7 +60,10 @@ public enum ServerBackup {
         _ directory: String, to goal: TableBackup.Goal, tenant: String? = nil, data: String
     ) throws(LeibrixError) -> [(folder: String, end: String)] {
         let folders = try folders(directory)
-        let chosen = tenant.map { $0 == TenantRecord.defaultName ? "" : TenantParts.folder(of: $0) }
+        let chosen = tenant.map { tenant in
+            folders.first { $0.hasPrefix(HomeFolder(tenant, in: directory).relativePath("")) }
+                ?? (tenant == TenantRecord.defaultName ? "" : TenantParts.folder(of: tenant))
+        }
         if let tenant, let chosen, !folders.contains(chosen) {
             throw LeibrixError(.undefinedObject, "the backup holds no tables of tenant \(tenant)", hint: "leibrix verify lists what it holds.")
         }
@@ -75,9 +81,17 @@ public enum ServerBackup {
             var until = Int64.max
             if case .time(let micros) = own { until = micros }
             _ = try StreamBackup.restore(join(directory, folder), data: join(data, folder), tablesEnd: extent.end, untilMicros: until)
+            try copyDefinitions(join(directory, folder), to: join(data, folder))
             ends.append((folder, extent.end.description))
         }
+        for home in try HomeFolder.all(in: data) { try home.setRestoredCopyApart() }
         return ends
+    }
+
+    private static func copyDefinitions(_ folder: String, to target: String) throws(LeibrixError) {
+        guard Files.exists(join(folder, StreamDefinitions.file)) else { return }
+        try Files.createDirectory(target)
+        try Files.replace(join(target, StreamDefinitions.file), with: try Files.read(join(folder, StreamDefinitions.file)))
     }
 
     private static func with(_ streams: StreamBackup.Summary?, _ tables: TableBackup.Summary) -> TableBackup.Summary {
@@ -95,6 +109,7 @@ public enum ServerBackup {
     private static func tenants(_ data: String) throws(LeibrixError) -> [String] {
         var found = [""]
         found += try tables(in: "tenants", data)
+        for home in try HomeFolder.all(in: data) { if let id = try home.lastPrimary() { found.append(home.relativePath(id)) } }
         for tenant in found { found += try tables(in: tenant.isEmpty ? "databases" : tenant + "/databases", data) }
         return found.sorted()
     }

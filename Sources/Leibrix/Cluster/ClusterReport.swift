@@ -35,6 +35,13 @@ public struct ClusterReport: Sendable {
                     ]
                 }),
             "datasets": .integer(Int64(view.datasets.count)),
+            "homes": .array(
+                homes.map { tenant, state, record in
+                    [
+                        "tenant": .string(tenant), "state": .string(state), "worker": .optional(record.primary?.worker),
+                        "standby": .optional(record.standby?.worker), "term": .integer(record.term),
+                    ]
+                }),
         ]
     }
 
@@ -54,7 +61,7 @@ public struct ClusterReport: Sendable {
             (
                 "workers", ["worker", "address", "state", "tenants", "datasets", "memory", "of", "version"],
                 view.workers.map { worker in
-                    let tenants = view.assignments.values.filter { $0.contains(worker.name) }.count
+                    let tenants = view.tenants(at: worker.name).count
                     return [
                         worker.name, worker.address, worker.isDraining ? "draining" : "serving", String(tenants), String(worker.serving.count),
                         ByteSize.spelled(worker.usedBytes), ByteSize.spelled(worker.capacityBytes), worker.version,
@@ -67,10 +74,22 @@ public struct ClusterReport: Sendable {
                     let holders = view.holders(of: dataset)
                     return [
                         dataset.tenant, dataset.name, ready.token == 0 ? "LOADING" : "READY", String(ready.epochs), String(ready.rows), String(holders.count),
-                        (view.assignments[dataset.tenant] ?? []).joined(separator: " "),
+                        view.assigned(dataset).joined(separator: " "),
                     ]
                 }
             ),
+            (
+                "homes", ["tenant", "state", "worker", "standby", "term"],
+                homes.map { [$0.tenant, $0.state, $0.record.workers[0], $0.record.standby?.worker ?? "none", String($0.record.term)] }
+            ),
         ]
+    }
+
+    var homes: [(tenant: String, state: String, record: HomeRecord)] {
+        view.map.homes.sorted { $0.key < $1.key }.compactMap { tenant, record in
+            guard let primary = record.primary else { return nil }
+            guard let worker = view.map.workers[primary.worker] else { return (tenant, "away", record) }
+            return (tenant, worker.homes.contains(tenant) ? "serving" : worker.copies[tenant] == primary.id ? "opening" : "lost", record)
+        }
     }
 }

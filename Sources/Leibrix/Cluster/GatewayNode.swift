@@ -1,4 +1,4 @@
-// `leibrix gateway`: PostgreSQL's protocol for a whole cluster.
+// `leibrix gateway`: PostgreSQL's protocol and HTTP for a whole cluster.
 public import Base
 internal import Catalog
 internal import ClusterStore
@@ -33,11 +33,11 @@ public final class GatewayNode: Sendable {
         if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
             tls = try TLSContext(certificateFile: certificate, keyFile: key, applicationProtocols: [PostgresDoorConfiguration.applicationProtocol])
         }
-        let gateway = try Gateway(
-            GatewayConfiguration(
-                host: configuration.postgres.host, port: UInt16(configuration.postgres.port), connectionsMax: configuration.maxConnections, tls: tls,
-                workers: try configuration.cluster.tls()),
-            client, group: group)
+        var settings = GatewayConfiguration(
+            host: configuration.postgres.host, port: UInt16(configuration.postgres.port), connectionsMax: configuration.maxConnections, tls: tls,
+            workers: try configuration.cluster.tls())
+        settings.waitMS = configuration.cluster.waitMS
+        let gateway = try Gateway(settings, client, group: group)
         self.gateway = gateway
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(gateway.localPort))
         let state = RoleState(
@@ -48,7 +48,9 @@ public final class GatewayNode: Sendable {
                     "leibrix_store_away", "Whether the cluster's store does not answer: the gateway goes on with what it knows.",
                     { gateway.view.silentSinceMS == nil ? 0 : 1 }
                 ),
-            ])
+            ],
+            // Passwords do not go over a network in plain text unless told so.
+            forwarder: configuration.http.isLoopback || configuration.allowPlaintext ? gateway.requests : nil, allowedOrigins: configuration.httpOrigins)
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
         let web = ListenAddress(host: configuration.http.host, port: Int(http.localPort))
         try ReadyFile.write(configuration, ["pg": .string(postgres.description), "http": .string(web.description)])

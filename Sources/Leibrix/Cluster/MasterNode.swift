@@ -58,6 +58,10 @@ public final class MasterNode: Sendable {
             metrics: [
                 ("leibrix_master_leads", "Whether this master leads.", { master.isLeading ? 1 : 0 }),
                 ("leibrix_workers", "Workers that are registered.", { watched.view.workers.count }),
+                (
+                    "leibrix_homes_without_standby", "Tenants whose tables and streams are on one worker alone.",
+                    { watched.view.map.homes.values.count { $0.workers.count == 1 } }
+                ),
             ])
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
         gateway = if configuration.rpc == nil { nil } else { try Gateway(GatewayConfiguration(port: 0, workers: try cluster.tls()), client, group: group) }

@@ -1,4 +1,4 @@
-// The HTTP listener of masters and gateways: health, readiness, metrics and status, no statements.
+// The HTTP listener of masters and gateways: health, readiness, metrics and status; at gateways statements too.
 internal import Base
 internal import HTTPDoor
 internal import Platform
@@ -6,13 +6,19 @@ internal import Reactor
 internal import Session
 
 final class RoleState: HTTPService {
-    let allowedOrigins: [String] = []
+    let allowedOrigins: [String]
+    let forwarder: (any RequestForwarder)?
     let sessions: TenantServers? = nil
     private let reasons: @Sendable () -> [String]
     private let told: @Sendable () -> JSON
     private let numbers = MetricsRegistry()
 
-    init(reasons: @escaping @Sendable () -> [String], status: @escaping @Sendable () -> JSON, metrics: [(String, String, @Sendable () -> Int)]) {
+    init(
+        reasons: @escaping @Sendable () -> [String], status: @escaping @Sendable () -> JSON, metrics: [(String, String, @Sendable () -> Int)],
+        forwarder: (any RequestForwarder)? = nil, allowedOrigins: [String] = []
+    ) {
+        self.forwarder = forwarder
+        self.allowedOrigins = allowedOrigins
         self.reasons = reasons
         told = status
         for (name, help, value) in metrics { numbers.computed(name, help, value) }

@@ -13,6 +13,9 @@ public struct ClusterSettings: Sendable {
     /// Where etcd listens for clients.
     public var store: [String] = []
     public var advertise: String?
+    public var link: ListenAddress?
+    public var standby = true
+    public var waitMS = 45_000
     public var replicas = 2
     public var placement = "round-robin"
     public var leaseMS = 15_000
@@ -42,8 +45,9 @@ public enum ClusterRole: String, Sendable, CaseIterable {
             ]).contains(name)
                 && !name.hasPrefix("etcd.")
         case .worker:
-            ["cluster.replicas", "cluster.placement", "cluster.patience", "stream_cores", "table_memory", "isolation", "rpc"].contains(name) || name.hasPrefix("etcd.")
-        case .gateway: !(Self.common + ["pg", "tls.cert", "tls.key", "tls.allow_plaintext", "max_connections", "drain_timeout"]).contains(name)
+            ["cluster.replicas", "cluster.placement", "cluster.patience", "cluster.wait", "isolation", "rpc"].contains(name) || name.hasPrefix("etcd.")
+        case .gateway:
+            !(Self.common + ["pg", "tls.cert", "tls.key", "tls.allow_plaintext", "max_connections", "drain_timeout", "http_origins", "cluster.wait"]).contains(name)
         }
     }
 

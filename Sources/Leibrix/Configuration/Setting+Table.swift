@@ -33,8 +33,13 @@ extension Setting {
         Setting("cluster.key", \.cluster.key, .path, "Private key (PEM) of cluster.cert."),
         Setting("cluster.name", \.cluster.name, .text("NAME"), "This master's or worker's own name, which it keeps."),
         Setting("cluster.advertise", \.cluster.advertise, .text("HOST:PORT"), default: "pg", "Where gateways reach this worker, if not where it listens."),
+        Setting(
+            "cluster.link", \.cluster.link, .optionalAddress, default: "a free port on the host of pg",
+            "Where this worker listens for other workers and for gateways' HTTP requests."),
+        Setting("cluster.standby", \.cluster.standby, .boolean, "Whether this worker's tables and streams have a copy on another one, which commits wait for."),
+        Setting("cluster.wait", \.cluster.waitMS, .duration, "How long a gateway lets a statement wait for a worker; a standby takes over after cluster.lease."),
         Setting("cluster.lease", \.cluster.leaseMS, .duration, "After how long without a sign of life a master or worker counts as gone."),
-        Setting("cluster.replicas", \.cluster.replicas, .count(1...100), "Workers that hold each tenant's datasets."),
+        Setting("cluster.replicas", \.cluster.replicas, .count(1...100), "Workers that hold a dataset which is made without replicas."),
         Setting("cluster.placement", \.cluster.placement, .text("NAME"), "How tenants are given to workers: round-robin, hash, capacity."),
         Setting("cluster.patience", \.cluster.patienceMS, .duration, "How long a worker that is gone keeps its tenants while others serve them."),
         Setting(

@@ -56,7 +56,7 @@ struct ControlPlaneService: RPCService {
 
     private func message(_ view: ClusterView) -> JSON {
         let workers = view.workers.map { worker -> JSON in
-            let tenants = view.assignments.filter { $0.value.contains(worker.name) }.keys.sorted()
+            let tenants = view.tenants(at: worker.name)
             return [
                 "worker_id": .string(worker.name), "address": .string(worker.address), "version": .string(worker.version), "is_draining": .bool(worker.isDraining),
                 "used_bytes": .integer(worker.usedBytes), "capacity_bytes": .integer(worker.capacityBytes), "tenants": .array(tenants.map { .string($0) }),

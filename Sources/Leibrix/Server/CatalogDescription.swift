@@ -19,14 +19,17 @@ final class CatalogDescription: Sendable {
     private let principals: PrincipalDirectory
     private let tenant: String
     private let database: String
+    private let ofCluster: [SystemTable]
     private let sql = Lock<SQLServer?>(nil)
     private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = ["catalogs", "datasets", "epochs", "loads", "queries", "sessions"]
 
     init(
-        _ engine: DatasetEngine?, _ tables: TableEngine, _ streams: StreamHost?, _ principals: PrincipalDirectory, tenant: String, database: String?
+        _ engine: DatasetEngine?, _ tables: TableEngine, _ streams: StreamHost?, _ principals: PrincipalDirectory, tenant: String, database: String?,
+        ofCluster: [SystemTable]
     ) {
+        self.ofCluster = ofCluster
         self.database = database ?? SQLServerConfiguration.firstDatabase
         self.engine = engine
         self.tables = tables
@@ -49,7 +52,7 @@ final class CatalogDescription: Sendable {
 
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
-        ((engine?.systemTables() ?? []) + principals.systemTables()).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
+        ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
     }
 
     private var ofSQL: [SystemTable] { (sql.withLock { $0 }?.systemTables ?? []).map(whole) }

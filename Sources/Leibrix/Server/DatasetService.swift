@@ -1,6 +1,8 @@
 // The dataset engine as one tenant's SQL layer asks for it: every name is the tenant's own.
 internal import Base
 internal import Catalog
+internal import ClusterStore
+internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
@@ -11,8 +13,10 @@ final class DatasetService: DatasetAdministration {
     private let relations: RelationCatalog
     private let principals: PrincipalDirectory
     private let tenant: String
+    private let cluster: HomeKeeper?
 
-    init(_ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String) {
+    init(_ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String, cluster: HomeKeeper?) {
+        self.cluster = cluster
         self.engine = engine
         self.relations = relations
         self.principals = principals
@@ -31,11 +35,24 @@ final class DatasetService: DatasetAdministration {
                 .limitExceeded, "tenant \"\(tenant)\" has \(most) datasets already, its max_datasets",
                 hint: "Drop one, or ask an administrator to raise the bound.")
         }
+        try checkReplicas(options)
+        var options = options
+        if let cluster, !options.contains(where: { $0.name == "replicas" }) {
+            options.append(SpecOption("replicas", .integer(Int64(min(cluster.view.replicas, CatalogLimits.replicasMax)))))
+        }
         try await engine.createDataset(tenant: tenant, name: name, source: source, options: options)
     }
 
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
+        try checkReplicas(options)
         try await engine.alterDataset(tenant: tenant, name: name, options: options)
+    }
+
+    private func checkReplicas(_ options: [SpecOption]) throws(LeibrixError) {
+        let count = try DatasetSpec(tenant: tenant, name: "", source: []).altered(by: options.filter { $0.name == "replicas" }).replicas
+        guard cluster == nil, count > 1 else { return }
+        throw LeibrixError(
+            .notSupported, "replicas = \(count) needs workers, and one process serves this server's datasets", hint: "Leave replicas out, or set it to 1.")
     }
 
     func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }

@@ -74,8 +74,15 @@ final class ServerParts: Sendable {
         // Those of a worker would need the cluster's store.
         let processes = (store as? SQLiteControlStore).map { TenantProcesses(configuration, isolation, principals, $0, rules, home: home.sql, datasets) }
         self.processes = processes
-        tenants = TenantService(home, first, datasets, principals, rules, processes, directory) { (tenant, database) throws(LeibrixError) in
-            try TenantParts(tenant, database: database, configuration, directory, datasets, principals, rules, MetricsRegistry(), home: home.sql)
+        let settings = configuration.cluster
+        let homes = try cluster.map { (store) throws(LeibrixError) in
+            try HomeKeeper(store, directory: directory, tls: try settings.tls(), leaseMS: settings.leaseMS, wantsStandby: settings.standby)
+        }
+        // On a worker the default tenant comes and goes with its home like any other. The first parts serve nobody, and keep what all sessions share.
+        tenants = TenantService(home, homes == nil ? first : "", datasets, principals, rules, processes, homes, directory) {
+            [metrics] (tenant, database) throws(LeibrixError) in
+            let metrics = tenant.name == first && database == nil ? metrics : MetricsRegistry()
+            return try TenantParts(tenant, database: database, configuration, directory, datasets, principals, rules, metrics, home: home.sql, cluster: homes)
         }
         for tenant in principals.tenants where serves(tenant.name) { try tenants.removeForeignDatabases(of: tenant) }
         if let processes { home.include { [weak processes] in processes?.rows(of: $0) ?? [] } }
@@ -123,7 +130,7 @@ final class ServerParts: Sendable {
     }
 
     /// What the first client that looks around would wait for. Blocks.
-    func warmUp() { home.warmUp() }
+    func warmUp() { (tenants.homes == nil ? home : try? tenants.open(TenantPlace(TenantRecord.defaultName)))?.warmUp() }
 
     /// Ends the processes of tenants, which let running statements finish for so long. Blocks.
     func closeProcesses(deadlineMS: Int) { processes?.close(deadlineMS: deadlineMS) }
@@ -152,6 +159,7 @@ final class ServerParts: Sendable {
     func reasonsNotReady() -> [String] {
         principals.tenants.flatMap { tenant in
             datasets.datasets(tenant: tenant.name).compactMap { dataset in
+                guard (store as? WorkerStore)?.mayLoad(dataset.spec.key) ?? true else { return nil }
                 guard case .notReady(let error, _) = datasets.readiness(tenant: tenant.name, name: dataset.spec.name) else { return nil }
                 return "dataset \(dataset.spec.name): \(error.message)"
             }

@@ -3,6 +3,7 @@
 // whoever they are published to.
 internal import Base
 internal import Catalog
+internal import ClusterStore
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
@@ -32,24 +33,27 @@ final class TenantParts: Sendable {
     /// Blocks. `home` is nil for the first database of the process's first tenant. The default tenant's engines have the server's memory and threads.
     init(
         _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String, _ datasets: DatasetEngine,
-        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, home: SQLServer?
+        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, home: SQLServer?, cluster: HomeKeeper? = nil
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
-        let folder = Self.folder(of: tenant.name, database: name, directory)
+        let storage = try cluster?.storage(of: tenant.name) ?? TenantStorage(folder: Self.folder(of: tenant.name, directory))
+        let folder = Self.folder(of: name, in: storage.folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
-        tables = try TableEngine(
-            Self.tables(folder, isHome: isHome, tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)))
+        let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
+        tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
+        let definitions: any ControlStore = cluster == nil ? principals.store : try StreamDefinitions(storage, worker: principals.store)
         let engine = try Database(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         for function in configuration.functions { try connection.register(function) }
         streams =
             name != nil
             ? nil
-            : try StreamHost(Self.streams(tenant.name, configuration, folder, rules), store: principals.store, database: engine, tables: tables, isWaiting: true)
+            : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
         relations = try RelationCatalog(attachingTo: connection, name: "lbx")
         for schema in Self.schemas { relations.addSchema(schema) }
-        let description = CatalogDescription(name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name)
+        let ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant.name) } ?? []
+        let description = CatalogDescription(name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, ofCluster: ofCluster)
         self.description = description
         let relations = relations
         // Roles and databases are the directory's.
@@ -58,15 +62,15 @@ final class TenantParts: Sendable {
         try catalog.install(into: connection, relations: relations)
         let catalog = catalog
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, isHome: isHome), engine: engine, principals: principals,
-            datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name) : nil, tables: configuration.gateways == nil ? tables : nil,
-            streams: configuration.gateways == nil ? streams : nil, metrics: metrics,
+            Self.sql(tenant, name, configuration, storage, isHome: isHome), engine: engine, principals: principals,
+            datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster) : nil, tables: tables,
+            streams: streams, metrics: metrics,
             relationNumbers: { schema, name in
                 catalog.model.relationNumbers(schema: schema, name: name).map { numbers in
                     let declared = numbers.columns.map { $0.declared.map { DeclaredType(oid: $0.oid, modifier: $0.modifier) } }
                     return RelationNumbers(oid: numbers.oid, columns: numbers.columns.map(\.name), declared: declared)
                 }
-            }, home: home, tenant: tenant.name)
+            }, home: home, tenant: isHome ? nil : tenant.name)
         description.completed(by: sql)
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
@@ -91,9 +95,10 @@ final class TenantParts: Sendable {
 
     /// Where the tables of a tenant's database are: the default tenant's first ones in the directory itself.
     static func folder(of tenant: String, database: String? = nil, _ directory: String) -> String {
-        let home = tenant == TenantRecord.defaultName ? directory : directory + "/" + folder(of: tenant)
-        return database.map { home + "/databases/" + hexadecimal($0) } ?? home
+        folder(of: database, in: tenant == TenantRecord.defaultName ? directory : directory + "/" + folder(of: tenant))
     }
+
+    static func folder(of database: String?, in tenantFolder: String) -> String { database.map { tenantFolder + "/databases/" + hexadecimal($0) } ?? tenantFolder }
 
     /// The same inside of a data directory or a backup. A tenant's name may hold anything: its folder is called by the name's bytes.
     static func folder(of tenant: String) -> String { "tenants/" + hexadecimal(tenant) }
@@ -102,22 +107,24 @@ final class TenantParts: Sendable {
         name.utf8.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 
-    private static func tables(_ directory: String, isHome: Bool, _ memory: Int) throws(LeibrixError) -> TableEngineConfiguration {
-        try Files.createDirectory(directory)
+    private static func tables(_ directory: String, _ disk: any Disk, allocatesLogLate: Bool, _ memory: Int) throws(LeibrixError) -> TableEngineConfiguration {
+        try disk.createDirectory(directory)
         var tables = TableEngineConfiguration()
         tables.directory = directory
         tables.memoryMax = memory
         tables.loadsIndexesBehind = true
-        tables.allocatesLogLate = !isHome
+        tables.allocatesLogLate = allocatesLogLate
+        tables.disk = disk
         tables.fault = Environment.variables["LEIBRIX_FAULT"]
         return tables
     }
 
     private static func streams(
-        _ tenant: String, _ configuration: Configuration, _ directory: String, _ rules: PlaceRules
+        _ tenant: String, _ configuration: Configuration, _ directory: String, _ disk: any Disk, _ rules: PlaceRules
     ) -> StreamHostConfiguration {
         var streams = StreamHostConfiguration(directory: directory + "/streams")
         streams.tenant = tenant
+        streams.disk = disk
         streams.tableFormats = ["parquet": ParquetFiles.shared]
         if let fault = Environment.variables["LEIBRIX_FAULT"] { streams.fault = { if $0 == fault { ProcessEnd.now(137) } } }
         if let fault = configuration.fault { streams.fault = fault }
@@ -125,7 +132,7 @@ final class TenantParts: Sendable {
         streams.clock = configuration.clock
         streams.keepsLog = configuration.keepsStreamLog
         streams.cores = configuration.streamCores
-        streams.allocatesLogLate = tenant != TenantRecord.defaultName
+        streams.allocatesLogLate = tenant != TenantRecord.defaultName || configuration.gateways != nil
         streams.variables = configuration.variables
         streams.secrets = { rules.secrets(of: tenant) }
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
@@ -162,10 +169,11 @@ final class TenantParts: Sendable {
             settings: ["temp_directory": scratch, "allow_persistent_secrets": "false"])
     }
 
-    private static func sql(_ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, isHome: Bool) -> SQLServerConfiguration {
+    private static func sql(_ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ storage: TenantStorage, isHome: Bool) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
+        sql.claimHome = storage.claim
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current

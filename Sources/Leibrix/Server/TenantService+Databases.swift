@@ -2,9 +2,11 @@
 // either a whole database or files that are nobody's, which go when it starts.
 internal import Base
 internal import Catalog
+internal import ClusterStore
 internal import ControlStore
 internal import Platform
 internal import Session
+internal import StreamEngine
 internal import TableEngine
 
 extension TenantService {
@@ -19,11 +21,13 @@ extension TenantService {
     }
 
     func createDatabase(_ database: DatabaseRecord, of tenant: String, copying source: String?) throws(LeibrixError) {
+        let storage = try storage(of: tenant)
+        try storage.claim?()
         try changing { () throws(LeibrixError) in
-            let folder = TenantParts.folder(of: tenant, database: database.name, self.directory)
-            try Files.removeTree(folder)
+            let folder = TenantParts.folder(of: database.name, in: storage.folder)
+            try storage.disk.removeTree(folder)
             do throws(LeibrixError) {
-                if let source { try self.copy(source, of: tenant, to: folder) }
+                if let source { try self.copy(source, of: tenant, to: folder, storage) }
                 try self.principals.alterDatabases(of: tenant) { (databases) throws(LeibrixError) in
                     guard !databases.contains(where: { $0.name == database.name }) else {
                         throw LeibrixError(.duplicateObject, "database \"\(database.name)\" already exists", hint: "Choose another name.", sqlState: "42P04")
@@ -36,7 +40,7 @@ extension TenantService {
                     throw error
                 }
             } catch {
-                try? Files.removeTree(folder)
+                try? storage.disk.removeTree(folder)
                 throw error
             }
         }
@@ -44,11 +48,11 @@ extension TenantService {
 
     func dropDatabase(_ name: String, of tenant: String, isForced: Bool) throws(LeibrixError) {
         try changing { () throws(LeibrixError) in
-            let place = TenantPlace(tenant, database: name)
+            let (place, storage) = (TenantPlace(tenant, database: name), try self.storage(of: tenant))
             if let open = self.opened(place) { try self.emptied(open.sql, name, isForced: isForced) }
             try self.forget(name, of: tenant)
             self.remove(place)
-            try Files.removeTree(TenantParts.folder(of: tenant, database: name, self.directory))
+            try storage.disk.removeTree(TenantParts.folder(of: name, in: storage.folder))
             if let record = self.principals.tenant(tenant) { try self.tenantAltered(record) }
         }
     }
@@ -81,15 +85,15 @@ extension TenantService {
     }
 
     /// A backup of the source, restored.
-    private func copy(_ name: String, of tenant: String, to folder: String) throws(LeibrixError) {
+    private func copy(_ name: String, of tenant: String, to folder: String, _ storage: TenantStorage) throws(LeibrixError) {
         let source = try open(TenantPlace(tenant, database: name))
         try emptied(source.sql, name, isForced: false)
         defer { source.sql.acceptAgain() }
         let backup = folder + ".copy"
-        try Files.createDirectory(folder)
-        try Files.removeTree(backup)
-        defer { try? Files.removeTree(backup) }
-        _ = try TableBackup.make(data: TenantParts.folder(of: tenant, database: name, directory), to: backup)
-        _ = try TableBackup.restore(backup, to: .everything, data: folder)
+        try storage.disk.createDirectory(folder)
+        try storage.disk.removeTree(backup)
+        defer { try? storage.disk.removeTree(backup) }
+        _ = try TableBackup.make(data: TenantParts.folder(of: name, in: storage.folder), to: backup, disk: storage.disk)
+        _ = try TableBackup.restore(backup, to: .everything, data: folder, disk: storage.disk)
     }
 }

@@ -6,6 +6,7 @@
 // Tenants with a process of their own (`TenantProcesses`) have all that there, kept by the same class.
 internal import Base
 internal import Catalog
+internal import ClusterStore
 internal import ControlStore
 internal import DatasetEngine
 internal import Platform
@@ -24,6 +25,8 @@ final class TenantService: TenantKeeper {
     private let home: TenantParts
     private let first: String
     private let processes: TenantProcesses?
+    /// A worker's.
+    let homes: HomeKeeper?
     /// What a role is something to in the server's own process, where this is another.
     private let foreign = Lock<(@Sendable (String) throws(LeibrixError) -> String?)?>(nil)
     private let datasets: DatasetEngine
@@ -38,11 +41,12 @@ final class TenantService: TenantKeeper {
 
     init(
         _ home: TenantParts, _ first: String, _ datasets: DatasetEngine, _ principals: PrincipalDirectory, _ rules: PlaceRules, _ processes: TenantProcesses?,
-        _ directory: String, make: @escaping Make
+        _ homes: HomeKeeper?, _ directory: String, make: @escaping Make
     ) {
         self.home = home
         self.first = first
         self.processes = processes
+        self.homes = homes
         servers = TenantServers(home: home.sql, tenant: first)
         self.datasets = datasets
         self.principals = principals
@@ -105,13 +109,16 @@ final class TenantService: TenantKeeper {
     /// The parts of a place that is open; nil otherwise. Blocks while it is being opened.
     func opened(_ place: TenantPlace) -> TenantParts? { slots.withLock { $0[place] }?.parts }
 
+    func places(of tenant: String) -> [TenantPlace] { slots.withLock { $0.keys.filter { $0.tenant == tenant } } }
+
     /// Takes a place's parts down for good.
     func remove(_ place: TenantPlace) {
         servers.remove(place)
         slots.withLock { $0[place] }?.close(isForGood: true) { parts in
             if place.database == nil { self.datasets.detach(parts.relations, tenant: place.tenant) }
             parts.close()
-            parts.release()
+            // A session whose client does not read may outlast its home.
+            if parts.sql.ownSessionCount == 0 || self.homes == nil { parts.release() }
             return true
         }
         slots.withLock { $0[place] = nil }
@@ -124,7 +131,7 @@ final class TenantService: TenantKeeper {
     }
 
     private func closeIdle() {
-        for (place, slot) in slots.withLock({ $0 }) {
+        for (place, slot) in slots.withLock({ $0 }) where place != TenantPlace(TenantRecord.defaultName) {
             guard let parts = slot.parts, isIdle(parts, place) else { continue }
             slot.close(idleNanos: Self.idleNanos) { parts in
                 self.servers.remove(place)
@@ -156,6 +163,8 @@ final class TenantService: TenantKeeper {
     func tenantAltered(_ tenant: TenantRecord) throws(LeibrixError) {
         if let processes, processes.serves(tenant.name) { return try processes.altered(tenant.name) }
         if tenant.name == first { try home.apply(tenant) }
+        // A tenant that comes back with a restored store has streams to run.
+        if homes?.serves(tenant.name) == true { try openEngines(of: tenant.name) }
         if tenant.name != TenantRecord.defaultName { datasets.accessChanged(of: tenant.name) }
         for (place, slot) in slots.withLock({ $0 }) where place.tenant == tenant.name { try slot.parts?.apply(tenant) }
     }
@@ -171,8 +180,13 @@ final class TenantService: TenantKeeper {
         if let database = principals.tenant(name)?.databases.first {
             throw LeibrixError(.objectInUse, "tenant \"\(name)\" still has database \"\(database.name)\"", hint: "Drop its databases first.")
         }
+        if let homes { return try dissolveHome(of: name, homes) }
         guard principals.tenant(name) != nil, name != TenantRecord.defaultName, Files.exists(TenantParts.folder(of: name, directory)) else { return }
         if let processes, processes.serves(name) { return try processes.willDrop(name) }
+        try requireEmpty(name)
+    }
+
+    func requireEmpty(_ name: String) throws(LeibrixError) {
         let parts = try open(TenantPlace(name))
         if let table = parts.tables.catalog.tables.first {
             throw LeibrixError(.objectInUse, "tenant \"\(name)\" still has table \"\(table.name)\"", hint: "Drop its tables first.")
@@ -185,6 +199,7 @@ final class TenantService: TenantKeeper {
     }
 
     func tenantDropped(_ name: String) {
+        if homes != nil { closeEngines(of: name) }
         if let processes, processes.serves(name) { processes.drop(name) } else { remove(TenantPlace(name)) }
         datasets.accessChanged(of: name)
         try? Files.removeTree(TenantParts.folder(of: name, directory))
@@ -193,8 +208,9 @@ final class TenantService: TenantKeeper {
     func object(naming user: UserRecord) throws(LeibrixError) -> String? {
         // Roles of the default tenant may be named anywhere, those of others there and in their own.
         let all = principals.tenants.map(\.name)
-        let own = try ownObject(naming: user.name, in: user.tenant == TenantRecord.defaultName ? all : [user.tenant, TenantRecord.defaultName])
-        if let own { return own }
+        let tenants = user.tenant == TenantRecord.defaultName ? all : [user.tenant, TenantRecord.defaultName]
+        if let homes { return try object(naming: user.name, atHomesOf: tenants, homes) }
+        if let own = try ownObject(naming: user.name, in: tenants) { return own }
         return try foreign.withLock { $0 }?(user.name)
     }
 

@@ -127,7 +127,7 @@ final class PostgresConnection<Service: DoorService> {
             case .timedOut: return .fail(LeibrixError(.idleTimeout, "terminating connection due to idle timeout", sqlState: idleState))
             case .interrupted where !socket.isInterrupted:
                 guard session?.isTerminated != true else {
-                    return .fail(LeibrixError(.shuttingDown, "terminating connection due to administrator command", hint: "Another session has ended this one."))
+                    return .fail(.terminated)
                 }
                 sendNotifications()
             case .interrupted:

@@ -8,6 +8,7 @@ extension SQLSession {
     func perform(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         if case .transaction(let statement) = parsed.statement { return try await perform(statement) }
         try enterTransaction(parsed)
+        if let claim = server.configuration.claimHome, !isReadOnly, Self.defines(parsed.statement) { try await server.engine.pool.run(claim) }
         switch parsed.statement {
         case .setting(let statement): return try await perform(statement)
         case .show(let show): return try showRows(show)
@@ -23,6 +24,16 @@ extension SQLSession {
         case .administration(let statement): return try await administer(statement, parsed)
         case .table(let statement): return try await define(statement, parsed)
         default: throw LeibrixError(.internal, "a statement of another kind was planned as the session's own")
+        }
+    }
+
+    /// Whether it may leave something in a database that was empty.
+    private static func defines(_ statement: Statement) -> Bool {
+        switch statement {
+        case .table(.maintenance), .table(.lock): false
+        case .table, .stream: true
+        case .administration(.grant(let grant)), .administration(.revoke(let grant)): !grant.isOfRole
+        default: false
         }
     }
 

@@ -47,6 +47,8 @@ public final class SQLServer: DoorService {
     private let home: SQLServer?
     /// Who hears of tenants that come, change and go.
     let keeper = Lock<(any TenantKeeper)?>(nil)
+    /// Whose engine the gauges tell of: this one's, or on a worker that of the default tenant's current server.
+    private let measured: Measured
     private let isShutDown = Atomic<Bool>(false)
     private let transactions = Atomic<UInt64>(1_000)
 
@@ -93,6 +95,9 @@ public final class SQLServer: DoorService {
             bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax)
         deadlines = home?.deadlines ?? Deadlines()
         counters = home?.counters ?? ServerCounters(metrics)
+        measured = home?.measured ?? Measured(engine, results)
+        var parts = (engine, results)
+        if self.tenant == nil { measured.parts.withLock { swap(&$0, &parts) } }
         if home == nil {
             publishGauges()
             metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
@@ -119,6 +124,14 @@ public final class SQLServer: DoorService {
     public var ownSessionCount: Int { own.count }
     /// Tells each of them to go.
     public func terminateOwnSessions() { for session in own { session.terminate() } }
+
+    /// Tells those between two transactions to go. Nothing that runs is cancelled.
+    public func dismissIdleSessions() {
+        for session in own where session.status.withLock({ !$0.isBusy && $0.state == "idle" }) {
+            session.status.withLock { $0.isTerminated = true }
+            session.inbox.wakeUp()
+        }
+    }
 
     /// Ends every running statement.
     public func cancelAll() { for session in registry.all { session.cancelRunning() } }
@@ -185,27 +198,34 @@ public final class SQLServer: DoorService {
     }
 
     private func publishGauges() {
-        let engine = engine
-        let registry = registry
-        let results = results
+        let (measured, registry) = (measured, registry)
         metrics.computed("leibrix_sessions", "Sessions open now.") { registry.count }
-        metrics.computed("leibrix_statements_running", "Pieces of work in the engine now.") { engine.admission.counts.running }
-        metrics.computed("leibrix_statements_waiting", "Statements waiting for the engine now.") { engine.admission.counts.waiting }
-        metrics.computed("leibrix_executors", "Connections to the engine.") { engine.executors.counts.made }
-        metrics.computed("leibrix_result_cache_entries", "Answers kept.") { results.counts.entries }
-        metrics.computed("leibrix_result_cache_bytes", "Bytes of answers kept.") { results.counts.bytes }
+        metrics.computed("leibrix_statements_running", "Pieces of work in the engine now.") { measured.engine.admission.counts.running }
+        metrics.computed("leibrix_statements_waiting", "Statements waiting for the engine now.") { measured.engine.admission.counts.waiting }
+        metrics.computed("leibrix_executors", "Connections to the engine.") { measured.engine.executors.counts.made }
+        metrics.computed("leibrix_result_cache_entries", "Answers kept.") { measured.results.counts.entries }
+        metrics.computed("leibrix_result_cache_bytes", "Bytes of answers kept.") { measured.results.counts.bytes }
         let hits = metrics.counter("leibrix_result_cache_hits_total", "Statements answered from kept answers.")
         let misses = metrics.counter("leibrix_result_cache_misses_total", "Statements whose answer was not kept.")
         // The cache counts by itself. One reader at a time: a counter never goes back.
         let reading = Lock(())
         metrics.beforeReading {
-            let counts = results.counts
+            let counts = measured.results.counts
             reading.withLock { _ in
                 hits.add(max(0, Int(clamping: counts.hits) - hits.value))
                 misses.add(max(0, Int(clamping: counts.misses) - misses.value))
             }
         }
     }
+}
+
+private final class Measured: Sendable {
+    let parts: Lock<(Engine, ResultCache)>
+
+    init(_ engine: Engine, _ results: ResultCache) { parts = Lock((engine, results)) }
+
+    var engine: Engine { parts.withLock { $0.0 } }
+    var results: ResultCache { parts.withLock { $0.1 } }
 }
 
 /// Counters on every statement's way.

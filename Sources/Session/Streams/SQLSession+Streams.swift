@@ -11,9 +11,6 @@ internal import TableEngine
 extension SQLSession {
     func requireStreams() throws(LeibrixError) -> StreamHost {
         if let streams = server.streams { return streams }
-        if server.configuration.gateways != nil {
-            throw LeibrixError(.notSupported, "a cluster has no streams yet", hint: "leibrix serve has them; a cluster serves datasets.")
-        }
         throw LeibrixError(.notSupported, "this database has no streams", hint: "Connect to database \(SQLServerConfiguration.firstDatabase).")
     }
 

@@ -10,9 +10,6 @@ internal import TableEngine
 extension SQLSession {
     func requireTables() throws(LeibrixError) -> TableEngine {
         if let tables = server.tables { return tables }
-        if server.configuration.gateways != nil {
-            throw LeibrixError(.notSupported, "a cluster has no tables yet", hint: "leibrix serve has them; a cluster serves datasets.")
-        }
         throw LeibrixError(.notSupported, "this server has no tables", hint: "Start it with a data directory.")
     }
 

@@ -26,7 +26,7 @@ enum MasterCommand: Command {
 
 enum WorkerCommand: Command {
     static let name = "worker"
-    static let summary = "Hold the datasets that a cluster's leader gives it, and answer its gateways."
+    static let summary = "Hold a cluster's datasets, tables and streams, and answer its gateways."
     static let usage = "--config FILE [SETTINGS]"
     static let takesSettings = true
     static let flags = [configFlag]
@@ -63,12 +63,13 @@ enum GatewayCommand: Command {
 enum ClusterCommand: Command {
     static let name = "cluster"
     static let summary = "A cluster's leader, members, workers and datasets; or what is to be done with it."
-    static let usage = "status | drain WORKER | restore-worker WORKER | save FILE | load FILE  --cluster-store ADDRESSES"
-    static let words = ["status", "drain", "restore-worker", "save", "load"]
+    static let usage = "status | drain WORKER | restore-worker WORKER | rehome TENANT WORKER | forget-home TENANT | save FILE | load FILE  --cluster-store ADDRESSES"
+    static let words = ["status", "drain", "restore-worker", "rehome", "forget-home", "save", "load"]
     static let takesSettings = true
     static let flags = [configFlag]
     static let more = """
         drain moves a worker's tenants to others; restore-worker lets it have some again.
+        When a tenant's tables and streams are lost with their standby, rehome serves the copy that a worker has; forget-home begins with none.
         save writes the definitions of tenants, users, catalogs and datasets to a file; load puts them into a cluster that has none.
         """
 
@@ -83,6 +84,8 @@ enum ClusterCommand: Command {
         case (nil, _), ("status", 1): try status(configuration)
         case ("drain", 2): try ClusterControl(configuration).drain(words[1], true)
         case ("restore-worker", 2): try ClusterControl(configuration).drain(words[1], false)
+        case ("rehome", 3): try ClusterControl(configuration).rehome(words[1], at: words[2])
+        case ("forget-home", 2): try ClusterControl(configuration).rehome(words[1], at: nil)
         case ("save", 2): Console.write("\(try ClusterControl(configuration).save(words[1])) records\n")
         case ("load", 2): Console.write("\(try ClusterControl(configuration).load(words[1])) records\n")
         default: throw LeibrixError(.configuration, "what is to be done?", hint: "Write leibrix cluster \(usage)")

@@ -75,11 +75,12 @@ final class SimulatedMaster {
         for report in seen.reports { machine?.handle(.worker(report), nowMS: clockMS) }
         for name in known where !seen.reports.contains(where: { $0.name == name }) { machine?.handle(.workerGone(name), nowMS: clockMS) }
         known = seen.reports.map(\.name)
-        for unit in units {
-            let ready = seen.sets.filter { $0.key.hasPrefix(unit + "/") }.mapValues(\.ready.token)
-            machine?.handle(.unit(unit, .init(copies: 2, ready: ready)), nowMS: clockMS)
-            machine?.handle(.assigned(unit, seen.assignments[unit] ?? []), nowMS: clockMS)
+        for unit in units { machine?.handle(.unit(unit, .init(copies: 2)), nowMS: clockMS) }
+        for (dataset, copies) in SimulationTests.replicas {
+            let ready = seen.sets[dataset].map { [dataset: $0.ready.token] } ?? [:]
+            machine?.handle(.unit(dataset, .init(copies: copies, ready: ready, parent: String(dataset.prefix(1)))), nowMS: clockMS)
         }
+        for unit in units + SimulationTests.datasets { machine?.handle(.assigned(unit, seen.assignments[unit] ?? []), nowMS: clockMS) }
         for change in machine?.decide(nowMS: clockMS) ?? [] {
             check(change, seen.reports, seen.assignments[change.unit] ?? [], seen.sets)
             world.send { [self] in if !store.fenced(fence, { store.assign(change) }) { answer(.leaseEnded) } }
@@ -88,8 +89,8 @@ final class SimulatedMaster {
 
     /// The last copy that serves stays.
     private func check(_ change: MasterMachine.Assignment, _ reports: [WorkerReport], _ old: [String], _ sets: [String: SimulatedStore.Set]) {
-        let tokens = sets.filter { $0.key.hasPrefix(change.unit + "/") }.mapValues(\.ready.token)
-        let serving = Set(reports.filter { report in tokens.allSatisfy { report.serving[$0.key] == $0.value } }.map(\.name))
+        guard let token = sets[change.unit]?.ready.token else { return }
+        let serving = Set(reports.filter { $0.serving[change.unit] == token }.map(\.name))
         if !serving.isDisjoint(with: old), serving.isDisjoint(with: change.workers) {
             store.breach("\(change.unit) went from \(old) to \(change.workers) while only \(serving.sorted()) serve it")
         }

@@ -57,8 +57,8 @@ final class SimulatedWorker {
 
     private func work() {
         let assignments = store.assignments
-        for dataset in held.keys where !(assignments[Self.unit(dataset)]?.contains(name) ?? true) { held[dataset] = nil }
-        for dataset in sources.keys.sorted() where assignments[Self.unit(dataset)]?.contains(name) ?? false { refresh(dataset) }
+        for dataset in held.keys where !((assignments[dataset] ?? assignments[Self.unit(dataset)])?.contains(name) ?? true) { held[dataset] = nil }
+        for dataset in sources.keys.sorted() where (assignments[dataset] ?? assignments[Self.unit(dataset)])?.contains(name) ?? false { refresh(dataset) }
         handle(.report(WorkerReport(name: name, address: name, serving: held.mapValues(\.token))))
         handle(.tick)
     }

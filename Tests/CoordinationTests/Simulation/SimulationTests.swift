@@ -7,6 +7,7 @@ import Testing
 @Suite struct SimulationTests {
     static let units = ["a", "b", "c"]
     static let datasets = ["a/x", "a/y", "b/x", "c/x"]
+    static let replicas = ["a/x": 1, "a/y": 3, "b/x": 2, "c/x": 2]
 
     final class Cluster {
         let world: World
@@ -81,15 +82,16 @@ import Testing
             world.run(until: world.nowMS + 40_000)
             if masters.filter(\.isLeading).count != 1 { store.breach("\(masters.filter(\.isLeading).count) masters lead in the end") }
             for unit in SimulationTests.units {
-                let names = store.assignments[unit] ?? []
-                if names.count != 2 { store.breach("\(unit) is held by \(names) in the end") }
+                let best = map.route(unit, turn: 0).first
                 for dataset in SimulationTests.datasets where dataset.hasPrefix(unit + "/") {
+                    let names = store.assignments[dataset] ?? []
+                    if names.count != SimulationTests.replicas[dataset] { store.breach("\(dataset) is held by \(names) in the end") }
+                    if !names.contains(best?.name ?? "") { store.breach("no worker has all of \(unit), or it is routed past that one") }
+                    if Set(map.rank(unit, datasets: [dataset]).best.map(\.name)) != Set(names) { store.breach("not all copies of \(dataset) are asked") }
                     let newest = sources[dataset]?.version
                     let versions = workers.filter { names.contains($0.name) }.map { $0.held[dataset]?.version }
                     if !versions.allSatisfy({ $0 == newest }) { store.breach("\(dataset) is at \(versions) in the end, its source at \(newest ?? 0)") }
                 }
-                let best = map.route(unit, turn: 0).first
-                if !names.contains(best?.name ?? "") { store.breach("\(unit) is routed past its workers") }
             }
         }
     }

@@ -7,9 +7,10 @@ final class ClusterProcesses {
     let master: ServerProcess
     let workers: [ServerProcess]
     let gateways: [ServerProcess]
+    private let store: [String]
 
     /// `isEncrypted`: all speak TLS among each other, by one certificate.
-    init(workers count: Int, gateways gatewayCount: Int = 0, isEncrypted: Bool = false) throws {
+    init(workers count: Int, gateways gatewayCount: Int = 0, isEncrypted: Bool = false, wait: String = "120s") throws {
         let first = Int.random(in: 20_000..<32_000)
         let path = folder.path
         var store = ["--cluster-store", "127.0.0.1:\(first)", "--reactors", "1"]
@@ -23,6 +24,7 @@ final class ClusterProcesses {
             guard made.status == 0 else { throw HarnessError(made.output) }
             store += ["--cluster-ca", path + "/cert.pem", "--cluster-cert", path + "/cert.pem", "--cluster-key", path + "/key.pem"]
         }
+        self.store = store
         master = try ServerProcess(
             dataDirectory: path + "/m1",
             arguments: store + [
@@ -35,7 +37,34 @@ final class ClusterProcesses {
                 arguments: store + ["--cluster-name", "w\(number)", "--cluster-lease", "3s", "--threads", "2", "--memory", "512MB", "--dataset-memory", "512MB"],
                 role: "worker")
         }
-        gateways = try (0..<gatewayCount).map { number in try ServerProcess(dataDirectory: path + "/g\(number)", arguments: store, role: "gateway") }
+        gateways = try (0..<gatewayCount).map { number in
+            try ServerProcess(dataDirectory: path + "/g\(number)", arguments: store + ["--cluster-wait", wait], role: "gateway")
+        }
+    }
+
+    /// `leibrix cluster` with these words.
+    func command(_ words: String...) throws -> CommandResult { try CommandResult.run(BuiltExecutable.leibrix, ["cluster"] + words + store) }
+
+    func worker(_ name: String) -> ServerProcess { workers[(Int(name.dropFirst()) ?? 0) - 1] }
+
+    /// Until a table of `leibrix cluster status` has such a row.
+    @discardableResult
+    func wait(in table: String, for matches: ([String]) -> Bool) throws -> [String] {
+        let deadline = Date().addingTimeInterval(180)
+        while true {
+            let status = try command("status").output
+            let rows = status.components(separatedBy: "\n").drop { $0 != table }.dropFirst(2).prefix { $0.hasPrefix(" ") }
+            if let row = rows.map({ $0.split(separator: " ").map(String.init) }).first(where: matches) { return row }
+            guard Date() < deadline else { throw HarnessError("no such row in \(table):\n\(status)\n\(workers.map { $0.logTail(12) }.joined(separator: "\n\n"))") }
+            usleep(200_000)
+        }
+    }
+
+    /// A statement, or else a body for this path, by HTTP at the first gateway: the answer, and its status in a last line.
+    func post(_ text: String, to path: String = "/query", as user: String? = nil) throws -> String {
+        let (body, type) = path == "/query" ? ("{\"sql\": \"\(text)\"}", "json") : (text, "x-ndjson")
+        let arguments = ["-sS", "--noproxy", "*", "-w", "%{http_code}", "-H", "Content-Type: application/\(type)", "-d", body] + (user.map { ["-u", $0] } ?? [])
+        return try CommandResult.run("/usr/bin/curl", arguments + ["http://127.0.0.1:\(gateways[0].httpPort)\(path)"]).output
     }
 
     deinit { for process in gateways + workers + [master] { process.kill() } }

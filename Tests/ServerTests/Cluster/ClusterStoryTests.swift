@@ -13,8 +13,8 @@ import Testing
         static let answer: [String?] = ["200000", "19999900000"]
 
         /// A dataset `orders`, READY; without `fallback` its source answers nobody.
-        init(workers: Int, fallback: Bool) throws {
-            cluster = try ClusterProcesses(workers: workers, gateways: 1)
+        init(workers: Int, fallback: Bool, wait: String = "120s") throws {
+            cluster = try ClusterProcesses(workers: workers, gateways: 1, wait: wait)
             gateway = cluster.gateways[0]
             let lake = cluster.folder.path + "/lake"
             try FileManager.default.createDirectory(atPath: lake, withIntermediateDirectories: true)
@@ -46,7 +46,7 @@ import Testing
     }
 
     @Test func allWorkersAreKilledInTheMiddleOfAQuery() throws {
-        let stage = try Stage(workers: 2, fallback: false)
+        let stage = try Stage(workers: 2, fallback: false, wait: "10s")
         let client = try stage.gateway.connect()
         let (workers, gateway) = (stage.cluster.workers, stage.gateway)
         let killer = Thread {

@@ -1,0 +1,242 @@
+// One tenant's tables and streams on one worker: performs what HomeState decides. News of the store only say when to look; each step is decided
+// again by the record as it is read then, and written by compare-and-set.
+//
+// Locks, outermost first: working, the disk's or a standby's own, recording, state.
+internal import Base
+internal import Coordination
+internal import Platform
+
+final class Home: Sendable {
+    private struct State {
+        var machine: HomeState
+        var disk: MirroredDisk?
+        var standbys: [String: Standby] = [:]
+        /// The engines have recovered.
+        var isServing = false
+        /// No blank copy is opened between one copy and the next.
+        var isChanging = false
+    }
+
+    private let folder: HomeFolder
+    private let context: HomeContext
+    private let state: Lock<State>
+    private let working = Lock(())
+    /// Held while the store and a copy's marker are written.
+    private let recording = Lock(())
+
+    init(_ folder: HomeFolder, _ found: (copies: [String: HomeRecord], blank: String?), _ context: HomeContext) {
+        self.folder = folder
+        self.context = context
+        var machine = HomeState(worker: context.worker, wantsStandby: context.wantsStandby)
+        (machine.copies, machine.blank) = found
+        state = Lock(State(machine: machine))
+    }
+
+    private var tenant: String { folder.tenant }
+    private func read() throws(LeibrixError) -> StoredHome { try StoredHome(tenant, context.client, keys: context.keys) }
+    var isServing: Bool { state.withLock { $0.isServing } }
+
+    var machine: HomeState {
+        var (machine, standbys) = state.withLock { ($0.machine, $0.standbys) }
+        machine.hearsPrimary = standbys.values.contains { $0.silenceMS < context.leaseMS }
+        return machine
+    }
+
+    /// The whole copy that was in use last.
+    var newestCopy: String? { machine.copies.filter { $0.value.names($0.key) }.keys.max { folder.markedNanos($0) < folder.markedNanos($1) } }
+
+    // MARK: - The engines
+
+    /// The home's files, or blank ones for a tenant that has no home. Throws `notReady` when the home is not open here.
+    func storage(_ heard: HomeRecord?) throws(LeibrixError) -> TenantStorage {
+        let disk = try state.withLock { (state) throws(LeibrixError) in
+            if let disk = state.disk { return disk }
+            guard !state.isChanging, heard.map({ $0.primary == nil }) ?? state.machine.copies.isEmpty else {
+                throw LeibrixError(
+                    .notReady, "worker \(context.worker) does not serve the tables and streams of tenant \"\(tenant)\"", hint: "leibrix status tells where they are.")
+            }
+            let id = if let blank = state.machine.blank { blank } else { try folder.create(nil) }
+            let disk = makeDisk(id)
+            (state.machine.blank, state.machine.opened, state.disk) = (id, id, disk)
+            return disk
+        }
+        return TenantStorage(folder: disk.folder, disk: disk) { [self] () throws(LeibrixError) in try claim(disk) }
+    }
+
+    private func makeDisk(_ id: String) -> MirroredDisk { MirroredDisk(folder.path(id)) { [weak self] in self?.releaseStandby($0) ?? false } }
+
+    private func claim(_ disk: MirroredDisk) throws(LeibrixError) {
+        func isDone() throws(LeibrixError) -> Bool {
+            guard let isPrimary = state.withLock({ $0.disk === disk ? $0.machine.isPrimary : nil }) else { throw StoredHome.moved }
+            return isPrimary
+        }
+        if try isDone() { return }
+        try recording.withLock { (_) throws(LeibrixError) in
+            if try isDone() { return }
+            var stored = try read()
+            guard let next = machine.claim(stored.record) else { throw StoredHome.moved }
+            try stored.replace(with: next)
+            try remember(next)
+            state.withLock { $0.isServing = $0.disk === disk }
+            Log.info("home.claimed", .text("tenant", tenant))
+        }
+    }
+
+    /// For a tenant that is dropped: all copies go.
+    func dissolve(_ engines: any HomeEngines) throws(LeibrixError) {
+        try working.withLock { (_) throws(LeibrixError) in
+            var stored = try read()
+            guard let alone = machine.release(stored.record) else { throw StoredHome.moved }
+            try write(alone.with(primary: nil), &stored)
+            detach()
+            close(engines)
+        }
+    }
+
+    // MARK: - Steps
+
+    /// Takes the next step, if one is due. Blocks, for as long as a whole copy takes.
+    func advance(_ heard: HomeRecord?, _ workers: [String: WorkerReport], _ engines: any HomeEngines) throws(LeibrixError) {
+        try working.withLock { (_) throws(LeibrixError) in
+            state.withLock { $0.disk }?.heartbeat()
+            if machine.isFenced { return close(engines) }
+            guard machine.step(heard, tenant: tenant, workers: workers) != nil else { return }
+            do throws(LeibrixError) {
+                // A claim or a release that is under way has written the store, and not yet the state.
+                var (stored, step) = try recording.withLock { (_) throws(LeibrixError) in
+                    let stored = try read()
+                    return (stored, machine.step(stored.record, tenant: tenant, workers: workers))
+                }
+                if let step { try perform(step, &stored, workers, engines) }
+                state.withLock { $0.machine.failures = 0 }
+            } catch {
+                state.withLock { $0.machine.failures += 1 }
+                throw error
+            }
+        }
+    }
+
+    /// For a start while the store is away.
+    func openIfUndisputed(_ engines: any HomeEngines) throws(LeibrixError) {
+        if let record = machine.undisputed { try serve(record, engines) }
+    }
+
+    private func perform(_ step: HomeState.Step, _ stored: inout StoredHome, _ workers: [String: WorkerReport], _ engines: any HomeEngines) throws(LeibrixError) {
+        switch step {
+        case .open(let record):
+            close(engines, isFinal: false)
+            defer { state.withLock { $0.isChanging = false } }
+            for standby in state.withLock({ $0.standbys }).values { standby.seal() }
+            try write(record, &stored)
+            try serve(record, engines)
+        case .close: close(engines)
+        case .write(let record):
+            try write(record, &stored)
+            detach()
+        case .handOver(let record):
+            close(engines)
+            try write(record, &stored)
+        case .copy(let record, let name):
+            try write(record, &stored)
+            if let worker = workers[name] { try attach(worker, record, &stored) }
+        case .discard(let id):
+            state.withLock { $0.standbys[id] }?.seal()
+            try folder.delete(id)
+            state.withLock { $0.machine.copies[id] = nil }
+        }
+    }
+
+    private func serve(_ record: HomeRecord, _ engines: any HomeEngines) throws(LeibrixError) {
+        guard let id = record.primary?.id else { return }
+        state.withLock { ($0.machine.opened, $0.disk) = (id, makeDisk(id)) }
+        do throws(LeibrixError) { try engines.openEngines(of: tenant) } catch {
+            close(engines)
+            throw error
+        }
+        state.withLock { $0.isServing = true }
+        Log.info("home.opened", .text("tenant", tenant), .number("term", record.term))
+    }
+
+    private func close(_ engines: any HomeEngines, isFinal: Bool = true) {
+        let (disk, wasServing) = state.withLock { state in
+            defer { (state.disk, state.isServing, state.isChanging) = (nil, false, true) }
+            return (state.disk, state.isServing)
+        }
+        engines.closeEngines(of: tenant)
+        disk?.fence()
+        state.withLock { ($0.machine.opened, $0.machine.feeding, $0.machine.isFenced, $0.isChanging) = (nil, nil, false, !isFinal) }
+        if wasServing { Log.info("home.closed", .text("tenant", tenant)) }
+    }
+
+    private func write(_ record: HomeRecord, _ stored: inout StoredHome) throws(LeibrixError) {
+        try recording.withLock { (_) throws(LeibrixError) in
+            // A marker without a standby lets the worker start without the store: it must never say so while the store names one.
+            if record.standby != nil { try remember(record) }
+            try stored.replace(with: record)
+            if record.standby == nil { try remember(record) }
+        }
+    }
+
+    private func remember(_ record: HomeRecord) throws(LeibrixError) {
+        guard let primary = record.primary, primary.worker == context.worker else { return }
+        do throws(LeibrixError) { try folder.mark(primary.id, record) } catch {
+            // A full disk must not keep a home closed. The older marker errs towards asking the store.
+            guard record.standby == nil, machine.copies[primary.id] != nil else { throw error }
+        }
+        state.withLock { state in
+            state.machine.copies[primary.id] = record
+            if state.machine.blank == primary.id { state.machine.blank = nil }
+        }
+    }
+
+    // MARK: - The primary's standby
+
+    private func attach(_ worker: WorkerReport, _ record: HomeRecord, _ stored: inout StoredHome) throws(LeibrixError) {
+        let link = try context.link(to: worker, ["kind": "standby", "tenant": .string(tenant), "record": .string(record.text)], timeoutMS: context.leaseMS)
+        guard let id = try link.answer().string, let disk = state.withLock({ $0.disk }) else { throw StoredHome.moved }
+        let copy = HomeRecord.Copy(worker: worker.name, id: id)
+        try disk.attach { (frame) throws(LeibrixError) in try link.answer(to: frame) }
+        state.withLock { $0.machine.feeding = copy }
+        try write(record.with(standby: copy), &stored)
+        Log.info("home.standby", .text("tenant", tenant), .text("worker", worker.name))
+    }
+
+    private func detach() {
+        state.withLock { $0.disk }?.detach()
+        state.withLock { $0.machine.feeding = nil }
+    }
+
+    /// Takes a standby that does not answer out of the record. False when it has taken over, or the store cannot tell for as long as a lease.
+    private func releaseStandby(_ reason: LeibrixError) -> Bool {
+        Log.warning("home.standby-lost", .text("tenant", tenant), .text("reason", reason.message))
+        let deadline = Clock.system.monotonicNanos() + UInt64(context.leaseMS) * 1_000_000
+        repeat {
+            do throws(LeibrixError) {
+                var stored = try read()
+                guard let next = machine.release(stored.record) else { break }
+                try write(next, &stored)
+                state.withLock { $0.machine.feeding = nil }
+                return true
+            } catch { Pause.milliseconds(100) }
+        } while Clock.system.monotonicNanos() < deadline
+        Log.warning("home.fenced", .text("tenant", tenant))
+        state.withLock { $0.machine.isFenced = true }
+        return false
+    }
+
+    // MARK: - As a standby
+
+    /// Makes a new copy of what comes over the link, until that ends.
+    func follow(_ link: Link, _ record: HomeRecord, _ pool: BlockingPool) async throws(LeibrixError) {
+        let id = try await pool.run { [folder] () throws(LeibrixError) in try folder.create(record) }
+        let standby = Standby(folder.path(id), link)
+        state.withLock { ($0.machine.copies[id], $0.standbys[id]) = (record, standby) }
+        defer { state.withLock { $0.standbys[id] = nil } }
+        try await link.reply(.string(id))
+        let whole = record.with(standby: HomeRecord.Copy(worker: context.worker, id: id))
+        try await standby.follow { [self] () throws(LeibrixError) in
+            try folder.mark(id, whole)
+            state.withLock { $0.machine.copies[id] = whole }
+        }
+    }
+}

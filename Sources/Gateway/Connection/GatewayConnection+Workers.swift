@@ -1,0 +1,85 @@
+// Which worker gets an exchange. Outside transactions a session follows its tenant's home, or the datasets that each statement names.
+internal import Base
+internal import ClusterStore
+internal import Coordination
+internal import Platform
+internal import Reactor
+internal import Session
+
+extension GatewayConnection {
+    var hasHome: Bool { directory.home(of: tenant) != nil }
+
+    /// Workers for these words, the best first. A session stays where it is, unless another worker is better or the datasets have more copies than
+    /// the tenant's others: those would serve nobody if all stayed.
+    func candidates(_ names: Set<String>) -> [WorkerReport] {
+        let route = directory.route(tenant, names)
+        if !route.isWider, let at = route.best.firstIndex(where: { $0.name == worker?.name }) { return route.workers(turn: at) }
+        return route.workers(turn: spread)
+    }
+
+    /// The worker that has the session, or another one that is brought to where the session was.
+    func connected(_ names: Set<String>, _ deadline: UInt64) async throws(LeibrixError) -> WorkerConnection {
+        if let worker, !turn.isIdle || !journal.isMovable { return worker }
+        // What a worker said last before it closed the connection is still to be read.
+        if let worker, !worker.isOpen { return worker }
+        if let worker, !turn.isSynced || journal.isListening, directory.home(of: tenant) ?? worker.name == worker.name { return worker }
+        var reason: LeibrixError?
+        repeat {
+            for candidate in candidates(names).prefix(GatewayLimits.triesMax) where !isGone {
+                if let worker, worker.name == candidate.name, worker.isOpen { return worker }
+                do throws(LeibrixError) { return try await move(to: candidate, deadline) } catch {
+                    if error.message != reason?.message { Log.info("gateway.worker", .text("worker", candidate.name), .text("reason", error.message)) }
+                    // What one worker says against the session, all would.
+                    if [.undefinedDatabase, .undefinedUser, .invalidOption, .permissionDenied, .invalidValue].contains(error.code) { throw error }
+                    if error.code == .io { directory.shun(candidate.name) }
+                    reason = error
+                }
+            }
+            await socket.loop.sleep(nanos: GatewayLimits.pauseNanos)
+        } while !isGone && socket.loop.nowNanos < deadline
+        throw directory.unreachable(tenant, reason)
+    }
+
+    private func move(to candidate: WorkerReport, _ deadline: UInt64) async throws(LeibrixError) -> WorkerConnection {
+        for old in parked where !journal.admits(old.applied) { old.socket.close() }
+        parked.removeAll { !$0.isOpen }
+        let next: WorkerConnection
+        if let at = parked.firstIndex(where: { $0.name == candidate.name }) {
+            next = parked.remove(at: at)
+        } else {
+            let limit = min(deadline, socket.loop.nowNanos &+ GatewayLimits.loginNanos)
+            next = try await WorkerConnection(candidate, startup, secret: directory.view.secret ?? "", tls: configuration.workers, on: socket.loop, deadline: limit)
+        }
+        if let worker { parked.append(worker) }
+        if parked.count > GatewayLimits.parkedMax { parked.removeFirst() }
+        worker = next
+        next.term = directory.term(of: tenant)
+        directory.connected(key, next.socket, next.name, next.key)
+        socket.whenPeerCloses { [weak self, peer = next.socket] in
+            self?.isGone = true
+            peer.close()
+        }
+        return next
+    }
+
+    /// Sends a worker what it lacks of the session. Returns what it says against a setting: the session would not be the same there.
+    func catchUp(_ worker: WorkerConnection, _ statements: Set<String>?, isReadOnly: Bool) async throws(LeibrixError) -> LeibrixError? {
+        let guards = isReadOnly ? [Exchange.message("Q", Array("SET default_transaction_read_only = on\0".utf8))] : []
+        for messages in journal.settings(for: &worker.applied) + guards { if let error = try await worker.run(messages) { return error } }
+        // A statement that cannot be prepared any more is missed when it is used.
+        for messages in journal.statements(statements, for: &worker.applied) { _ = try await worker.run(messages) }
+        return nil
+    }
+
+    /// Workers end sessions when a home moves, which the client need not notice. If the same worker takes the session back under the same term,
+    /// nothing has moved: an administrator ended it.
+    func checkDismissal(_ made: WorkerConnection) throws(LeibrixError) {
+        defer { dismissal = nil }
+        if let dismissal, dismissal.worker == made.name, dismissal.term == made.term { throw dismissal.error }
+    }
+
+    func lose() {
+        worker?.socket.close()
+        worker = nil
+    }
+}

@@ -1,0 +1,86 @@
+// Statements and rows that come by HTTP go over a link to a worker's own HTTP door, and its answer comes back as it is. The worker ends a whole answer
+// with random bytes that the gateway gave it, so that one that broke off is told from it without reading HTTP again.
+internal import Base
+internal import Catalog
+internal import ClusterStore
+internal import Coordination
+internal import HTTPDoor
+internal import Platform
+internal import Reactor
+internal import Session
+
+struct RequestRouter: RequestForwarder {
+    let directory: GatewayDirectory
+    let configuration: GatewayConfiguration
+
+    private struct Progress {
+        var mayHaveRun = false
+        var isSeen = false
+    }
+
+    func authentication(user: String, isLoopback: Bool) throws(LeibrixError) -> Authentication {
+        let view = directory.view
+        guard !view.users.isEmpty else { throw GatewayDirectory.unknownCluster }
+        return view.authentication(of: user, isLoopback: isLoopback)
+    }
+
+    func forward(_ request: [UInt8], sql: String?, _ opening: SessionOpening, from client: Socket) async throws(LeibrixError) -> Bool {
+        guard let tenant = directory.view.users[opening.user]?.tenant else { throw GatewayConnection.refused(opening.user) }
+        guard let key = directory.add(client, most: configuration.connectionsMax) else {
+            throw LeibrixError(.tooManyConnections, "this gateway is full, or shutting down", hint: "Send the request again, or to another gateway.")
+        }
+        defer { directory.remove(key) }
+        let words = sql.flatMap { StatementWords.read(Array($0.utf8)).first } ?? StatementWords()
+        let (deadline, turn) = (client.loop.nowNanos &+ configuration.waitNanos, directory.nextTurn())
+        var reason: LeibrixError?
+        repeat {
+            for worker in directory.route(tenant, words.names).workers(turn: turn).prefix(GatewayLimits.triesMax) where client.isOpen {
+                var progress = Progress()
+                do throws(LeibrixError) {
+                    try await relay(request, opening, client, key, worker, &progress)
+                    return true
+                } catch {
+                    if progress.isSeen { return false }
+                    if progress.mayHaveRun, words.kind != .read || directory.home(of: tenant) != nil { throw GatewayConnection.unknown }
+                    if error.code == .io, client.isOpen { directory.shun(worker.name) }
+                    reason = error
+                }
+            }
+            await client.loop.sleep(nanos: GatewayLimits.pauseNanos)
+        } while client.isOpen && client.loop.nowNanos < deadline
+        throw directory.unreachable(tenant, reason)
+    }
+
+    private func relay(
+        _ request: [UInt8], _ opening: SessionOpening, _ client: Socket, _ key: CancelKey, _ worker: WorkerReport, _ progress: inout Progress
+    ) async throws(LeibrixError) {
+        let end = Array(Base64.encode(Random.bytes(12)).utf8)
+        let record = ConnectionRecord(opening, peer: client.peer, isEncrypted: false)
+        let link = try await Link.open(
+            worker, ["kind": "http", "record": record.json, "end": .string(String(decoding: end, as: UTF8.self))], secret: directory.view.secret ?? "",
+            tls: configuration.workers, on: client.loop)
+        directory.connected(key, link.socket, worker.name, nil)
+        // The worker ends what nobody waits for.
+        client.whenPeerCloses { for socket in [client, link.socket] { socket.abort() } }
+        defer {
+            client.whenPeerCloses(nil)
+            link.socket.close()
+        }
+        try await link.answer(client.loop.nowNanos &+ configuration.waitNanos)
+        let (buffer, output) = (ByteBuffer(), ByteBuffer())
+        buffer.append(bytes: request)
+        progress.mayHaveRun = true
+        try await link.socket.flush(buffer)
+        while case .bytes = try await link.socket.read(into: buffer) {
+            let count = buffer.count - end.count
+            let isWhole = count >= 0 && buffer.bytes(at: count, count: end.count) == end
+            guard isWhole || count > (progress.isSeen ? 0 : GatewayLimits.readBytes) else { continue }
+            progress.isSeen = true
+            output.append(first: count, of: buffer)
+            buffer.consume(count)
+            try await client.flush(output)
+            if isWhole { return }
+        }
+        throw LeibrixError(.io, "worker \(worker.name) is gone", sqlState: "08006")
+    }
+}

@@ -1,0 +1,48 @@
+internal import Catalog
+internal import ClusterStore
+internal import Columnar
+internal import Coordination
+
+extension ClusterReport {
+    /// leibrix.assignments and leibrix.homes; for the default tenant, whose users may see all, leibrix.workers too.
+    static func systemTables(_ cluster: HomeKeeper, tenant: String) -> [SystemTable] {
+        [assignments(cluster), homes(cluster)] + (tenant == TenantRecord.defaultName ? [workers(cluster)] : [])
+    }
+
+    private static func workers(_ cluster: HomeKeeper) -> SystemTable {
+        let columns: [DataType.Field] = [
+            .init("worker", .varchar), .init("address", .varchar), .init("draining", .boolean), .init("used_bytes", .bigInt), .init("capacity_bytes", .bigInt),
+            .init("version", .varchar),
+        ]
+        return SystemTable(schema: "leibrix", name: "workers", columns: columns) {
+            cluster.view.workers.map { worker -> [Value] in
+                [
+                    .string(worker.name), .string(worker.address), .boolean(worker.isDraining), .integer(worker.usedBytes), .integer(worker.capacityBytes),
+                    .string(worker.version),
+                ]
+            }
+        }
+    }
+
+    private static func assignments(_ cluster: HomeKeeper) -> SystemTable {
+        let columns: [DataType.Field] = [.init("tenant", .varchar), .init("dataset", .varchar), .init("worker", .varchar), .init("serving", .boolean)]
+        return SystemTable(schema: "leibrix", name: "assignments", columns: columns) {
+            let view = cluster.view
+            return view.datasets.keys.sorted().flatMap { dataset -> [[Value]] in
+                let holders = view.holders(of: dataset)
+                return view.assigned(dataset).map { [.string(dataset.tenant), .string(dataset.name), .string($0), .boolean(holders.contains($0))] }
+            }
+        }
+    }
+
+    private static func homes(_ cluster: HomeKeeper) -> SystemTable {
+        let columns: [DataType.Field] = [
+            .init("tenant", .varchar), .init("state", .varchar), .init("worker", .varchar), .init("standby", .varchar), .init("term", .bigInt),
+        ]
+        return SystemTable(schema: "leibrix", name: "homes", columns: columns) {
+            ClusterReport(cluster.view, members: []).homes.map { tenant, state, record -> [Value] in
+                [.string(tenant), .string(state), .string(record.workers[0]), record.standby.map { .string($0.worker) } ?? .null, .integer(record.term)]
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+// On a worker a tenant's engines open and close with its home, and what depends on its tables is asked there.
+internal import Base
+internal import Catalog
+internal import ClusterStore
+internal import ControlStore
+internal import Platform
+internal import Session
+internal import TableEngine
+
+extension TenantService: HomeEngines {
+    /// How long transactions may take to finish before a home closes, and then sessions to leave.
+    private static let graceMS = 3_000
+
+    func storage(of tenant: String) throws(LeibrixError) -> TenantStorage {
+        try homes?.storage(of: tenant) ?? TenantStorage(folder: TenantParts.folder(of: tenant, directory))
+    }
+
+    func openEngines(of tenant: String) throws(LeibrixError) { _ = try open(TenantPlace(tenant)) }
+
+    func closeEngines(of tenant: String) {
+        let places = places(of: tenant)
+        let open = places.compactMap { opened($0)?.sql }
+        for server in open { server.stopAccepting() }
+        for isForced in [false, true] {
+            let end = Clock.system.monotonicNanos() + UInt64(Self.graceMS) * 1_000_000
+            while open.contains(where: { $0.ownSessionCount > 0 }), Clock.system.monotonicNanos() < end {
+                for server in open { if isForced { server.terminateOwnSessions() } else { server.dismissIdleSessions() } }
+                Pause.milliseconds(1)
+            }
+        }
+        for place in places { remove(place) }
+    }
+
+    /// What a role owns or was granted at the homes of these tenants.
+    func object(naming role: String, atHomesOf tenants: [String], _ homes: HomeKeeper) throws(LeibrixError) -> String? {
+        for tenant in tenants {
+            if let object = try homes.askHome(of: tenant, ["kind": "role", "tenant": .string(tenant), "role": .string(role)])?.string { return object }
+        }
+        return nil
+    }
+
+    /// Throws `objectInUse` while the home has a table or a stream.
+    func dissolveHome(of tenant: String, _ homes: HomeKeeper) throws(LeibrixError) {
+        // These will be refused, and must keep what they have.
+        guard tenant != TenantRecord.defaultName, !principals.users.contains(where: { $0.tenant == tenant }) else { return }
+        _ = try homes.askHome(of: tenant, ["kind": "drop", "tenant": .string(tenant)])
+    }
+
+    /// The home's side of the two. Blocks.
+    func answer(_ request: JSON) throws(LeibrixError) -> JSON {
+        guard let homes, let tenant = request["tenant"]?.string, homes.serves(tenant) else {
+            throw LeibrixError(.notReady, "the tables of tenant \"\(request["tenant"]?.string ?? "")\" are not served just now", hint: "Try again.")
+        }
+        switch request["kind"]?.string {
+        case "role":
+            for database in [nil] + (principals.tenant(tenant)?.databases ?? []).map({ Optional($0.name) }) {
+                if let object = try open(TenantPlace(tenant, database: database)).tables.catalog.object(of: request["role"]?.string ?? "") { return .string(object) }
+            }
+        case "drop":
+            try requireEmpty(tenant)
+            try homes.dissolve(tenant, self)
+        default: throw LeibrixError(.protocolViolation, "the request is of an unknown kind", hint: "Bring all workers to one release.")
+        }
+        return .null
+    }
+}
