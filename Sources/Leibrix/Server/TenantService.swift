@@ -202,7 +202,8 @@ final class TenantService: TenantKeeper {
         if homes != nil { closeEngines(of: name) }
         if let processes, processes.serves(name) { processes.drop(name) } else { remove(TenantPlace(name)) }
         datasets.accessChanged(of: name)
-        try? Files.removeTree(TenantParts.folder(of: name, directory))
+        // To a worker, a store that has lost its records looks as if every tenant were dropped. Only a home's own record deletes its files.
+        if homes == nil { try? Files.removeTree(TenantParts.folder(of: name, directory)) }
     }
 
     func object(naming user: UserRecord) throws(LeibrixError) -> String? {
