@@ -60,6 +60,8 @@ final class Home: Sendable {
             (state.machine.blank, state.machine.opened, state.disk) = (id, id, disk)
             return disk
         }
+        // Engines would make the folder anew, and the standby would get its emptiness.
+        guard Files.exists(disk.folder) else { throw LeibrixError(.notReady, "\(disk.folder) is gone", hint: "Restart worker \(context.worker).") }
         return TenantStorage(folder: disk.folder, disk: disk) { [self] () throws(LeibrixError) in try claim(disk) }
     }
 

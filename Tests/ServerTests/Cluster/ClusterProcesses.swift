@@ -45,6 +45,8 @@ final class ClusterProcesses {
     /// `leibrix cluster` with these words.
     func command(_ words: String...) throws -> CommandResult { try CommandResult.run(BuiltExecutable.leibrix, ["cluster"] + words + store) }
 
+    var storeAddress: String { store[1] }
+
     func worker(_ name: String) -> ServerProcess { workers[(Int(name.dropFirst()) ?? 0) - 1] }
 
     /// Until a table of `leibrix cluster status` has such a row.

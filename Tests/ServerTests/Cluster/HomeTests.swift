@@ -81,6 +81,7 @@ private final class Writer: Sendable {
         try everyDoorWorks(client)
         try theHomeIsKilledWithItsDisk(client, writer)
         try theHomeFreezesAndWakes(client, writer)
+        try theStoreIsLostAndLoaded(client, writer)
         let drained = try home().primary
         #expect(try cluster.command("drain", drained).status == 0)
         try cluster.wait(in: "homes") { $0[1] == "serving" && $0[2] != drained }
@@ -134,6 +135,28 @@ private final class Writer: Sendable {
         kill(cluster.worker(old).processID, SIGCONT)
         #expect(try home(not: old).standby == old)
         #expect(try caller.one("SELECT count(*) FROM ledger WHERE n = -5") == "0")
+    }
+
+    private func theStoreIsLostAndLoaded(_ client: PostgresConnection, _ writer: Writer) throws {
+        let saved = cluster.folder.path + "/saved"
+        try #require(try cluster.command("save", saved).status == 0)
+        // A store without a single key, which is what new masters begin with.
+        let certificate = cluster.folder.path + "/cert.pem"
+        let everything = #"{"key": "AA==", "range_end": "AA=="}"#
+        let emptied = try CommandResult.run(
+            "/usr/bin/curl",
+            ["-sSf", "--noproxy", "*", "--cacert", certificate, "--cert", certificate, "--key", cluster.folder.path + "/key.pem", "-d", everything]
+                + ["https://\(cluster.storeAddress)/v3/kv/deleterange"])
+        try #require(emptied.status == 0, "\(emptied.output)")
+        // The home puts its record back.
+        try cluster.wait(in: "homes") { $0[0] == "default" }
+        cluster.master.stop()
+        try FileManager.default.removeItem(atPath: cluster.master.dataDirectory)
+        try cluster.master.start()
+        try cluster.wait(in: "workers") { $0[3] == "1" }
+        try cluster.wait(in: "leader") { $0[0] == "m1" }
+        try #require(try cluster.command("load", saved).status == 0)
+        try writer.check(client)
     }
 
     private func theOnlyCopyIsLostAndRestored(_ client: PostgresConnection) throws {
