@@ -275,6 +275,7 @@ struct CopyReader {
         guard numbers != nil, let field else { return field }
         switch columns[place].type.base {
         case .smallInt, .integer, .bigInt, .real, .double, .decimal: break
+        case .varchar where columns[place].type == .numeric: break
         default: return field
         }
         do throws(NumberSpelling.Doubt) { return try numbers?.plain(field[...]) ?? field } catch {

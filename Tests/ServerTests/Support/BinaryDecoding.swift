@@ -60,6 +60,7 @@ enum BinaryDecoding {
         guard shorts.count >= 4, shorts.count == 4 + shorts[0] else { return nil }
         let weight = Int(Int16(truncatingIfNeeded: shorts[1]))
         if shorts[2] == 0xC000 { return "NaN" }
+        if shorts[2] > 0xC000 { return shorts[2] == 0xD000 ? "Infinity" : "-Infinity" }
         var whole = ""
         for index in 0..<max(weight + 1, 0) { whole += PostgresText.padded(index < shorts[0] ? shorts[4 + index] : 0, 4) }
         var fraction = ""
