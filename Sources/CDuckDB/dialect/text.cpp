@@ -205,6 +205,21 @@ static string Identifier(std::string_view text) {
 	return is_plain ? string(text) : result + "\"";
 }
 
+static string FormatArgument(const Row &row, idx_t argument, char type) {
+	bool is_null = row.IsNull(argument);
+	string value = is_null ? string() : row.Copy(argument);
+	if (type == 'L') {
+		return is_null ? "NULL" : Literal(value);
+	}
+	if (type != 'I' && type != 's') {
+		Fail(failures::INVALID_OPTION, "22023", "unrecognized format() type specifier \"" + string(1, type) + "\"");
+	}
+	if (type == 'I' && is_null) {
+		Fail(failures::INVALID_VALUE, "22004", "null values cannot be formatted as an SQL identifier");
+	}
+	return type == 'I' ? Identifier(value) : value;
+}
+
 // %[position$][-][width]type, where type is s, I or L.
 static string Format(const Row &row) {
 	auto pattern = row.Text(0);
@@ -261,19 +276,7 @@ static string Format(const Row &row) {
 			fail("unterminated format() type specifier");
 		}
 		choose(position);
-		bool is_null = row.IsNull(next);
-		string value = is_null ? string() : row.Copy(next);
-		next++;
-		if (pattern[at] == 'I') {
-			if (is_null) {
-				Fail(failures::INVALID_VALUE, "22004", "null values cannot be formatted as an SQL identifier");
-			}
-			value = Identifier(value);
-		} else if (pattern[at] == 'L') {
-			value = is_null ? "NULL" : Literal(value);
-		} else if (pattern[at] != 's') {
-			fail("unrecognized format() type specifier \"" + string(1, pattern[at]) + "\"");
-		}
+		auto value = FormatArgument(row, next++, pattern[at]);
 		auto missing = std::max<int64_t>(width - CountCharacters(value), 0);
 		result += is_left ? value + string(missing, ' ') : string(missing, ' ') + value;
 	}
