@@ -17,7 +17,7 @@ extension PostgresConnection {
 
     func extendedFailed(_ error: LeibrixError) async throws(LeibrixError) {
         if isBroken { throw error }
-        output.report(error, .error)
+        output.report(cause(of: error), .error)
         machine.extendedFailed()
         await absorb()
     }

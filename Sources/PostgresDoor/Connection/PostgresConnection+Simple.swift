@@ -15,7 +15,7 @@ extension PostgresConnection {
             for text in texts where !failed { failed = !(try await runStatement(text, session)) }
         } catch {
             if isBroken { throw error }
-            output.report(error, .error)
+            output.report(cause(of: error), .error)
             failed = true
         }
         if session.transactionStatus == .idle { await closePortals() }
@@ -41,7 +41,7 @@ extension PostgresConnection {
         } catch {
             await running?.close()
             if isBroken { throw error }
-            output.report(error, .error, offset: text.offset)
+            output.report(cause(of: error), .error, offset: text.offset)
             await absorb()
             return false
         }

@@ -79,6 +79,9 @@ final class PostgresConnection<Service: DoorService> {
         try await flush()
     }
 
+    /// A statement that is cancelled because its session is ended says so: after a mere cancel the client would go on.
+    func cause(of error: LeibrixError) -> LeibrixError { error.code == .cancelled && session?.isTerminated == true ? .terminated : error }
+
     // MARK: - The loop
 
     /// Messages whose answer is at hand are worked off without a suspension.
