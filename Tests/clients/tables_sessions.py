@@ -132,6 +132,13 @@ def ending_another():
             raise AssertionError("still there")
         except psycopg.OperationalError:
             pass
+        busy = connect()
+        pid = busy.info.backend_pid
+        busy.pgconn.send_query(b"SELECT pg_sleep(600)")
+        while not a.execute("SELECT 1 FROM pg_stat_activity WHERE pid = %s AND state = 'active'", (pid,)).fetchone():
+            pass
+        a.execute("SELECT pg_terminate_backend(%s)", (pid,))
+        equal(busy.pgconn.get_result().error_field(psycopg.pq.DiagnosticField.SQLSTATE), b"57P01")
         equal(a.execute("SELECT pg_cancel_backend(1)").fetchone()[0] in (True, False), True)
 
 

@@ -21,11 +21,25 @@ struct Agreement {
     func difference(_ statement: GeneratedStatement, isBinary: Bool) throws -> String? {
         let expected = try Self.answer(postgres, statement, isBinary: isBinary)
         let got = try Self.answer(server, statement, isBinary: isBinary)
+        if case .refused(let state) = expected, state.hasPrefix("22"), case .result = got, try failsInEmptyBranch(statement, expected) { return nil }
         if let difference = Self.compare(expected, got, productions: statement.productions.count) { return difference }
         guard let table = statement.changes else { return nil }
         let whole = GeneratedStatement(sql: "SELECT * FROM \(table)")
         let (wanted, found) = (try Self.answer(postgres, whole, isBinary: false), try Self.answer(server, whole, isBinary: false))
         return Self.compare(wanted, found, productions: 0).map { "afterwards: \($0)" }
+    }
+
+    /// PostgreSQL computes the constants of a set operation's branch while it plans, also where only the other branch has rows.
+    private func failsInEmptyBranch(_ statement: GeneratedStatement, _ expected: Answer) throws -> Bool {
+        guard let word = [" UNION ALL ", " UNION ", " EXCEPT "].first(where: { statement.sql.contains($0) }) else { return false }
+        let branches = statement.sql.split(separator: word)
+        guard branches.count == 2 else { return false }
+        return try [(0, 1), (1, 0)].contains { chosen, other in
+            // The other branch is never planned, and gives its parameters their types.
+            let alone = GeneratedStatement(sql: "WITH unused AS (\(branches[other])) \(branches[chosen])", parameters: statement.parameters)
+            guard case .result(_, _, let rows, _) = try Self.answer(server, alone, isBinary: false), rows.isEmpty else { return false }
+            return try Self.answer(postgres, alone, isBinary: false) == expected
+        }
     }
 
     private static func answer(_ connection: PostgresConnection, _ statement: GeneratedStatement, isBinary: Bool) throws -> Answer {
