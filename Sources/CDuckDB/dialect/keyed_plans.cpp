@@ -6,6 +6,7 @@
 #include "duckdb/execution/expression_executor.hpp"
 #include "duckdb/main/config.hpp"
 #include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/expression/bound_operator_expression.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_binder.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
@@ -59,11 +60,21 @@ public:
 			auto &cast = expression.Cast<BoundCastExpression>();
 			if (TypeVisitor::Contains(cast.return_type, IsOpen) || IsOpen(cast.child->return_type)) {
 				*place = BoundCastExpression::AddCastToType(context, std::move(cast.child), cast.return_type, cast.try_cast);
+				KeepRounding(*place);
 			}
 		}
 	}
 
 private:
+	// The optimiser takes a cast to a whole number for one that loses nothing, and would move it to the constant that it is compared with.
+	static void KeepRounding(Bound &cast) {
+		if (cast->return_type.IsIntegral()) {
+			auto kept = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_COALESCE, cast->return_type);
+			kept->children.push_back(std::move(cast));
+			cast = std::move(kept);
+		}
+	}
+
 	// UNION and its kin drop only rows of equal bytes.
 	void DropEqualRows(unique_ptr<LogicalOperator> &plan) {
 		if (plan->Cast<LogicalSetOperation>().setop_all) {

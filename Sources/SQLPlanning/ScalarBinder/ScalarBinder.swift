@@ -138,7 +138,8 @@ struct ScalarBinder {
     // MARK: Casts
 
     private mutating func cast(_ expression: Expression, _ type: DataType) -> Operand? {
-        guard let operand = bind(expression), let target = ScalarType(type) else { return nil }
+        // The tree has this type for numeric without a precision, too: only the engine can tell which was written.
+        guard type != .decimal(width: 18, scale: 3), let operand = bind(expression), let target = ScalarType(type) else { return nil }
         if let moment = operand.moment, moment == .zoned, target.kind == .timestamp || target.kind == .date {
             return emit(.moment(target.kind == .date ? .day : .local), target)
         }
