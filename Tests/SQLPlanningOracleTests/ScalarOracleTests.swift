@@ -92,7 +92,9 @@ enum ExpressionGenerator {
     }
 
     static func number(depth: Int, _ generator: inout SeededGenerator) -> String {
-        if depth == 0 { return ["(s % 7)", "(i % 10)", "(j % 10)", "(l % 100)", "e", "f", "1", "-3", "2.5"].randomElement(using: &generator)! }
+        // Operands are bounded: a product that overflows in one row can end the engine's whole statement.
+        let floating = "CASE WHEN f + 1 <> f OR f + f = f THEN f END"  // All but the huge finite values.
+        if depth == 0 { return ["(s % 7)", "(i % 10)", "(j % 10)", "(l % 100)", "e", floating, "1", "-3", "2.5"].randomElement(using: &generator)! }
         let left = number(depth: depth - 1, &generator)
         switch Int.random(in: 0..<5, using: &generator) {
         case 0: return "CASE WHEN \(boolean(depth: depth - 1, &generator)) THEN \(left) ELSE \(number(depth: depth - 1, &generator)) END"
