@@ -23,11 +23,12 @@ FORMS = {
     "a byte-order mark": CLEAN.encode("utf-8-sig"), "UTF-16": CLEAN.encode("utf-16"), "CR": CLEAN.replace("\n", "\r"), "CRLF": CLEAN.replace("\n", "\r\n"),
     "blanks behind commas": CLEAN.replace(",", ", "), "semicolons and decimal commas": GERMAN, "a title": "Sales\nExported today\n\n" + CLEAN,
     "a title and empty cells": "Sales;;;\n;;;\n" + GERMAN + ";;;\n", "empty rows": CLEAN.replace("\n", "\n\n"),
+    "text behind a closing quote": CLEAN.replace("Bo", '"B"o'),
     "other dates": CLEAN.replace("2024-01-31", "31 Jan 2024").replace("2024-02-01", "2024/02/01"),
 }
 FAULTS = {
     "an unnamed code page": (CLEAN.encode("cp1252"), "UTF"), "a date of two meanings": (CLEAN.replace("2024-02-01", "01/02/2024"), "01/02/2024"),
-    "an unknown column": ("id,price,nme,day\n1,2,a,\n", "nme"),
+    "an unknown column": ("id,price,nme,day\n1,2,a,\n", "nme"), "a misspelt name in its place": (CLEAN.replace("name", "nme"), "nme"),
 }
 numbers = itertools.count()
 
@@ -41,12 +42,15 @@ def until(sql):
 
 
 def copied(data, encoding):
+    connection, warnings = server.connect(), []
+    connection.add_notice_handler(lambda notice: warnings.append(notice.message_primary))
     try:
-        with server.connect() as connection, connection.cursor().copy(f"COPY t FROM STDIN (FORMAT csv, HEADER{f', ENCODING {encoding!r}' if encoding else ''})") as copy:
+        with connection, connection.cursor().copy(f"COPY t FROM STDIN (FORMAT csv, HEADER{f', ENCODING {encoding!r}' if encoding else ''})") as copy:
             copy.write(data)
     except psycopg.Error as error:
         return str(error)
-    return sorted(server.execute("DELETE FROM t RETURNING *"))
+    rows = server.execute("DELETE FROM t RETURNING *").fetchall()
+    return " ".join(warnings) or sorted(rows)
 
 
 def posted(data, encoding, kind="text/csv"):
@@ -97,6 +101,7 @@ with Server(program, folder) as server:
     check("a named code page", lambda: equal(each_way(CLEAN.encode("cp1252"), "windows-1252"), [ROWS] * 3))
     for label, (form, word) in FAULTS.items():
         check(f"{label} is named with its line", lambda: equal([said for said in each_way(form) if word not in said or "line " not in said], []))
+    check("a row of empty cells is named by COPY", lambda: "line 4 " in copied((CLEAN + ",,,\n").encode(), None))
     check("a misspelt key is named", lambda: "nme" in posted(b'{"id": 1, "nme": "a"}', None, "application/x-ndjson"))
     check("other dates in JSON", lambda: equal(posted(b'{"id": 2, "name": "Bo", "price": -0.25, "day": "1 Feb 2024"}', None, "application/x-ndjson"), ROWS[1:]))
     check("a folder made later is read, past a file that does not fit", a_folder_that_comes_later)

@@ -1,5 +1,4 @@
-// RFC 4180: fields between delimiters, in quotes where they hold one, a quote in quotes doubled. What people's programs make of that is found out
-// from the line of names: what separates fields, whether a blank stands behind it, and what stands above.
+// The fields of a CSV line into a source's columns, by the names of its header.
 internal import Base
 internal import Columnar
 internal import PostgresInput
@@ -7,8 +6,6 @@ internal import PostgresInput
 /// How a file is read, as its header has told.
 struct CSVReading {
     var style: RecordFormat.CSVStyle
-    /// Blanks before a field are no part of it.
-    var skipsBlanks = false
     /// Lines up to the names, and those of them that say something else.
     var line = 0
     var linesAbove = 0
@@ -24,28 +21,19 @@ struct CSVReading {
 extension RecordDecoder {
     /// Looks whether a line names the columns. Throws when it names others too, or when too many do not.
     func findHeader(_ bytes: [UInt8], _ range: Range<Int>) throws(LeibrixError) {
-        let given = csv.style.delimiter
-        for delimiter in [given] + TableHeader.separators where delimiter == given || given == 44 {
-            csv.style.delimiter = delimiter
-            guard let found = TableHeader(fieldTexts(bytes, range), columns: fields.map(\.name)) else { continue }
+        if let found = splitter.header(bytes, range, columns: fields.map(\.name)) {
             guard found.unknown.isEmpty || found.missing.isEmpty || ignoresUnknown else {
                 throw LeibrixError(
-                    .streamSchema, "line \(csv.line) names \(Self.list(found.unknown)), which is no column, and nothing for \(Self.list(found.missing))",
+                    .streamSchema, "line \(csv.line) names \(TableHeader.listed(found.unknown)), which is no column, and nothing for \(TableHeader.listed(found.missing))",
                     hint: "Columns are: \(fields.map(\.name).joined(separator: ", ")).")
             }
             header = found.places.map { $0 ?? -1 }
             extra = found.unknown
-            csv.skipsBlanks = found.hasBlanks
             return
         }
-        csv.style.delimiter = given
         if csv.linesAbove == 0 { csv.firstLine = String(decoding: bytes[range].prefix(200), as: UTF8.self) }
         csv.linesAbove += 1
         if csv.linesAbove > TableHeader.linesAboveMax { throw noHeader() }
-    }
-
-    private static func list(_ names: [String]) -> String {
-        names.prefix(5).map { "\"\($0)\"" }.joined(separator: ", ") + (names.count > 5 ? " and more" : "")
     }
 
     func noHeader() -> LeibrixError {
@@ -54,22 +42,13 @@ extension RecordDecoder {
             hint: "For files without a line of names say header = false.")
     }
 
-    private func fieldTexts(_ bytes: [UInt8], _ range: Range<Int>) -> [String] {
-        var names: [String] = []
-        var at = range.lowerBound
-        while at <= range.upperBound, let field = try? field(bytes, &at, range.upperBound) {
-            names.append(String(decoding: field.isScratch ? scratch[...] : bytes[field.range], as: UTF8.self))
-        }
-        return names
-    }
-
     func readCSV(_ bytes: [UInt8], _ range: Range<Int>, _ builder: BatchBuilder) throws(RecordFault) {
         guard let header else { return }
         var at = range.lowerBound
         var place = 0
         while at <= range.upperBound {
-            let field = try field(bytes, &at, range.upperBound)
-            let text = field.isScratch ? scratch[...] : bytes[field.range]
+            guard let field = splitter.field(bytes, &at, range.upperBound, scratch: &scratch) else { throw RecordFault("a quoted field has no end") }
+            let text = field.range.map { bytes[$0] } ?? scratch[...]
             guard place < header.count else {
                 // Spreadsheets leave separators behind the last column.
                 if text.isEmpty { continue }
@@ -79,8 +58,8 @@ extension RecordDecoder {
             place += 1
             if column < 0 { continue }
             if !field.isQuoted, text.elementsEqual(csv.style.null.utf8) { continue }
-            if fields[column].type == .varchar, !field.isScratch {
-                do throws(Misfit) { try builder.set(column, text: bytes, field.range) } catch { throw .misfit(error, fields[column], text) }
+            if fields[column].type == .varchar {
+                do throws(Misfit) { try builder.set(column, text: field.range == nil ? scratch : bytes, text.indices) } catch { throw .misfit(error, fields[column], text) }
             } else {
                 try set(column, text, builder)
             }
@@ -116,36 +95,5 @@ extension RecordDecoder {
             fault.reason += hint
             throw fault
         }
-    }
-
-    /// The field at `at`, which moves behind its delimiter (beyond the end after the last one).
-    private func field(_ bytes: [UInt8], _ at: inout Int, _ end: Int) throws(RecordFault) -> (range: Range<Int>, isQuoted: Bool, isScratch: Bool) {
-        let style = csv.style
-        if csv.skipsBlanks { while at < end, bytes[at] == 32 { at += 1 } }
-        guard at < end, bytes[at] == style.quote else {
-            let start = at
-            while at < end, bytes[at] != style.delimiter { at += 1 }
-            defer { at += 1 }
-            return (start..<at, false, false)
-        }
-        at += 1
-        let start = at
-        var isScratch = false
-        scratch.removeAll(keepingCapacity: true)
-        while at < end {
-            if bytes[at] == style.quote {
-                guard at + 1 < end, bytes[at + 1] == style.quote else { break }
-                if !isScratch { scratch.append(contentsOf: bytes[start..<at]) }
-                isScratch = true
-                at += 1
-            }
-            if isScratch { scratch.append(bytes[at]) }
-            at += 1
-        }
-        guard at < end else { throw RecordFault("a quoted field has no end") }
-        let range = start..<at
-        while at < end, bytes[at] != style.delimiter { at += 1 }
-        at += 1
-        return (range, true, isScratch)
     }
 }

@@ -18,8 +18,7 @@ public final class RecordDecoder {
     var scratch: [UInt8] = []
     let names: ColumnNames
     var csv = CSVReading(RecordFormat.CSVStyle())
-    /// What ends a line: a line feed, or in files of old Macs a carriage return. nil until the first line has ended.
-    private var lineEnd: UInt8?
+    var splitter = DelimitedText(.none)
 
     /// `format` is JSON or CSV.
     public init(_ format: RecordFormat, _ fields: [DataType.Field], ignoresUnknown: Bool = false) throws(LeibrixError) {
@@ -32,6 +31,7 @@ public final class RecordDecoder {
         names = ColumnNames(fields)
         if case .csv(let style) = format {
             csv = CSVReading(style)
+            splitter = DelimitedText(.wholeFields, delimiter: style.delimiter, quote: style.quote, hasHeader: style.hasHeader)
             if !style.hasHeader { header = Array(fields.indices) }
         }
     }
@@ -56,7 +56,7 @@ public final class RecordDecoder {
             if end - at > ConnectorLimits.recordBytesMax {
                 tooLong(bytes, at, bad)
             } else {
-                try decodeRecord(bytes, at..<trimmed(bytes, at, end), at, builder, bad)
+                try decodeRecord(bytes, DelimitedText.trimmed(at..<end, of: bytes), at, builder, bad)
             }
             at = min(end + 1, bytes.count)
         }
@@ -67,8 +67,8 @@ public final class RecordDecoder {
     /// Learns from the beginning of a file what the rest of it is read by: its line ends and, in CSV, its names. `head` may end anywhere.
     func learn(_ head: [UInt8]) throws(LeibrixError) {
         var at = 0
-        while at < head.count, lineEnd == nil || isHeaderDue, let end = recordEnd(head, from: at, isLast: true) {
-            let line = at..<trimmed(head, at, end)
+        while at < head.count, splitter.lineEnd == nil || isHeaderDue, let end = recordEnd(head, from: at, isLast: true) {
+            let line = DelimitedText.trimmed(at..<end, of: head)
             if isHeaderDue, !isBlank(head[line]) { try findHeader(head, line) }
             csv.line += 1
             at = min(end + 1, head.count)
@@ -91,65 +91,17 @@ public final class RecordDecoder {
 
     /// Passes over the rest of a record that was too long.
     private func skip(_ bytes: [UInt8], from start: Int) -> Int {
-        guard let end = bytes[start...].firstIndex(of: lineEnd ?? 10) else { return bytes.count }
+        guard let end = bytes[start...].firstIndex(of: splitter.lineEnd ?? 10) else { return bytes.count }
         isSkipping = false
         return end + 1
     }
 
     /// Lines that end in a text.
-    package func lines(_ text: ArraySlice<UInt8>) -> Int { text.count { $0 == lineEnd ?? 10 } }
+    package func lines(_ text: ArraySlice<UInt8>) -> Int { text.count { $0 == splitter.lineEnd ?? 10 } }
 
-    private func trimmed(_ bytes: [UInt8], _ start: Int, _ end: Int) -> Int { end > start && bytes[end - 1] == 13 ? end - 1 : end }
-
-    /// The index of the line's end after the record that begins at `start`; a CSV field in quotes may hold some.
     private func recordEnd(_ bytes: [UInt8], from start: Int, isLast: Bool) -> Int? {
-        guard case .csv = format else {
-            guard let lineEnd else { return firstEnd(bytes, from: start, isLast: isLast) }
-            return bytes[start...].firstIndex(of: lineEnd) ?? (isLast ? bytes.count : nil)
-        }
-        var at = start
-        var begins = true
-        while at < bytes.count {
-            let byte = bytes[at]
-            if begins, byte == csv.style.quote {
-                guard let close = closingQuote(bytes, from: at + 1, csv.style.quote) else { break }
-                at = close
-            } else if byte == lineEnd {
-                return at
-            } else if lineEnd == nil, byte == 10 || byte == 13 {
-                return firstEnd(bytes, from: at, isLast: isLast)
-            }
-            // Until the names are known, any mark may be what separates them.
-            begins = byte == csv.style.delimiter || begins && byte == 32 && csv.skipsBlanks || header == nil && TableHeader.separators.contains(byte)
-            at += 1
-        }
-        return isLast ? bytes.count : nil
-    }
-
-    /// The end of the first line, which tells what ends the others.
-    private func firstEnd(_ bytes: [UInt8], from start: Int, isLast: Bool) -> Int? {
-        guard let end = bytes[start...].firstIndex(where: { $0 == 10 || $0 == 13 }) else { return isLast ? bytes.count : nil }
-        if bytes[end] == 10 {
-            lineEnd = 10
-            return end
-        }
-        // The byte behind it may be in the next piece.
-        guard end + 1 < bytes.count else { return isLast ? bytes.count : nil }
-        lineEnd = bytes[end + 1] == 10 ? 10 : 13
-        return lineEnd == 10 ? end + 1 : end
-    }
-
-    /// Two quotes are one of the text's. A quote at the end of the bytes may be the first of two.
-    private func closingQuote(_ bytes: [UInt8], from start: Int, _ quote: UInt8) -> Int? {
-        var at = start
-        while at < bytes.count {
-            if bytes[at] == quote {
-                guard at + 1 < bytes.count, bytes[at + 1] == quote else { return at }
-                at += 1
-            }
-            at += 1
-        }
-        return nil
+        var search = DelimitedText.Search(from: start)
+        return splitter.end(ofLineIn: bytes, &search, isLast: isLast) ?? (isLast ? bytes.count : nil)
     }
 
     private func decodeRecord(
@@ -175,12 +127,8 @@ public final class RecordDecoder {
 }
 
 extension RecordDecoder {
-    /// Nothing but blanks, or, as spreadsheets leave them below a table, empty fields.
     private func isBlank(_ record: ArraySlice<UInt8>) -> Bool {
-        guard let first = record.first else { return true }
-        let delimiter = fields.count > 1 && csv.style.null.isEmpty && format != .json ? csv.style.delimiter : 32
-        guard first == 32 || first == 9 || first == delimiter else { return false }
-        return record.allSatisfy { $0 == 32 || $0 == 9 || $0 == delimiter }
+        splitter.isBlank(record, orEmptyCells: fields.count > 1 && csv.style.null.isEmpty && format != .json)
     }
 
     private func isText(_ record: ArraySlice<UInt8>) -> Bool {

@@ -158,6 +158,7 @@ extension PostgresConnection {
             case .copyDone:
                 try reader.finish()
                 try await copy(&reader, execution, all: true)
+                for warning in reader.warnings { output.report(warning, .warning) }
                 return try await execution.endCopy()
             case .copyFail(let error): throw error
             case .ignore: continue

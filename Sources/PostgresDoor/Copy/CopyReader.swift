@@ -3,9 +3,6 @@
 // `DoorLimits.copyLineBytesMax`.
 //
 // Errors name the line, and the column where it is known, as PostgreSQL's context does.
-//
-// Fields are the columns' by their place, as in PostgreSQL. A line of names that has the same columns in another order says what is which, and files
-// as people save them are read as what they are: in UTF-16, with a title above the names, with semicolons.
 internal import Base
 internal import Columnar
 internal import Doorway
@@ -13,7 +10,7 @@ internal import PostgresInput
 internal import Reactor
 
 struct CopyReader {
-    private(set) var format: CopyFormat
+    let format: CopyFormat
     let columns: [ResultColumn]
     let context: FormatContext
     private let null: [UInt8]
@@ -22,23 +19,15 @@ struct CopyReader {
     /// How the text is written; nil until enough of it came. What is not UTF-8 waits in `raw`.
     private var encoding: TextEncoding?
     private var raw: [UInt8] = []
-    /// Whether lines end in a carriage return alone; nil until one has ended.
-    private var endsInReturn: Bool?
-    /// The column of each field, where the names have another order than the columns.
-    private var order: [Int?]?
-    /// One blank stands behind each delimiter.
-    private var skipsBlanks = false
-    /// Lines behind the header among which the names may still be, because it named no column.
-    private var titleLines = 0
-    /// Those of them that were seen: a title if the names follow, otherwise rows.
+    private var splitter: DelimitedText
+    private var search = DelimitedText.Search(from: 0)
+    private var header: CopyHeader
+    /// Lines that are a title if the names follow, otherwise rows.
     private var held: [(line: Int, bytes: [UInt8])] = []
-    /// Set once the header has shown a file that PostgreSQL would not read. Numbers and empty rows are then a spreadsheet's.
-    private var numbers: NumberSpelling?
-    /// Where the search for the end of the line goes on.
-    private var searched = 0
-    private var inQuotes = false
+    private var numbers = NumberSpelling(mark: nil)
+    /// The first line of delimiters alone that became a row.
+    private var emptyRowLine: Int?
     private(set) var line = 0
-    private var isHeaderPending: Bool
     private var isSignaturePending = true
     /// After `\.` or the binary trailer.
     private var isOver = false
@@ -53,13 +42,25 @@ struct CopyReader {
         self.columns = columns
         self.context = context
         null = Array(format.null.utf8)
-        isHeaderPending = format.header
+        splitter = DelimitedText(
+            format.kind == .csv ? .anywhere : .backslash, delimiter: format.delimiter, quote: format.quote, escape: format.escape, hasHeader: format.header)
+        header = CopyHeader(format, columns: columns.map(\.name))
         plain = CopyColumns(columns.map(\.type))
         isPlainFormat = format.kind == .text || (format.kind == .csv && format.forceNull.isEmpty && format.forceNotNull.isEmpty)
     }
 
     /// Bytes that are not read yet.
     var waiting: Int { rest.count + raw.count }
+
+    /// What was read as PostgreSQL reads it, and may not be what the file's author meant.
+    var warnings: [LeibrixError] {
+        let emptyRow = emptyRowLine.map {
+            LeibrixError(
+                .invalidValue, "line \($0) has only empty cells: such lines were copied as rows of NULLs",
+                hint: "If a spreadsheet left them, delete those rows.", sqlState: "01000")
+        }
+        return [header.warning, emptyRow].compactMap { $0 }
+    }
 
     /// Takes the data messages that the buffer begins with, as far as they are whole: clients send one a row.
     mutating func gather(_ input: ByteBuffer) {
@@ -112,14 +113,14 @@ struct CopyReader {
                 if isOver { break }
             }
         } else {
-            while !isOver, let end = lineEnd(from: start) {
+            while !isOver, let end = splitter.end(ofLineIn: rest, &search, isLast: isLast) {
                 try read(start..<end)
                 start = end + 1
-                searched = start
+                search = DelimitedText.Search(from: start)
             }
         }
         rest.removeFirst(start)
-        searched = max(searched - start, 0)
+        search.at = max(search.at - start, 0)
         guard rest.count <= DoorLimits.copyLineBytesMax else {
             throw located(LeibrixError(.limitExceeded, "a line of COPY data is longer than \(DoorLimits.copyLineBytesMax) bytes", hint: "Check delimiters and quotes."))
         }
@@ -134,7 +135,7 @@ struct CopyReader {
             guard rest.isEmpty else { throw located(LeibrixError(.invalidValue, "unexpected EOF in COPY data", hint: "Send whole rows.", sqlState: "22P04")) }
             return
         }
-        if inQuotes {
+        if search.isInQuotes {
             line += 1
             throw located(LeibrixError(.invalidValue, "unterminated CSV quoted field", hint: "Close the quote.", sqlState: "22P04"))
         }
@@ -172,7 +173,7 @@ struct CopyReader {
 
     /// Whether the line went into the columns as it is.
     private mutating func isPlain(_ line: Range<Int>) -> Bool {
-        guard let plain, !isHeaderPending, isPlainFormat, order == nil, !skipsBlanks, titleLines == 0, numbers == nil else { return false }
+        guard let plain, isPlainFormat, header.isPlain, !splitter.skipsBlanks else { return false }
         if plain.isFull { flush() }
         let special = format.kind == .csv ? format.quote : 0x5C
         return unsafe rest.withUnsafeBytes { bytes in
@@ -183,87 +184,49 @@ struct CopyReader {
 
     // MARK: Lines
 
-    /// The end of a line that is whole: outside quotes in csv.
-    private mutating func lineEnd(from start: Int) -> Int? {
-        var index = max(start, searched)
-        let isCSV = format.kind == .csv
-        while index < rest.count {
-            let byte = rest[index]
-            if isCSV {
-                if inQuotes, byte == format.escape, format.escape != format.quote, index + 1 < rest.count {
-                    index += 2
-                    continue
-                }
-                if byte == format.quote { inQuotes.toggle() }
-            } else if byte == 0x5C {
-                // An escaped line end is data. The byte behind may be in the next piece.
-                guard index + 1 < rest.count else { break }
-                index += 2
-                continue
-            }
-            if byte == 0x0A || byte == 0x0D, !inQuotes {
-                if endsInReturn == nil {
-                    // The byte behind it may be in the next piece.
-                    guard byte == 0x0A || index + 1 < rest.count else { break }
-                    endsInReturn = byte == 0x0D && rest[index + 1] != 0x0A
-                }
-                if (byte == 0x0D) == endsInReturn {
-                    searched = index
-                    return index
-                }
-            }
-            index += 1
-        }
-        searched = index
-        return nil
-    }
-
-    private mutating func read(_ range: Range<Int>) throws(LeibrixError) {
+    private mutating func read(_ whole: Range<Int>) throws(LeibrixError) {
         line += 1
-        var end = range.upperBound
-        if end > range.lowerBound, rest[end - 1] == 0x0D { end -= 1 }
-        if isPlain(range.lowerBound..<end) { return }
-        let line = rest[range.lowerBound..<end]
-        if line.count == 2, line[range.lowerBound] == 0x5C, line[range.lowerBound + 1] == 0x2E {
+        let range = DelimitedText.trimmed(whole, of: rest)
+        // A line of empty cells is shorter than any other, and must be noticed.
+        if range.count >= columns.count, isPlain(range) { return }
+        if rest[range].elementsEqual(#"\."#.utf8) {
             isOver = true
             return try releaseHeld()
         }
-        if isHeaderPending {
-            isHeaderPending = false
-            if format.matchesHeader { try match(header: line) } else { try arrange(header: line) }
-            return
-        }
-        if titleLines > 0 {
-            titleLines -= 1
-            if try isHeader(line) { return }
-            let filled = try names(line).count { !$0.isEmpty }
-            if titleLines > 0, filled <= 2, filled < columns.count { return held.append((self.line, Array(line))) }
+        let kind: CopyHeader.Line
+        do throws(LeibrixError) { kind = try header.classify(rest, range, &splitter) } catch { throw located(error) }
+        switch kind {
+        case .names: held = []
+        case .titleOrRow: held.append((line, Array(rest[range])))
+        case .row:
             try releaseHeld()
+            try read(row: range, of: rest)
         }
-        try read(row: line)
     }
 
     private mutating func releaseHeld() throws(LeibrixError) {
         let (lines, last) = (held, line)
-        (held, titleLines) = ([], 0)
+        held = []
         for (number, bytes) in lines {
             line = number
-            try read(row: bytes[...])
+            try read(row: bytes.indices, of: bytes)
         }
         line = last
     }
 
-    private mutating func read(row line: ArraySlice<UInt8>) throws(LeibrixError) {
-        // Spreadsheets and editors leave empty lines. One of delimiters alone is how COPY TO writes a row of NULLs.
-        if format.kind == .csv, columns.count > 1, line.allSatisfy({ $0 == 0x20 || $0 == format.delimiter && numbers != nil }) { return }
-        var fields = try format.kind == .csv ? csv(line) : text(line)
-        if let order { fields = try arranged(fields, order) }
+    private mutating func read(row range: Range<Int>, of bytes: [UInt8]) throws(LeibrixError) {
+        if format.kind == .csv, columns.count > 1, splitter.isBlank(bytes[range], orEmptyCells: true) {
+            // Spreadsheets and editors leave such lines, but one of delimiters alone is also how COPY TO writes a row of NULLs.
+            if splitter.isBlank(bytes[range], orEmptyCells: header.isSpreadsheet) { return }
+            if format.header, null.isEmpty, emptyRowLine == nil { emptyRowLine = line }
+        }
+        let fields = header.arranged(fields(bytes, range))
         if fields.count != columns.count {
             let isMissing = fields.count < columns.count
             throw located(
                 LeibrixError(
                     .invalidValue, isMissing ? "missing data for column \"\(columns[fields.count].name)\"" : "extra data after last expected column",
-                    hint: separatorHint(line) ?? "Give every line \(columns.count) fields.", sqlState: "22P04"))
+                    hint: separatorHint(bytes[range]) ?? "Give every line \(columns.count) fields.", sqlState: "22P04"))
         }
         var values: [Value] = []
         values.reserveCapacity(fields.count)
@@ -272,114 +235,36 @@ struct CopyReader {
     }
 
     private mutating func plainNumber(_ field: [UInt8]?, _ place: Int) throws(LeibrixError) -> [UInt8]? {
-        guard numbers != nil, let field else { return field }
+        guard header.isSpreadsheet, let field else { return field }
         switch columns[place].type.base {
         case .smallInt, .integer, .bigInt, .real, .double, .decimal: break
         case .varchar where columns[place].type == .numeric: break
         default: return field
         }
-        do throws(NumberSpelling.Doubt) { return try numbers?.plain(field[...]) ?? field } catch {
+        do throws(NumberSpelling.Doubt) { return try numbers.plain(field[...]) ?? field } catch {
             throw located(LeibrixError(.invalidValue, error.reason, hint: "Save the file with decimal points, and nothing between thousands."))
         }
     }
 
-    private func match(header line: ArraySlice<UInt8>) throws(LeibrixError) {
-        let names = try (format.kind == .csv ? csv(line) : text(line)).map { $0.map { String(decoding: $0, as: UTF8.self) } }
-        for (index, column) in columns.enumerated() where index >= names.count || names[index] != column.name {
-            throw located(
-                LeibrixError(
-                    .invalidValue, "column name mismatch in header line field \(index + 1): got \"\(index < names.count ? names[index] ?? "" : "")\", expected \"\(column.name)\"",
-                    hint: "Name the columns in COPY, or leave HEADER MATCH out.", sqlState: "22P04"))
-        }
-    }
-
-    private func names(_ line: ArraySlice<UInt8>) throws(LeibrixError) -> [String] {
-        try (format.kind == .csv ? csv(line) : text(line)).map { String(decoding: $0 ?? [], as: UTF8.self) }
-    }
-
-    private var delimiters: [UInt8] { format.delimiter == 0x2C && format.kind == .csv ? TableHeader.separators : [format.delimiter] }
-
-    /// The names say what is which only where they are the columns': PostgreSQL passes over any.
-    private mutating func arrange(header line: ArraySlice<UInt8>) throws(LeibrixError) {
-        let given = format.delimiter
-        let known = columns.map(\.name)
-        for delimiter in delimiters {
-            format.delimiter = delimiter
-            guard let header = TableHeader(try names(line), columns: known) else { continue }
-            skipsBlanks = header.hasBlanks
-            if delimiter != given || self.line > 1 { numbers = NumberSpelling(mark: nil) }
-            if header.places == Array(known.indices) { return }
-            guard header.unknown.isEmpty, header.missing.isEmpty else {
-                // Names at their own places, and others between them: places count.
-                if header.places.count == known.count, zip(header.places, known.indices).allSatisfy({ $0 == nil || $0 == $1 }) { return }
-                throw misnamed(header)
-            }
-            order = header.places
-            return
-        }
-        format.delimiter = given
-        titleLines = TableHeader.linesAboveMax
-    }
-
-    private func misnamed(_ header: TableHeader) -> LeibrixError {
-        let message = header.unknown.first.map { "\"\($0)\" of the header is no column that is copied" } ?? "the header has no column \"\(header.missing[0])\""
-        return located(
-            LeibrixError(
-                .invalidValue, message, hint: "Name the file's columns in COPY \(format.relation) (…), in the order that they have there.", sqlState: "22P04"))
-    }
-
-    /// A line further down that has all the names.
-    private mutating func isHeader(_ line: ArraySlice<UInt8>) throws(LeibrixError) -> Bool {
-        let given = format.delimiter
-        for delimiter in delimiters {
-            format.delimiter = delimiter
-            guard let header = TableHeader(try names(line), columns: columns.map(\.name)), header.unknown.isEmpty, header.missing.isEmpty else { continue }
-            (held, titleLines) = ([], 0)
-            try arrange(header: line)
-            return true
-        }
-        format.delimiter = given
-        return false
-    }
-
-    private func arranged(_ fields: [[UInt8]?], _ order: [Int?]) throws(LeibrixError) -> [[UInt8]?] {
-        guard fields.count >= columns.count else { return fields }
-        var all = [[UInt8]?](repeating: nil, count: columns.count)
-        for (index, field) in fields.enumerated() {
-            if index < order.count, let place = order[index] { all[place] = field } else if !(field ?? []).isEmpty { return fields }
-        }
-        return all
-    }
-
     private func separatorHint(_ line: ArraySlice<UInt8>) -> String? {
-        guard format.kind == .csv, !line.contains(format.delimiter) else { return nil }
+        guard format.kind == .csv, !line.contains(splitter.delimiter) else { return nil }
         let names: [(UInt8, String)] = [(0x3B, "';'"), (0x09, "E'\\t'"), (0x2C, "','"), (0x7C, "'|'")]
         return names.first { line.contains($0.0) }.map { "The file's fields are separated otherwise: say DELIMITER \($0.1)." }
     }
 
     // MARK: Fields
 
-    /// Fields of a line in the text format; nil is NULL.
-    private func text(_ line: ArraySlice<UInt8>) throws(LeibrixError) -> [[UInt8]?] {
-        var fields: [[UInt8]?] = []
+    /// nil is NULL.
+    private func fields(_ bytes: [UInt8], _ line: Range<Int>) -> [[UInt8]?] {
+        var (fields, scratch, at) = ([[UInt8]?](), [UInt8](), line.lowerBound)
         fields.reserveCapacity(columns.count)
-        var start = line.startIndex
-        var index = start
-        var isEscaped = false
-        while true {
-            let atEnd = index >= line.endIndex
-            if atEnd || line[index] == format.delimiter {
-                let raw = line[start..<index]
-                fields.append(raw.elementsEqual(null) ? nil : isEscaped ? unescaped(raw) : Array(raw))
-                if atEnd { return fields }
-                start = index + 1
-                isEscaped = false
-            } else if line[index] == 0x5C {
-                isEscaped = true
-                index += 1
-            }
-            index = min(index + 1, line.endIndex)
+        while at <= line.upperBound, let field = splitter.field(bytes, &at, line.upperBound, scratch: &scratch) {
+            let text = field.range.map { bytes[$0] } ?? scratch[...]
+            let place = header.place(ofField: fields.count) ?? -1
+            let isNull = text.elementsEqual(null) && (field.isQuoted ? format.forceNull.contains(place) : !format.forceNotNull.contains(place))
+            fields.append(isNull ? nil : format.kind == .text && text.contains(0x5C) ? unescaped(text) : Array(text))
         }
+        return fields
     }
 
     /// \b \f \n \r \t \v, \ooo, \xhh, and any other byte itself.
@@ -417,41 +302,6 @@ struct CopyReader {
             }
         }
         return result
-    }
-
-    private func csv(_ line: ArraySlice<UInt8>) throws(LeibrixError) -> [[UInt8]?] {
-        var fields: [[UInt8]?] = []
-        var index = line.startIndex
-        while true {
-            var field: [UInt8] = []
-            var wasQuoted = false
-            var inside = false
-            while skipsBlanks, index < line.endIndex, line[index] == 0x20 { index += 1 }
-            while index < line.endIndex {
-                let byte = line[index]
-                if inside {
-                    if byte == format.escape, index + 1 < line.endIndex, line[index + 1] == format.quote || line[index + 1] == format.escape {
-                        field.append(line[index + 1])
-                        index += 2
-                        continue
-                    }
-                    if byte == format.quote { inside = false } else { field.append(byte) }
-                } else if byte == format.quote {
-                    inside = true
-                    wasQuoted = true
-                } else if byte == format.delimiter {
-                    break
-                } else {
-                    field.append(byte)
-                }
-                index += 1
-            }
-            let place = fields.count
-            let isNull = field == null && (!wasQuoted || format.forceNull.contains(place)) && !(format.forceNotNull.contains(place) && !wasQuoted)
-            fields.append(isNull ? nil : field)
-            guard index < line.endIndex else { return fields }
-            index += 1
-        }
     }
 
     private func value(_ field: [UInt8]?, _ place: Int) throws(LeibrixError) -> Value {

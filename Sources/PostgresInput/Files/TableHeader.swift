@@ -37,6 +37,11 @@ package struct TableHeader: Sendable, Hashable {
     /// Every field is its column's, in their order.
     package var isInOrder: Bool { unknown.isEmpty && missing.isEmpty && places == Array(0..<places.count) }
 
+    /// Names for a message.
+    package static func listed(_ names: [String]) -> String {
+        names.prefix(5).map { "\"\($0)\"" }.joined(separator: ", ") + (names.count > 5 ? " and more" : "")
+    }
+
     private static func trimmed(_ name: String) -> String {
         let scalars = name.unicodeScalars
         let isBlank = { (scalar: Unicode.Scalar) in scalar.properties.isWhitespace || scalar == "\u{FEFF}" }
