@@ -2,8 +2,10 @@
 SWIFT ?= swift
 # Tests at a time: all at once would starve each other's servers.
 WIDTH ?= 6
+# The compilers spend a tenth of their time in the C library's allocator.
+BUILD = LD_PRELOAD=libmimalloc.so.2 MIMALLOC_LARGE_OS_PAGES=1 $(SWIFT) build
 # Tests/XCTMain.swift finds them without an index.
-BUILD_TESTS = $(SWIFT) build --disable-index-store --build-tests
+BUILD_TESTS = $(BUILD) --disable-index-store --build-tests
 
 .PHONY: setup build run test check lint bench docs fmt fuzz soak examples install package clean
 
@@ -11,7 +13,7 @@ setup:
 	@scripts/setup
 
 build: setup
-	$(SWIFT) build -c release --product leibrix
+	$(BUILD) -c release --product leibrix
 
 # The demo: TPC-H as Iceberg tables, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
 run: build
@@ -40,7 +42,7 @@ bench: build
 # Reference pages that are written from the code; the tests hold them to it.
 docs:
 	@scripts/setup
-	$(SWIFT) build --product leibrix
+	$(BUILD) --product leibrix
 	.build/debug/leibrix check-config --reference > docs/operating/configuration.md
 
 fmt:

@@ -3,27 +3,59 @@
 /// `code` decides the SQLSTATE and the HTTP and gRPC statuses through one table (`ErrorCode`). `sqlState` overrides the
 /// table's where an inner engine gave a more exact one.
 public struct LeibrixError: Error, Sendable, Hashable {
-    public var code: ErrorCode
-    public var message: String
-    public var detail: String?
-    /// What the reader can do next, as a sentence.
-    public var hint: String?
-    /// 1-based position in characters (not bytes) of the statement's text.
-    public var position: Int?
-    private var exactState: String?
-    /// Empty or one: an array is one word, and few errors have a subject.
-    private var subjects: [Subject] = []
+    private struct Fields: Hashable {
+        var code: ErrorCode
+        var message: String
+        var detail: String?
+        var hint: String?
+        var position: Int?
+        var exactState: String?
+        var subject: Subject?
+    }
 
+    /// One word: a typed error is copied at every `try`, in code and in the frames of async functions, whether it is thrown or not.
+    private indirect enum Box: Hashable { case of(Fields) }
+
+    private var box: Box
+
+    private var fields: Fields {
+        get {
+            switch box {
+            case .of(let fields): fields
+            }
+        }
+        set { box = .of(newValue) }
+    }
+
+    public var code: ErrorCode {
+        get { fields.code }
+        set { fields.code = newValue }
+    }
+    public var message: String {
+        get { fields.message }
+        set { fields.message = newValue }
+    }
+    public var detail: String? {
+        get { fields.detail }
+        set { fields.detail = newValue }
+    }
+    /// What the reader can do next, as a sentence.
+    public var hint: String? {
+        get { fields.hint }
+        set { fields.hint = newValue }
+    }
+    /// 1-based position in characters (not bytes) of the statement's text.
+    public var position: Int? {
+        get { fields.position }
+        set { fields.position = newValue }
+    }
+
+    @inline(never)
     public init(
         _ code: ErrorCode, _ message: String, detail: String? = nil, hint: String? = nil, position: Int? = nil,
         sqlState: String? = nil
     ) {
-        self.code = code
-        self.message = message
-        self.detail = detail
-        self.hint = hint
-        self.position = position
-        self.exactState = sqlState
+        box = .of(Fields(code: code, message: message, detail: detail, hint: hint, position: position, exactState: sqlState))
     }
 
     /// What a breach of a constraint is about, for clients that act on it.
@@ -42,26 +74,25 @@ public struct LeibrixError: Error, Sendable, Hashable {
         }
     }
 
-    public var subject: Subject? { subjects.first }
+    public var subject: Subject? { fields.subject }
 
-    public var context: String? { subjects.first?.context }
+    public var context: String? { subject?.context }
 
     /// The same error, and where in the client's data it is.
     public func within(_ context: String) -> LeibrixError {
-        var error = self
-        if error.subjects.isEmpty { error.subjects = [Subject(schema: "", table: "")] }
-        error.subjects[0].context = context
-        return error
+        var subject = subject ?? Subject(schema: "", table: "")
+        subject.context = context
+        return about(subject)
     }
 
     public func about(_ subject: Subject) -> LeibrixError {
         var error = self
-        error.subjects = [subject]
+        error.fields.subject = subject
         return error
     }
 
     /// Five characters of the SQL standard's and PostgreSQL's classes.
-    public var sqlState: String { exactState ?? code.sqlState }
+    public var sqlState: String { fields.exactState ?? code.sqlState }
 }
 
 extension LeibrixError: CustomStringConvertible {
