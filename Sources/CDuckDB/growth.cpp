@@ -18,6 +18,7 @@
 #include "duckdb/storage/buffer_manager.hpp"
 
 #include <cmath>
+#include <numeric>
 
 namespace lbx {
 
@@ -237,18 +238,43 @@ static void RepeatText(DataChunk &args, ExpressionState &, Vector &result) {
 	    });
 }
 
+// DuckDB's own looks at no interrupt, and two texts of a megabyte take it an hour. Bytes are compared, as there.
+static void EditDistance(DataChunk &args, ExpressionState &state, Vector &result) {
+	vector<int64_t> costs;
+	BinaryExecutor::Execute<string_t, string_t, int64_t>(args.data[0], args.data[1], result, args.size(), [&](string_t from, string_t to) {
+		auto rows = from.GetData(), columns = to.GetData();
+		costs.resize(to.GetSize() + 1);
+		std::iota(costs.begin(), costs.end(), 0);
+		auto cost = costs.data();
+		for (idx_t row = 0; row < from.GetSize(); row++) {
+			if (row % 64 == 63 && state.HasContext() && state.GetContext().IsInterrupted()) {
+				throw InterruptException();
+			}
+			auto diagonal = cost[0]++;
+			for (idx_t column = 0, end = to.GetSize(); column < end; column++) {
+				diagonal = std::exchange(cost[column + 1], std::min({cost[column] + 1, cost[column + 1] + 1, diagonal + (rows[row] != columns[column])}));
+			}
+		}
+		return costs.back();
+	});
+}
+
+static double Compared(const Numbers &, const Numbers &to, const Numbers &, idx_t row) {
+	return to[row] < UNNOTICED_BYTES ? 0 : to[row] * sizeof(int64_t);
+}
+
 static bool IsText(const LogicalType &type) {
 	return type.id() == LogicalTypeId::VARCHAR || type.id() == LogicalTypeId::BLOB;
 }
 
-static void Limit(ClientContext &context, const char *schema, const char *name, bool repeats, const std::function<double(DataChunk &)> &bytes) {
+static void Limit(ClientContext &context, const char *schema, const char *name, scalar_function_t for_texts, const std::function<double(DataChunk &)> &bytes) {
 	auto entry = Catalog::GetEntry(context, SYSTEM_CATALOG, schema, EntryLookupInfo(CatalogType::SCALAR_FUNCTION_ENTRY, name),
 	                               OnEntryNotFound::RETURN_NULL);
 	if (!entry || entry->type != CatalogType::SCALAR_FUNCTION_ENTRY) {
 		return;
 	}
 	for (auto &function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
-		auto own = repeats && IsText(function.arguments[0]) ? scalar_function_t(RepeatText) : function.GetFunctionCallback();
+		auto own = for_texts && IsText(function.arguments[0]) ? for_texts : function.GetFunctionCallback();
 		function.SetFunctionCallback([own, bytes](DataChunk &args, ExpressionState &state, Vector &result) {
 			Admit(state, bytes(args));
 			own(args, state, result);
@@ -256,26 +282,28 @@ static void Limit(ClientContext &context, const char *schema, const char *name, 
 	}
 }
 
-static void Limit(ClientContext &context, const char *schema, const char *name, growth_t growth) {
-	Limit(context, schema, name, growth == Repeated, [growth](DataChunk &args) { return BytesOf(args, growth); });
+static void Limit(ClientContext &context, const char *schema, const char *name, growth_t growth, scalar_function_t for_texts = nullptr) {
+	Limit(context, schema, name, std::move(for_texts), [growth](DataChunk &args) { return BytesOf(args, growth); });
 }
 
 void LimitGrowth(ClientContext &context) {
 	for (auto schema : {DEFAULT_SCHEMA, "pg_catalog"}) {
-		Limit(context, schema, "repeat", Repeated);
+		Limit(context, schema, "repeat", Repeated, RepeatText);
+		Limit(context, schema, "levenshtein", Compared, EditDistance);
+		Limit(context, schema, "editdist3", Compared, EditDistance);
 		Limit(context, schema, "lpad", Padded);
 		Limit(context, schema, "rpad", Padded);
 		Limit(context, schema, "range", Ranged);
 		Limit(context, schema, "generate_series", Ranged);
 		Limit(context, schema, "list_resize", Resized);
 		Limit(context, schema, "array_resize", Resized);
-		Limit(context, schema, "damerau_levenshtein", false, PairedBytes);
-		Limit(context, schema, "printf", false, WidthBytes);
-		Limit(context, schema, "format", false, WidthBytes);
+		Limit(context, schema, "damerau_levenshtein", nullptr, PairedBytes);
+		Limit(context, schema, "printf", nullptr, WidthBytes);
+		Limit(context, schema, "format", nullptr, WidthBytes);
 		for (auto name : {"string_to_array", "string_split", "str_split", "split"}) {
 			Limit(context, schema, name, Parted);
 		}
-		Limit(context, schema, "replace", false, ReplacedBytes);
+		Limit(context, schema, "replace", nullptr, ReplacedBytes);
 	}
 }
 

@@ -29,6 +29,12 @@ import Testing
         #expect(sqlState(try connect(), sql) == "53200", "\(sql)")
     }
 
+    @Test func theDistanceOfLongTextsEndsAtTheTimeout() throws {
+        let connection = try connect()
+        #expect(try connection.query("SELECT levenshtein('kitten', 'sitting'), levenshtein('', 'ab'), editdist3('abc', '')")[0].textRows == [["3", "2", "3"]])
+        #expect(sqlState(connection, "SET statement_timeout = 200; SELECT levenshtein(repeat('a', 9000000), repeat('b', 200000))") == "57014")
+    }
+
     @Test func constantsDoNotStayInPlans() throws {
         let server = try Self.setUp.get()
         func resident() -> Int {
