@@ -91,6 +91,7 @@ let rooms: [Room] = [
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
     Room(4, "ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
+    Room(4, "Shards", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
     // Floor 5: doors.
     Room(5, "PostgresDoor", uses: ["Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog"]),
     Room(5, "HTTPDoor", uses: [
@@ -105,7 +106,7 @@ let rooms: [Room] = [
     Room(6, "Leibrix", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
-        "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Gateway", "CYAML",
+        "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
     ]),
     Room(6, "Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),
     Room(6, "leibrix-cli", .executable, uses: [

@@ -92,6 +92,11 @@ static shared_ptr<RelationEntry> MakeEntry(RelationCatalog &catalog, RelationSch
 	return make_shared_ptr<RelationEntry>(catalog, schema, info, relation);
 }
 
+shared_ptr<RelationEntry> RelationCatalog::Unpublished(const string &name, const shared_ptr<Snapshot> &snapshot) {
+	std::lock_guard<std::mutex> guard(lock);
+	return MakeEntry(*this, SchemaLocked(PUBLIC_SCHEMA), name, Relation {snapshot, nullptr, nullptr, snapshot}, *state->names);
+}
+
 // The columns are found out when the view is first used.
 static shared_ptr<CatalogEntry> MakeView(RelationCatalog &catalog, RelationSchema &schema, const lbx_change &change) {
 	Parser parser;

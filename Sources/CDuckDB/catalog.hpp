@@ -85,6 +85,8 @@ public:
 	void AddSchema(const string &name);
 	// `names`: what columns are called from now on; null for no change.
 	uint64_t Publish(const lbx_change *changes, size_t count, uint64_t overlay, uint64_t ended, shared_ptr<const OtherNames> names);
+	// An entry that no name finds.
+	shared_ptr<RelationEntry> Unpublished(const string &name, const shared_ptr<Snapshot> &snapshot);
 	void FactsChanged() {
 		facts_version++;
 		changes++;
@@ -199,6 +201,9 @@ public:
 	duckdb::virtual_column_map_t GetVirtualColumns() const override;
 	// Whether its columns are called what they are to be called.
 	bool IsNamedBy(const OtherNames &names) const;
+	const Sharding *Shards() const {
+		return relation.columns->sharding.get();
+	}
 
 	const Relation relation;
 };

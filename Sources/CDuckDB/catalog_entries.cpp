@@ -219,7 +219,13 @@ unique_ptr<BaseStatistics> RelationEntry::GetStatistics(ClientContext &context, 
 
 TableFunction RelationEntry::GetScanFunction(ClientContext &context, unique_ptr<FunctionData> &bind_data) {
 	bind_data = make_uniq<ScanBindData>(*this);
-	return ScanFunction();
+	auto function = ScanFunction();
+	if (Shards()) {
+		// Each shard numbers its rows by itself.
+		function.late_materialization = false;
+		function.set_scan_order = nullptr;
+	}
+	return function;
 }
 
 TableStorageInfo RelationEntry::GetStorageInfo(ClientContext &context) {
@@ -231,7 +237,9 @@ TableStorageInfo RelationEntry::GetStorageInfo(ClientContext &context) {
 
 virtual_column_map_t RelationEntry::GetVirtualColumns() const {
 	virtual_column_map_t result;
-	result.insert(make_pair(COLUMN_IDENTIFIER_ROW_ID, TableColumn("rowid", LogicalType::ROW_TYPE)));
+	if (!Shards()) {
+		result.insert(make_pair(COLUMN_IDENTIFIER_ROW_ID, TableColumn("rowid", LogicalType::ROW_TYPE)));
+	}
 	result.insert(make_pair(COLUMN_IDENTIFIER_EMPTY, TableColumn("", LogicalType::BOOLEAN)));
 	return result;
 }

@@ -32,7 +32,7 @@ static bool Settle(LogicalOperator &plan, idx_t &left) {
 		}
 		auto known = get.bind_data->Cast<ScanBindData>().Known();
 		auto rows = known ? known->RowCount() : 0;
-		if (rows > left) {
+		if (rows > left || (known && known->sharding)) {
 			return false;
 		}
 		left -= rows;

@@ -3,6 +3,7 @@
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
 #include "duckdb/parser/parsed_data/parse_info.hpp"
+#include "duckdb/planner/operator/logical_get.hpp"
 
 namespace lbx {
 
@@ -90,6 +91,9 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	auto &bind = input.bind_data->Cast<ScanBindData>();
 	auto state = make_uniq<ScanGlobalState>();
 	state->snapshot = bind.Rows(context);
+	if (state->snapshot->sharding) {
+		throw InvalidInputException("LBX-5005: the rows of \"%s\" are on other workers, and this statement has no stages", bind.name);
+	}
 	state->budget = bind.is_virtual ? nullptr : ScanBudget::Of(context);
 	state->columns = input.column_ids;
 	state->filters = input.filters;
@@ -316,7 +320,7 @@ static vector<column_t> RowIdColumns(ClientContext &context, optional_ptr<Functi
 }
 
 static bool PushExpression(ClientContext &context, const LogicalGet &get, Expression &expression) {
-	return true;
+	return !get.bind_data->Cast<ScanBindData>().entry->Shards() || CanShip(context, expression);
 }
 
 static void SetScanOrder(unique_ptr<RowGroupOrderOptions> order, optional_ptr<FunctionData> bind_data) {
@@ -336,9 +340,13 @@ static unique_ptr<FunctionData> Deserialize(Deserializer &deserializer, TableFun
 	auto catalog = deserializer.ReadProperty<string>(100, "catalog");
 	auto schema = deserializer.ReadProperty<string>(101, "schema");
 	auto table = deserializer.ReadProperty<string>(102, "table");
-	auto &entry = Catalog::GetEntry<TableCatalogEntry>(deserializer.Get<ClientContext &>(), catalog, schema, table);
 	auto facts = deserializer.ReadProperty<uint64_t>(103, "facts");
-	auto result = make_uniq<ScanBindData>(static_cast<RelationEntry &>(entry));
+	auto &context = deserializer.Get<ClientContext &>();
+	auto shards = context.registered_state->Get<StageShards>(StageShards::KEY);
+	auto &entry = shards ? *shards->entries.at(table) : Catalog::GetEntry<TableCatalogEntry>(context, catalog, schema, table);
+	unique_ptr<FunctionData> data;
+	function = entry.GetScanFunction(context, data);
+	auto result = unique_ptr_cast<FunctionData, ScanBindData>(std::move(data));
 	// The plan that is copied knows no more than it did.
 	result->facts_version = MinValue<uint64_t>(result->facts_version, facts);
 	return std::move(result);

@@ -40,14 +40,27 @@ struct ScanBindData final : public duckdb::TableFunctionData {
 	unique_ptr<duckdb::RowGroupOrderOptions> order;
 };
 
-// Shared by the threads of one scan.
+// On a connection that runs a stage: what the names in its plan stand for.
+struct StageShards final : public duckdb::ClientContextState {
+	static constexpr const char *KEY = "lbx_stage_shards";
+	std::map<string, shared_ptr<RelationEntry>> entries;
+};
+
+// stages/wire.cpp: whether another worker computes the same by it.
+bool CanShip(ClientContext &context, const duckdb::Expression &expression);
+
 // Rows that the scans of one statement may read together: the tenant's bound, a variable of the connection.
 class ScanBudget final : public duckdb::ClientContextState {
 public:
+	static constexpr const char *VARIABLE = "lbx_scan_rows_max";
+
 	// nullptr without a bound.
 	static shared_ptr<ScanBudget> Of(ClientContext &context);
 	// Counts rows that are about to be read; throws when they pass the bound.
 	void Spend(idx_t rows);
+	idx_t Spent() const {
+		return spent;
+	}
 	void QueryBegin(ClientContext &context) override {
 		spent = 0;
 	}
@@ -57,6 +70,7 @@ private:
 	std::atomic<uint64_t> most {0};
 };
 
+// Shared by the threads of one scan.
 struct ScanGlobalState final : public duckdb::GlobalTableFunctionState {
 	idx_t MaxThreads() const override {
 		return std::max<idx_t>(1, groups.size());

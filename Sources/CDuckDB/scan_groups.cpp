@@ -13,7 +13,7 @@ using namespace duckdb;
 
 shared_ptr<ScanBudget> ScanBudget::Of(ClientContext &context) {
 	Value most;
-	if (!ClientConfig::GetConfig(context).GetUserVariable("lbx_scan_rows_max", most) || most.IsNull()) {
+	if (!ClientConfig::GetConfig(context).GetUserVariable(VARIABLE, most) || most.IsNull()) {
 		return nullptr;
 	}
 	auto budget = context.registered_state->GetOrCreate<ScanBudget>("lbx_scan_budget");

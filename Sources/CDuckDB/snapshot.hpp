@@ -11,6 +11,13 @@
 
 namespace lbx {
 
+// Of a relation whose rows are on other workers: see stages/.
+struct Sharding {
+	idx_t count;
+	column_t key;
+	string version;
+};
+
 class Snapshot {
 public:
 	// Null when the shapes do not fit the types.
@@ -62,6 +69,7 @@ public:
 	vector<LogicalType> types;
 	vector<bool> not_null;
 	uint64_t statistics_version = 0;
+	unique_ptr<Sharding> sharding; // then it has facts, and no rows
 
 private:
 	[[noreturn]] static void ThrowDamaged();

@@ -225,7 +225,14 @@ public final class PreparedStatement: Sendable {
 
 public struct CopyFormat: Sendable, Hashable {
     public enum Kind: Sendable { case text, csv, binary }
+    public enum Arrow: String, Sendable {
+        case rows = "arrow"
+        /// The query is planned, and not run.
+        case schema = "arrow_schema"
+    }
     public var kind: Kind
+    /// COPY TO: the binary data is Arrow's stream format.
+    public var arrow: Arrow?
     public var delimiter: UInt8
     public var null: String
     public var header: Bool

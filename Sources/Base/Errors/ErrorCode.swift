@@ -56,6 +56,7 @@ public struct ErrorCode: RawRepresentable, Hashable, Sendable {
     public static let validationFailed = ErrorCode(rawValue: "LBX-5002")
     public static let incompatibleSchema = ErrorCode(rawValue: "LBX-5003")
     public static let notReady = ErrorCode(rawValue: "LBX-5004")
+    public static let outOfReach = ErrorCode(rawValue: "LBX-5005")
     // 6: storage
     public static let corruptSegment = ErrorCode(rawValue: "LBX-6001")
     public static let directoryLocked = ErrorCode(rawValue: "LBX-6002")
@@ -135,6 +136,7 @@ extension ErrorCode {
         .undefinedSourceTable: ("42P01", 404, 5),
         .undefinedDataset: ("42P01", 404, 5), .validationFailed: ("55000", 502, 9), .incompatibleSchema: ("55000", 409, 9),
         .notReady: ("55000", 503, 14),
+        .outOfReach: ("55000", 503, 14),
         .corruptSegment: ("XX001", 500, 15), .directoryLocked: ("55006", 409, 9),
         .logFailed: ("58030", 500, 13), .corruptLog: ("XX001", 500, 15), .changesLost: ("55000", 409, 9),
         .authenticationFailed: ("28P01", 401, 16), .permissionDenied: ("42501", 403, 7), .undefinedUser: ("28000", 401, 16),

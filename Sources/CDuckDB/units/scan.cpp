@@ -1,8 +1,13 @@
-// One translation unit for the scan of row groups: reading DuckDB's headers takes ten times as long as compiling one of these files.
+// One translation unit for scans and stages: reading DuckDB's headers takes ten times as long as compiling one of these files.
 #include "../decode.cpp"
 #include "../decode_values.cpp"
 #include "../mask.cpp"
 #include "../predicate.cpp"
 #include "../scan.cpp"
 #include "../scan_groups.cpp"
+#include "../stages/gather.cpp"
+#include "../stages/partials.cpp"
+#include "../stages/run.cpp"
+#include "../stages/split.cpp"
+#include "../stages/wire.cpp"
 #include "../statistics.cpp"

@@ -142,7 +142,14 @@ extension DatasetRecord: ControlRecordCoding {
 }
 
 extension DatasetSpec: ControlRecordCoding {
+    /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
+        guard let sharding else { return unshardedJSON }
+        let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
+        return .object((unshardedJSON.members ?? []) + (own.members ?? []))
+    }
+
+    private var unshardedJSON: JSON {
         [
             "tenant": .string(tenant), "name": .string(name), "source": .array(source.map { .string($0) }),
             "time_column": .optional(timeColumn), "granularity": .optional(granularity?.description),
@@ -170,6 +177,9 @@ extension DatasetSpec: ControlRecordCoding {
         fallback = json["fallback"]?.bool ?? true
         filter = TimeFilter(startMS: json["start_ms"]?.integer, endMS: json["end_ms"]?.integer)
         snapshot = json["snapshot"]?.string
+        if let column = json["shard_by"]?.string, let count = json["shards"]?.integer {
+            sharding = Sharding(column: column, count: Int(count), index: json["shard"]?.integer.map { Int($0) })
+        }
         dimensions = (json["dimensions"]?.array ?? []).compactMap { item in
             guard let column = item["column"]?.string, let values = item["values"]?.array else { return nil }
             return Dimension(column: column, values: values.compactMap(\.string))

@@ -3,7 +3,7 @@ internal import Columnar
 
 extension DatasetSpec {
     public static let optionNames = [
-        "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot",
+        "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
     public static let alterableNames = ["refresh", "retain", "replicas", "fallback"]
@@ -21,6 +21,7 @@ extension DatasetSpec {
         var reader = try OptionReader(options, subject: "dataset")
         var spec = DatasetSpec(tenant: tenant, name: name, source: source)
         try spec.takeEpochs(&reader)
+        try spec.takeSharding(&reader)
         try spec.takeUpkeep(&reader)
         try reader.finish(allowed: optionNames)
         return spec
@@ -76,6 +77,8 @@ extension DatasetSpec {
                     .invalidOption, "option \"retain\" needs option \"time_column\"",
                     hint: "Without a time column there is one epoch, and nothing to retire.")
             }
+            // Each shard would begin the window by its own rows and its own clock.
+            guard sharding == nil else { throw LeibrixError(.notSupported, "a sharded dataset takes no \"retain\"", hint: "Bound it by \"start\".") }
             retain = try reader.duration("retain")
         }
         if let count = try reader.integer("replicas", in: 1...Int64(CatalogLimits.replicasMax)) {

@@ -19,6 +19,8 @@ public struct DatasetSpec: Sendable, Hashable {
     public var dimensions: [Dimension]
     /// An Iceberg or Delta snapshot to stay at; nil follows the newest.
     public var snapshot: String?
+    /// nil: every copy has all rows.
+    public var sharding: Sharding?
 
     public struct Dimension: Sendable, Hashable {
         public var column: String

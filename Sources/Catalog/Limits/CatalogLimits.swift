@@ -8,4 +8,6 @@ public enum CatalogLimits {
     public static let dimensionValuesMax = 1_000
     public static let refreshSecondsMin = 1
     public static let replicasMax = 16
+    /// A dataset goes with its shards and their sets in one transaction of etcd, which takes 128 operations.
+    public static let shardsMax = 48
 }

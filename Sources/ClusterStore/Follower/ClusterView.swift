@@ -103,7 +103,7 @@ public struct ClusterView: Sendable {
         case .user(let user): users[user.name] = user
         case .tenant(let tenant): tenants[tenant.name] = tenant
         case .dataset(let dataset):
-            names[dataset.spec.tenant, default: [:]][LeaderRecords.name(dataset.spec.key)] = dataset.spec.name.lowercased()
+            if !dataset.spec.isShard { names[dataset.spec.tenant, default: [:]][LeaderRecords.name(dataset.spec.key)] = dataset.spec.name.lowercased() }
             if datasets[dataset.spec.key] == nil { datasets[dataset.spec.key] = ReadySummary() }
         default: break
         }
@@ -150,6 +150,15 @@ extension ClusterView {
 
     /// Workers that are to hold a dataset.
     public func assigned(_ dataset: TenantName) -> [String] { assignments[LeaderRecords.name(dataset)] ?? assignments[ControlKey.part(dataset.tenant)] ?? [] }
+
+    /// Workers that run and are to hold all of these shards, each with whether it has their newest sets.
+    public func workers(ofShards shards: [TenantName]) -> [(worker: WorkerReport, isCurrent: Bool)] {
+        let names = shards.map(LeaderRecords.name)
+        return (names.first.flatMap { assignments[$0] } ?? []).compactMap { name in
+            guard let worker = map.workers[name], names.allSatisfy({ assignments[$0]?.contains(name) == true }) else { return nil }
+            return (worker, zip(names, shards).allSatisfy { worker.serving[$0] == datasets[$1]?.token })
+        }
+    }
 
     /// Workers that serve the newest READY set of a dataset.
     public func holders(of dataset: TenantName) -> [String] {

@@ -132,7 +132,7 @@ struct WorkerRecords: Sendable {
     /// Whether this worker is to have it; one that was never told holds what it held.
     func holds(_ dataset: TenantName) -> Bool {
         guard let assigned else { return datasets[dataset]?.flippedMicros != nil }
-        return assigned[LeaderRecords.name(dataset)] ?? assigned[ControlKey.part(dataset.tenant)] ?? false
+        return assigned[LeaderRecords.name(dataset)] ?? (assigned[ControlKey.part(dataset.tenant)] == true && datasets[dataset]?.spec.isShard != true)
     }
 
     /// Datasets of which others have a newer set than this worker, which should have it.
@@ -144,7 +144,7 @@ struct WorkerRecords: Sendable {
     func serving(_ published: [(dataset: TenantName, mark: String?)]) -> [String: Int64] {
         var serving: [String: Int64] = [:]
         for (dataset, mark) in published {
-            guard let set = sets[dataset], set.mark == mark, set.rows == EpochSet.rows(ready(dataset)) else { continue }
+            guard let set = sets[dataset], set.mark == mark, datasets[dataset]?.spec.isSharded == true || set.rows == EpochSet.rows(ready(dataset)) else { continue }
             serving[LeaderRecords.name(dataset)] = set.token
         }
         return serving

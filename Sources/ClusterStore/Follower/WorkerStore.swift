@@ -135,6 +135,15 @@ public final class WorkerStore: ControlStore {
     /// Whether this worker is to hold a dataset.
     public func mayLoad(_ dataset: TenantName) -> Bool { state.withLock { $0.holds(dataset) } }
 
+    /// The source's mark of the set that is READY in the cluster.
+    public func readyMark(_ dataset: TenantName) -> String? { state.withLock { $0.sets[dataset]?.mark } }
+
+    /// The same set with its epochs, from the store. Blocks.
+    public func readySet(_ dataset: TenantName) -> (mark: String, epochs: [EpochRecord])? {
+        guard let entry = try? client.get(.key(keys.set(dataset))).entries.first, let set = EpochSet(entry.value), let mark = set.mark else { return nil }
+        return (mark, set.epochs)
+    }
+
     /// Notes what is READY before a dataset's source is asked.
     public func willRefresh(_ dataset: TenantName) { state.withLock { $0.begun[dataset] = $0.sets[dataset]?.token ?? 0 } }
 

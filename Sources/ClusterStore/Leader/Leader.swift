@@ -64,7 +64,8 @@ final class Leader: Sendable {
         case .changes(let changes, _): state.withLock { for change in changes { Self.apply(change, to: &$0, store.keys, nowMS) } }
         case .silent: return
         }
-        work()
+        // Each round places everything: one serves all the news that wait.
+        if pool.queued == 0 { work() }
     }
 
     private func begin(_ state: inout State, _ entries: [EtcdEntry]) {

@@ -8,6 +8,8 @@ internal import EtcdClient
 
 struct LeaderRecords: Sendable {
     private(set) var values: [String: String] = [:]
+    /// The same, read: placement looks at all of them twice a second.
+    private var parsed: [String: ControlRecord] = [:]
     private(set) var sets: [TenantName: EpochSet] = [:]
 
     /// What is to be written, and then to be told to `done`.
@@ -23,7 +25,7 @@ struct LeaderRecords: Sendable {
 
     init(_ entries: [EtcdEntry], _ keys: ClusterKeys) {
         for entry in entries {
-            if let path = ClusterKeys.tail(entry.key, after: keys.records) { values[path] = entry.value }
+            if let path = ClusterKeys.tail(entry.key, after: keys.records) { store(path, entry.value) }
             guard let path = ClusterKeys.tail(entry.key, after: keys.sets), let set = EpochSet(entry.value), let name = Self.dataset(path) else { continue }
             sets[name] = set
         }
@@ -35,11 +37,13 @@ struct LeaderRecords: Sendable {
     }
 
     mutating func done(_ change: Change) {
-        for (path, value) in change.values { values[path] = value }
+        for (path, value) in change.values { store(path, value) }
         for (dataset, set) in change.sets { sets[dataset] = set }
     }
 
-    var records: [ControlRecord] { values.values.compactMap { ControlRecord(etcdValue: $0) } }
+    private mutating func store(_ path: String, _ value: String?) { (values[path], parsed[path]) = (value, value.flatMap { ControlRecord(etcdValue: $0) }) }
+
+    var records: [ControlRecord] { Array(parsed.values) }
 
     // MARK: - Decisions
 
@@ -63,29 +67,29 @@ struct LeaderRecords: Sendable {
             guard let record = ControlRecord(etcdValue: value), record.key.path == definition.path else {
                 throw LeibrixError(.invalidValue, "the record for \(definition.path) cannot be read", hint: "Bring all masters and workers to one version.")
             }
-            if definition.was == nil, case .dataset(let dataset) = record { try admit(dataset.spec.key) }
+            if definition.was == nil, case .dataset(let dataset) = record, !dataset.spec.isShard { try admit(dataset.spec.key) }
             change.operations.append(.put(keys.records + definition.path, value))
         }
         return change
     }
 
     private func tenant(_ name: String) -> TenantRecord? {
-        guard case .tenant(let tenant)? = values[ControlKey.tenant(name).path].flatMap({ ControlRecord(etcdValue: $0) }) else { return nil }
+        guard case .tenant(let tenant)? = parsed[ControlKey.tenant(name).path] else { return nil }
         return tenant
     }
 
     /// Counted over all that the tenant has, through whichever worker it came.
     private func admit(_ dataset: TenantName) throws(LeibrixError) {
         guard let most = tenant(dataset.tenant)?.maxDatasets else { return }
-        let prefix = "tenants/\(ControlKey.part(dataset.tenant))/datasets/"
-        guard values.keys.filter({ $0.hasPrefix(prefix) }).count >= Int(most) else { return }
+        let count = parsed.values.count { if case .dataset(let record) = $0 { record.spec.tenant == dataset.tenant && !record.spec.isShard } else { false } }
+        guard count >= Int(most) else { return }
         throw LeibrixError(
             .limitExceeded, "tenant \"\(dataset.tenant)\" has its \(most) datasets already", hint: "Drop one, or ask an administrator to raise max_datasets.")
     }
 
     /// `floor`: what every new token is above.
     func ready(_ proposal: LeaderRequest.Proposal, _ keys: ClusterKeys, floor: Int64) throws(LeibrixError) -> Change {
-        guard case .dataset(let record)? = values[ControlKey.dataset(proposal.dataset).path].flatMap({ ControlRecord(etcdValue: $0) }),
+        guard case .dataset(let record)? = parsed[ControlKey.dataset(proposal.dataset).path],
             record.createdMicros == proposal.createdMicros
         else { throw LeibrixError(.cancelled, "dataset \"\(proposal.dataset.name)\" was dropped while it loaded") }
         let old = sets[proposal.dataset]
@@ -103,8 +107,31 @@ struct LeaderRecords: Sendable {
             change.token = set.token
             change.sets[proposal.dataset] = set
             change.operations = [.put(keys.set(proposal.dataset), set.text)]
+            if let key = record.spec.wholeKey, var whole = whole(key, of: record.spec, with: set) {
+                whole.token = max((sets[key]?.token ?? 0) + 1, floor)
+                change.sets[key] = whole
+                change.operations.append(.put(keys.set(key), whole.text))
+            }
         }
         return change
+    }
+
+    /// A sharded dataset is READY at a state of its source with the last of its shards.
+    private func whole(_ key: TenantName, of shard: DatasetSpec, with set: EpochSet) -> EpochSet? {
+        let parts = (0..<(shard.sharding?.count ?? 0)).map { key.shard($0) == shard.key ? set : sets[key.shard($0)] }
+        guard parts.allSatisfy({ $0?.mark == set.mark }), sets[key]?.mark != set.mark else { return nil }
+        let epochs = Dictionary(parts.flatMap { $0?.epochs ?? [] }.map { ($0.epochID, $0) }) { one, other in
+            var sum = one.createdMicros > other.createdMicros ? one : other
+            (sum.rows, sum.bytes) = (one.rows + other.rows, one.bytes + other.bytes)
+            if let a = one.timeBounds ?? other.timeBounds, let b = other.timeBounds ?? one.timeBounds {
+                sum.timeBounds = TimeBounds(minMS: min(a.minMS, b.minMS), maxMS: max(a.maxMS, b.maxMS))
+            }
+            return sum
+        }
+        var whole = EpochSet()
+        (whole.mark, whole.epochs) = (set.mark, epochs.values.sorted { $0.epochID < $1.epochID })
+        for place in whole.epochs.indices { whole.epochs[place].dataset = key.name }
+        return whole
     }
 
     // MARK: - Placement
@@ -118,8 +145,13 @@ struct LeaderRecords: Sendable {
             case .dataset(let dataset):
                 let (name, set) = (Self.name(dataset.spec.key), sets[dataset.spec.key])
                 units[name] = .init(
-                    copies: dataset.spec.replicas, bytes: set?.epochs.reduce(0) { $0 + $1.bytes } ?? 0, ready: set.map { [name: $0.token] } ?? [:],
-                    parent: ControlKey.part(dataset.spec.tenant))
+                    copies: dataset.spec.replicas, bytes: dataset.spec.isSharded ? 0 : set?.epochs.reduce(0) { $0 + $1.bytes } ?? 0,
+                    ready: set.map { [name: $0.token] } ?? [:], parent: ControlKey.part(dataset.spec.tenant))
+                guard let sharding = dataset.spec.sharding, let index = sharding.index else { continue }
+                // A tenant's shards of one number stay together, which co-located joins need.
+                let family = "\(ControlKey.part(dataset.spec.tenant))//\(sharding.count)"
+                units[name]?.family = family
+                units[name]?.parent = "\(family).\(index)"
             default: break
             }
         }

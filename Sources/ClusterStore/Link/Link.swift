@@ -1,4 +1,4 @@
-// A connection to a worker from another process of the cluster: for a standby's files, questions to a home, and HTTP requests of gateways.
+// A connection to a worker from another process of the cluster: for a standby's files, questions to a home, stages, and HTTP requests of gateways.
 //
 //   frame     u32 length, most significant byte first; then as many bytes
 //   caller    nonce              proof, request as JSON
@@ -15,10 +15,13 @@ public final class Link: @unchecked Sendable {
     private static let frameBytesMax = 8 << 20
     private static let nonceBytes = 32
     private static let greetingNanos: UInt64 = 5_000_000_000
+    private static let beatNanos: UInt64 = 100_000_000
 
     public let socket: Socket
     private let input = ByteBuffer()
     private let output = ByteBuffer()
+    private var isSending = false
+    private var isAbandoned = false
 
     private init(_ socket: Socket) { self.socket = socket }
 
@@ -67,7 +70,35 @@ public final class Link: @unchecked Sendable {
         }
     }
 
-    func send(_ bytes: [UInt8]) async throws(LeibrixError) {
+    /// Runs `body`, and meanwhile sends empty frames, by which the other side tells work that takes long from a worker that is gone. `abandoned` is called again and
+    /// again once that side has left.
+    package func keepingAlive(abandoned: @escaping @Sendable () -> Void, _ body: () async throws(LeibrixError) -> Void) async throws(LeibrixError) {
+        socket.whenPeerCloses { [weak self] in self?.isAbandoned = true }
+        let beats = Task(executorPreference: socket.loop) { [self] in
+            while true {
+                await socket.loop.sleep(nanos: Self.beatNanos)
+                guard !Task.isCancelled else { return }
+                if isAbandoned { abandoned() }
+                guard !isSending, !isAbandoned else { continue }
+                if output.isEmpty { output.append(integer: UInt32(0)) }
+                _ = socket.flushNow(output)
+            }
+        }
+        defer { beats.cancel() }
+        try await body()
+    }
+
+    /// The next frame that is not empty. Throws `io` when none at all has come for so long.
+    package func receive(patienceNanos: UInt64, bytesMax: Int) async throws(LeibrixError) -> [UInt8] {
+        while true {
+            let frame = try await receive(socket.loop.nowNanos &+ patienceNanos, bytesMax: bytesMax)
+            if !frame.isEmpty { return frame }
+        }
+    }
+
+    package func send(_ bytes: [UInt8]) async throws(LeibrixError) {
+        isSending = true
+        defer { isSending = false }
         output.append(integer: UInt32(bytes.count))
         output.append(bytes: bytes)
         try await socket.flush(output)

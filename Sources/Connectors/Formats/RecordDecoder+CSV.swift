@@ -24,7 +24,8 @@ extension RecordDecoder {
         if let found = splitter.header(bytes, range, columns: fields.map(\.name)) {
             guard found.unknown.isEmpty || found.missing.isEmpty || ignoresUnknown else {
                 throw LeibrixError(
-                    .streamSchema, "line \(csv.line) names \(TableHeader.listed(found.unknown)), which is no column, and nothing for \(TableHeader.listed(found.missing))",
+                    .streamSchema,
+                    "line \(csv.line) names \(TableHeader.listed(found.unknown)), which is no column, and nothing for \(TableHeader.listed(found.missing))",
                     hint: "Columns are: \(fields.map(\.name).joined(separator: ", ")).")
             }
             header = found.places.map { $0 ?? -1 }
@@ -59,7 +60,9 @@ extension RecordDecoder {
             if column < 0 { continue }
             if !field.isQuoted, text.elementsEqual(csv.style.null.utf8) { continue }
             if fields[column].type == .varchar {
-                do throws(Misfit) { try builder.set(column, text: field.range == nil ? scratch : bytes, text.indices) } catch { throw .misfit(error, fields[column], text) }
+                do throws(Misfit) { try builder.set(column, text: field.range == nil ? scratch : bytes, text.indices) } catch {
+                    throw .misfit(error, fields[column], text)
+                }
             } else {
                 try set(column, text, builder)
             }

@@ -2,7 +2,8 @@
 // is told from the store, and told again to whoever leads next.
 //
 // A tenant is a unit, and each of its datasets one within it. The strategy gives the tenant as many workers as its most copied dataset wants; they
-// are put in one order, and a dataset with n copies goes to the first n. So the first worker has them all, and any of them can be joined.
+// are put in one order, and a dataset with n copies goes to the first n. So the first worker has them all, and any of them can be joined. Shards of one number are
+// such a group too, apart from their tenant.
 
 public struct MasterMachine: Sendable {
     public struct Unit: Sendable, Hashable {
@@ -14,6 +15,8 @@ public struct MasterMachine: Sendable {
         public var parent: String?
         /// Workers that hold it and all within it, however few copies are wanted: a tenant's home and its standby.
         public var pinned: [String]
+        /// Of shards: groups of one family are spread evenly, whatever else their workers hold.
+        public var family: String?
 
         public init(copies: Int, bytes: Int64 = 0, ready: [String: Int64] = [:], parent: String? = nil, pinned: [String] = []) {
             self.parent = parent
@@ -84,7 +87,10 @@ public struct MasterMachine: Sendable {
             return PlacementUnit(name, copies: members.reduce(1) { max($0, $1.copies) }, bytes: members.reduce(0) { $0 + $1.bytes })
         }
         let current = groups.mapValues(holders)
-        let placed = strategy.place(wanted, on: candidates, current: current)
+        var placed: [String: [String]] = [:]
+        for (family, members) in Dictionary(grouping: wanted, by: { groups[$0.name]?.first.flatMap { units[$0]?.family } }) {
+            placed.merge((family.map { EvenShards(family: $0) } ?? strategy).place(members, on: candidates, current: current)) { $1 }
+        }
         let changes = wanted.flatMap { group in
             let (old, new) = (current[group.name] ?? [], placed[group.name] ?? [])
             return assignments(groups[group.name] ?? [], on: old.filter(new.contains) + new.filter { !old.contains($0) }, nowMS)

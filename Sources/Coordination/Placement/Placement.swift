@@ -72,6 +72,16 @@ public struct ConsistentHash: PlacementStrategy {
     }
 }
 
+/// The shards of a family: evenly over as many workers as they have copies, which the family's name chooses.
+struct EvenShards: PlacementStrategy {
+    let family: String
+
+    func place(_ units: [PlacementUnit], on workers: [PlacementCandidate], current: [String: [String]]) -> [String: [String]] {
+        let chosen = ConsistentHash().place([PlacementUnit(family, copies: units.reduce(0) { $0 + $1.copies })], on: workers, current: [:])[family] ?? []
+        return LeastLoaded(byCapacity: false).place(units, on: chosen.map { PlacementCandidate($0) }, current: current)
+    }
+}
+
 /// New copies go to whoever has the least, counted in copies or as a share of capacity. What is placed stays, but for as many moves as an
 /// even spread needs.
 public struct LeastLoaded: PlacementStrategy {

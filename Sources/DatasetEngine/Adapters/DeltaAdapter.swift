@@ -45,8 +45,17 @@ struct DeltaAdapter: SourceAdapter {
         let versions = try SourceFiles.names(in: folder + "/_delta_log", suffix: ".json", connection).compactMap(Self.version)
         guard let newest = versions.max() else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         let version = try pinned.map { text throws(LeibrixError) in try Self.pinned(text, newest) } ?? newest
+        return try poll(folder, version, isPinned: pinned != nil, connection)
+    }
+
+    func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        guard let version = Int64(mark.drop { !$0.isNumber }.prefix(while: \.isNumber)) else { return nil }
+        return try poll(newest.location, version, isPinned: false, connection)
+    }
+
+    private func poll(_ folder: String, _ version: Int64, isPinned: Bool, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         // A table that is deleted and written anew counts its versions from 0 again.
-        let commit = pinned == nil ? try SourceFiles.mark("\(folder)/_delta_log/\(padded(Int(version), 20)).json", connection) : ""
+        let commit = !isPinned ? try SourceFiles.mark("\(folder)/_delta_log/\(padded(Int(version), 20)).json", connection) : ""
         return SourcePoll(mark: "version \(version)|\(commit)", snapshotID: String(version), location: folder)
     }
 

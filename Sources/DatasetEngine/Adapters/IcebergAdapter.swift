@@ -27,6 +27,11 @@ struct IcebergAdapter: SourceAdapter {
         return SourcePoll(mark: location + (pinned.map { "@\($0)" } ?? ""), snapshotID: pinned, location: location)
     }
 
+    func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        let location = String(mark.dropLast(newest.mark.count - newest.location.count))
+        return try SourceFiles.exists(location, connection) ? SourcePoll(mark: mark, snapshotID: newest.snapshotID, location: location) : nil
+    }
+
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
         error.namingFile(connection) { () throws(LeibrixError) in
             let location = try poll(table, pinned: nil, connection).location

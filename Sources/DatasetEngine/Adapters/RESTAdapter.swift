@@ -78,6 +78,10 @@ struct RESTAdapter: SourceAdapter {
         return try JSON.parse(text)
     }
 
+    func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        try poll(table, pinned: String(mark.drop { !$0.isNumber }.prefix(while: \.isNumber)), connection)
+    }
+
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
         let metadata = try metadata(poll.location, connection)
         try IcebergManifestGuard.check(metadata, snapshot: poll.snapshotID, connection)

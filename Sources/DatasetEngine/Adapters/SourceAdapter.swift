@@ -15,6 +15,8 @@ protocol SourceAdapter: Sendable {
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]]
     /// What the source says now, as cheaply as it can. Throws `undefinedSourceTable`, `sourceUnavailable`.
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll
+    /// What an earlier poll with this mark said, if the source can still be read so. `newest` is what it says now.
+    func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll?
     /// The same of many tables at their newest; nil for one that is to be asked alone.
     func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?]
     /// One snapshot in full.
@@ -36,6 +38,14 @@ protocol SourceAdapter: Sendable {
 }
 
 extension SourceAdapter {
+    /// The state with the wanted mark where the source still has it, otherwise the newest.
+    func poll(_ table: [String], pinned: String?, wanted: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
+        let newest = try poll(table, pinned: pinned, connection)
+        guard let wanted, wanted != newest.mark, let earlier = try? poll(table, again: wanted, newest: newest, connection), earlier.mark == wanted else { return newest }
+        return earlier
+    }
+
+    func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? { nil }
     var needsOwnInstance: Bool { false }
     func negotiated(_ connection: Connection) -> any SourceAdapter { self }
     func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?] { tables.map { try? poll($0, pinned: nil, connection) } }

@@ -30,6 +30,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var loads: @Sendable (_ dataset: TenantName) -> Bool = { _ in true }
     /// Told before a dataset's source is asked for a refresh.
     public var willRefresh: @Sendable (_ dataset: TenantName) -> Void = { _ in }
+    /// In a cluster: the source's mark of the set that is READY there.
+    public var readyMark: @Sendable (_ dataset: TenantName) -> String? = { _ in nil }
     public var clock: Clock
     /// The process is killed when a load reaches this point. For crash tests alone; debug builds only.
     public var faultPoint: String?

@@ -22,11 +22,20 @@ struct DatasetState: Sendable {
     var rereadDueMS: Int64 = 0
     /// A READY set whose files were damaged or missing: nothing is served until a load has made it whole.
     var needsReload = false
+    /// Of a shard: states that were replaced here while stages may still ask for them, the oldest first.
+    var earlier: [(mark: String, snapshot: RelationSnapshot, untilMS: Int64)] = []
+    /// Of a sharded dataset: the epochs that its shards have together.
+    var shardedEpochs: [EpochRecord] = []
 
     init(record: DatasetRecord, generation: Int64, nowMS: Int64) {
         self.record = record
         self.generation = generation
         schedule = PollSchedule(periodMS: record.spec.refreshMS, nowMS: nowMS)
+    }
+
+    /// Before `published` or its mark becomes another.
+    mutating func keepForStages(nowMS: Int64) {
+        if spec.isShard, let mark = record.sourceMark, let published { earlier.append((mark, published, nowMS + DatasetLimits.shardGraceMS)) }
     }
 
     var spec: DatasetSpec { record.spec }

@@ -19,6 +19,11 @@ extension DatasetEngine {
             throw Self.duplicate(name)
         }
         let catalog = try requireCatalog(spec.catalog)
+        guard spec.sharding == nil || SourceAdapters.make(catalog, configuration).marksAreExact else {
+            throw LeibrixError(
+                .notSupported, "several workers cannot read one snapshot of a \(catalog.type.rawValue) catalog",
+                hint: "Shard tables of iceberg, delta and parquet catalogs.")
+        }
         try await ddlPool.run { [self] () throws(LeibrixError) in
             try loader.check(spec, catalog)
             try admit(spec)
@@ -33,20 +38,21 @@ extension DatasetEngine {
     }
 
     private func admit(_ spec: DatasetSpec) throws(LeibrixError) {
-        let record = DatasetRecord(spec: spec, createdMicros: nowMicros)
-        let added = state.withLock { state in
-            guard state.datasets[spec.key] == nil, state.catalogs[spec.catalog] != nil else { return false }
-            state.add(record, nowMS: steadyMS)
-            return true
+        let now = nowMicros
+        let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: now) }
+        let refused = state.withLock { state -> String? in
+            if let taken = records.first(where: { state.datasets[$0.spec.key] != nil || state.catalogs[spec.catalog] == nil }) { return taken.spec.name }
+            for record in records { state.add(record, nowMS: steadyMS) }
+            return nil
         }
-        guard added else {
+        if let refused {
             _ = try requireCatalog(spec.catalog)
-            throw Self.duplicate(spec.name)
+            throw Self.duplicate(refused)
         }
         do throws(LeibrixError) {
-            try store.commit([.put(.dataset(record))])
+            try store.commit(records.map { .put(.dataset($0)) })
         } catch {
-            state.withLock { $0.datasets[spec.key] = nil }
+            state.withLock { for record in records { $0.datasets[record.spec.key] = nil } }
             throw error
         }
     }
@@ -54,16 +60,22 @@ extension DatasetEngine {
     /// Throws `undefinedDataset`, `invalidOption`.
     public func alterDataset(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
-        let spec = try requireDataset(key).spec.altered(by: options)
+        let spec = try requireWhole(key).altered(by: options)
         try await ddlPool.run { [self] () throws(LeibrixError) in
             try committing { () throws(LeibrixError) in
-                var record = try requireDataset(key).record
-                record.spec = spec
-                try store.commit([.put(.dataset(record))])
+                var writes: [ControlWrite] = []
+                for spec in [spec] + spec.shards {
+                    var record = try requireDataset(spec.key).record
+                    record.spec = spec
+                    writes.append(.put(.dataset(record)))
+                }
+                try store.commit(writes)
             }
             state.withLock { state in
-                state.datasets[key]?.record.spec = spec
-                state.datasets[key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
+                for spec in [spec] + spec.shards {
+                    state.datasets[spec.key]?.record.spec = spec
+                    state.datasets[spec.key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
+                }
             }
         }
         if spec.retain != nil { request(key, isForced: false, waiter: nil) }
@@ -73,7 +85,7 @@ extension DatasetEngine {
     /// Throws `undefinedDataset`.
     public func dropDataset(tenant: String, name: String) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
-        _ = try requireDataset(key)
+        _ = try requireWhole(key)
         try await ddlPool.run { [self] () throws(LeibrixError) in try drop(key) }
     }
 
@@ -102,7 +114,7 @@ extension DatasetEngine {
 
     /// Datasets of a tenant by name.
     public func datasets(tenant: String) -> [DatasetRecord] {
-        let found = state.withLock { $0.datasets.values.filter { $0.spec.tenant == tenant }.map(\.record) }
+        let found = state.withLock { $0.datasets.values.filter { $0.spec.tenant == tenant && !$0.spec.isShard }.map(\.record) }
         return found.sorted { $0.spec.name < $1.spec.name }
     }
 
@@ -135,7 +147,7 @@ extension DatasetEngine {
 
     func requireDataset(_ key: TenantName) throws(LeibrixError) -> DatasetState {
         if let dataset = state.withLock({ $0.datasets[key] }) { return dataset }
-        let known = state.withLock { $0.datasets.keys.filter { $0.tenant == key.tenant }.map(\.name).sorted() }
+        let known = datasets(tenant: key.tenant).map(\.spec.name)
         throw LeibrixError(
             .undefinedDataset, "dataset \"\(key.name)\" does not exist",
             hint: known.isEmpty ? "Make one with CREATE DATASET." : "Datasets are: \(known.prefix(20).joined(separator: ", ")).")

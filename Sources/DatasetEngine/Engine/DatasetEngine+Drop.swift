@@ -10,7 +10,7 @@ extension DatasetEngine {
         var gone: DatasetState?
         try committing { () throws(LeibrixError) in
             let dataset = try requireDataset(key)
-            var writes: [ControlWrite] = [.delete(.dataset(key))]
+            var writes: [ControlWrite] = ([key] + dataset.spec.shards.map(\.key)).map { .delete(.dataset($0)) }
             for epoch in dataset.epochs.values {
                 guard epoch.machine.state == .ready else {
                     writes.append(.delete(.epoch(key, epochID: epoch.record.epochID, version: epoch.record.version)))
@@ -25,6 +25,8 @@ extension DatasetEngine {
         for waiter in gone?.lane.abandoned() ?? [] {
             waiter(.failure(LeibrixError(.undefinedDataset, "dataset \"\(key.name)\" was dropped", hint: "CREATE DATASET makes it anew.")))
         }
+        // Their records went with this one; their epochs are left.
+        for shard in gone?.spec.shards ?? [] { try? drop(shard.key) }
         gone = nil
         Log.info("dataset.dropped", .text("tenant", key.tenant), .text("dataset", key.name))
     }

@@ -95,6 +95,7 @@ extension DatasetEngine {
             let executors = state.withLock { state -> [EngineState.Executor] in
                 guard var dataset = state.datasets[key], dataset.generation == plan.generation else { return [] }
                 isThere = true
+                dataset.keepForStages(nowMS: steadyMS)
                 dataset.record = record
                 dataset.needsReload = false
                 dataset.epochs = dataset.epochs.filter { $0.value.machine.state == .ready }
@@ -109,7 +110,7 @@ extension DatasetEngine {
                     dataset.published = snapshot
                 }
                 state.datasets[key] = dataset
-                return snapshot == nil ? [] : state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
+                return snapshot == nil || record.spec.isShard ? [] : state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
             guard let snapshot, isThere else { return }
             for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }

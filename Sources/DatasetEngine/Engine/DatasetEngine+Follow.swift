@@ -53,14 +53,15 @@ extension DatasetEngine {
         var unpinned: [EpochVersion] = []
         publishing.withLock { _ in
             let executors = state.withLock { state -> [EngineState.Executor] in
-                guard var dataset = state.datasets[key], !dataset.epochs.isEmpty || dataset.record.flippedMicros != nil else { return [] }
+                guard var dataset = state.datasets[key], !dataset.epochs.isEmpty || dataset.record.flippedMicros != nil || dataset.published != nil else { return [] }
+                dataset.keepForStages(nowMS: steadyMS)
                 for (version, epoch) in dataset.epochs where epoch.machine.state == .ready {
                     retired.append(.put(.epoch(Self.retired(epoch.record, "other workers hold it"))))
                     if Self.retire(version, epoch, "other workers hold it", &state) { unpinned.append(version) }
                 }
                 old = dataset.published
                 dataset.published = nil
-                dataset.epochs = [:]
+                (dataset.epochs, dataset.shardedEpochs) = ([:], [])
                 dataset.record = DatasetRecord(spec: dataset.spec, createdMicros: dataset.record.createdMicros)
                 state.datasets[key] = dataset
                 retired.append(.put(.dataset(dataset.record)))

@@ -9,14 +9,15 @@ extension DatasetEngine {
     /// Starts what is due. Runs on the ticker's thread and does not block.
     func tick() {
         verifyAfterDamage()
+        releaseEarlierShards()
         let now = steadyMS
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
-            let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) }.map(\.spec)
+            let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)
             guard !due.isEmpty else { return ([], []) }
             return (due, state.datasets.values.filter { !$0.lane.isRunning && $0.spec.snapshot == nil && $0.schedule.isNearlyDue(now) }.map(\.spec))
         }
         var alone = Set(due.map(\.key).filter(configuration.loads))
-        for (name, specs) in Dictionary(grouping: near.filter { configuration.loads($0.key) }, by: \.catalog) {
+        for (name, specs) in Dictionary(grouping: near.filter { $0.sharding == nil && configuration.loads($0.key) }, by: \.catalog) {
             guard specs.count > 1, specs.contains(where: { alone.contains($0.key) }), let catalog = catalog(name), SourceAdapters.pollsTogether(catalog) else { continue }
             alone.subtract(specs.map(\.key))
             for start in stride(from: 0, to: specs.count, by: DatasetLimits.pollTablesMax) { pollTogether(specs[start...].prefix(DatasetLimits.pollTablesMax), catalog) }
@@ -48,7 +49,7 @@ extension DatasetEngine {
     }
 
     func request(_ key: TenantName, isForced: Bool, waiter: RefreshLane.Waiter?) {
-        guard configuration.loads(key) else {
+        guard configuration.loads(key), record(key)?.spec.isSharded != true else {
             waiter?(.failure(LeibrixError(.notReady, "dataset \"\(key.name)\" is held by other workers now", hint: "Connect again, and run the statement there.")))
             return
         }

@@ -33,16 +33,16 @@ extension DatasetEngine {
             .init("time_column", .varchar), .init("granularity", .varchar), .init("refresh_ms", .bigInt), .init("retain", .varchar),
             .init("replicas", .bigInt), .init("fallback", .boolean), .init("epochs", .bigInt), .init("rows", .bigInt),
             .init("bytes", .bigInt), .init("snapshot_id", .varchar), .init("created_at", .timestampTZ),
-            .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean),
+            .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
-            let found = state.withLock { $0.datasets.values.filter { tenant == nil || $0.spec.tenant == tenant } }
+            let found = state.withLock { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
             return found.sorted { $0.spec.key < $1.spec.key }.map(Self.row)
         }
     }
 
     private static func row(_ dataset: DatasetState) -> [Value] {
-        let ready = dataset.ready
+        let ready = dataset.ready + dataset.shardedEpochs
         let spec = dataset.spec
         let state: EpochState = dataset.published != nil ? .ready : dataset.failure != nil ? .failed : .loading
         return [
@@ -51,7 +51,8 @@ extension DatasetEngine {
             .optional(spec.retain?.description), .integer(Int64(spec.replicas)), .boolean(spec.fallback),
             .integer(Int64(ready.count)), .integer(ready.reduce(0) { $0 + $1.rows }), .integer(ready.reduce(0) { $0 + $1.bytes }),
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
-            .optional(micros: dataset.record.flippedMicros), .optional(dataset.failure?.message), .boolean(dataset.isReread),
+            .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()), .optional(dataset.failure?.message),
+            .boolean(dataset.isReread), .optional(spec.sharding?.column), .optional(spec.sharding.map { Int64($0.count) }),
         ]
     }
 

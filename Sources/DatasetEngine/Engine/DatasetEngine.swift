@@ -83,7 +83,7 @@ public final class DatasetEngine: Sendable {
             let changes = state.withLock { state in
                 state.executors.append(EngineState.Executor(catalog: catalog, tenant: tenant))
                 return state.datasets.values.compactMap { dataset -> RelationChange? in
-                    guard let snapshot = dataset.published, tenant == nil || tenant == dataset.spec.tenant else { return nil }
+                    guard let snapshot = dataset.published, !dataset.spec.isShard, tenant == nil || tenant == dataset.spec.tenant else { return nil }
                     return .put(schema: Self.schema, name: dataset.spec.name, snapshot)
                 }
             }

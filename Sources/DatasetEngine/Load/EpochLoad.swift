@@ -6,6 +6,7 @@ internal import ColumnStore
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
+internal import ProcessLink
 
 final class EpochLoad {
     struct Epoch {
@@ -82,7 +83,7 @@ final class EpochLoad {
             try counted.reserve(bytes, engine, plan.dataset.name)
             engine.faults.reach(.whileLoading)
             return ["granted": true]
-        } catch { return ["error": error.json] }
+        } catch { return ["error": error.asMessage] }
     }
 
     private func written(_ item: JSON) throws(LeibrixError) {

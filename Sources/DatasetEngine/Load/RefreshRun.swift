@@ -19,7 +19,7 @@ struct RefreshRun: Sendable {
         // Kept epochs are sound, and damaged ones are loaded again.
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
-        let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog) }
+        let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog, wanted: wantedMark(dataset)) }
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
         let isSame = poll.mark == dataset.record.sourceMark && dataset.published != nil
         guard isSame, SourceAdapters.make(catalog, engine.configuration).marksAreExact || !isForced, !isPastWindow(dataset) else {
@@ -29,6 +29,16 @@ struct RefreshRun: Sendable {
         }
         if dataset.failure != nil { try engine.clearFailures(key) }
         return false
+    }
+
+    /// The first shard chooses a state of the source and stays at it until the others have it too: else a source that changes faster than it loads would never
+    /// be whole. It does not wait for ever, since they may be unable to.
+    private func wantedMark(_ dataset: DatasetState) -> String? {
+        guard let whole = dataset.spec.wholeKey else { return nil }
+        let first = engine.configuration.readyMark(whole.shard(0))
+        guard key == whole.shard(0) else { return first }
+        let movesOn = isForced || first == engine.configuration.readyMark(whole) || engine.steadyMS > dataset.rereadDueMS + DatasetLimits.shardPatienceMS
+        return movesOn ? nil : first
     }
 
     /// Whether an epoch has left the retention window while the source stayed the same.
@@ -68,7 +78,7 @@ struct RefreshRun: Sendable {
     ) throws(LeibrixError) -> Bool {
         let request: JSON = [
             "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
-            "ready": .array(dataset.ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll),
+            "ready": .array(dataset.ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
         ]
         try engine.configuration.check(catalog)
         return try engine.loader.use(key.tenant, dataset: key.name) { loader throws(LeibrixError) in

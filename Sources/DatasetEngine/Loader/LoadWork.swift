@@ -18,7 +18,7 @@ struct LoadWork {
         guard let record = request["dataset"].flatMap({ DatasetRecord(json: $0) }), let nowMS = request["now_ms"]?.integer,
             let ready = request["ready"]?.all({ EpochRecord(json: $0) })
         else { throw LoaderService.unknown(request) }
-        let poll = try adapter.poll(table, pinned: record.spec.snapshot, connection)
+        let poll = try adapter.poll(table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, connection)
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
         let found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
         let planner = LoadPlanner(
@@ -88,7 +88,7 @@ final class EngineLine: Sendable {
             }
         }
         guard let answer = try answer.get() else { throw LeibrixError(.cancelled, "the engine is gone") }
-        if let error = answer["error"] { throw LeibrixError(json: error) }
+        if let error = answer["error"] { throw LeibrixError(message: error) }
     }
 
     func tell(rows more: Int) {

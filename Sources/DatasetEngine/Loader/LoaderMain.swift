@@ -21,7 +21,7 @@ public enum LoaderMain {
         guard let opening = try? link.receive(), let configuration = configuration(opening) else { return 2 }
         guard opening["version"]?.integer == version else {
             let error = LeibrixError(.configuration, "the loader is of another version than its engine", hint: "Name a loaderProgram of the same release.")
-            while (try? link.receive()) != nil { try? link.send(["error": error.json]) }
+            while (try? link.receive()) != nil { try? link.send(["error": error.asMessage]) }
             return 2
         }
         // Whoever stops a server means it, not what reads for it: it ends loads itself, and each loader ends with its link.

@@ -36,7 +36,7 @@ final class LoaderService: Sendable {
     func run() {
         while let request = try? link.receive() {
             let answer: JSON
-            do throws(LeibrixError) { answer = try self.answer(request) } catch { answer = ["error": error.json] }
+            do throws(LeibrixError) { answer = try self.answer(request) } catch { answer = ["error": error.asMessage] }
             running.withLock { $0 = nil }
             database.clear()
             guard (try? link.send(answer)) != nil else { return }
@@ -67,7 +67,7 @@ final class LoaderService: Sendable {
         do throws(LeibrixError) {
             switch request["do"]?.string {
             case "tables": return ["tables": .array(try adapter.tables(connection).map { .array($0.map { .string($0) }) })]
-            case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, connection))
+            case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string, connection))
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "check": return try check(request, adapter, table, connection)
             case "load": return try LoadWork(service: self, request: request, adapter: adapter.negotiated(connection), table: table, connection: connection).run()

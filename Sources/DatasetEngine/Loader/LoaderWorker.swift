@@ -53,7 +53,7 @@ final class LoaderWorker: Sendable {
     /// The next message. Throws the error that it is, and `sourceUnavailable` when the loader ended.
     func receive() throws(LeibrixError) -> JSON {
         guard let message = try link.receive() else { throw ended() }
-        if let error = message["error"] { throw LeibrixError(json: error) }
+        if let error = message["error"] { throw LeibrixError(message: error) }
         return message
     }
 

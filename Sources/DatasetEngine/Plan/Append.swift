@@ -18,7 +18,7 @@ struct Append: Sendable {
 
     /// nil where something else happened to the table too, or the dataset leaves rows out.
     init?(_ whole: SourceTable, _ keys: EpochKeys, ready: [EpochRecord], dataDirectory: String) {
-        guard whole.part != nil, whole.rowsTotal != nil, whole.hasExactParts, keys.dimensions.isEmpty, keys.filter.isOpen else { return nil }
+        guard whole.part != nil, whole.rowsTotal != nil, whole.hasExactParts, keys.keepsAllRows else { return nil }
         var (old, new) = (whole, whole)
         let files = whole.files.sorted { $0.age < $1.age }
         var (count, left) = (0, ready.reduce(0) { $0 + $1.rows })

@@ -2,7 +2,7 @@
 //
 //   key = period * combinations + combination      rows in a period
 //   key = nullBase + combination                   rows whose time is NULL or not finite (no filter on time given)
-//   NULL                                           rows that the dataset leaves out (filter, retain, other dimension values)
+//   NULL                                           rows that the dataset leaves out (filter, retain, other dimension values, other shards)
 //
 // Survey and load use the same expression, so a row counted for an epoch is a row written to it.
 internal import Base
@@ -44,6 +44,8 @@ struct EpochKeys: Sendable {
     /// Rows outside are left out.
     let filter: DatasetSpec.TimeFilter
     private let combinations: [[DimensionValue]]
+    /// Of a shard: true for its rows.
+    private var shardPredicate: String?
 
     /// Throws `undefinedColumn` and `typeMismatch` when the spec's columns are not the table's, or not of time.
     init(spec: DatasetSpec, filter: DatasetSpec.TimeFilter, columns: [ColumnDefinition]) throws(LeibrixError) {
@@ -57,6 +59,10 @@ struct EpochKeys: Sendable {
         }
         dimensions = found
         combinations = EpochPlan.combinations(found)
+        if let sharding = spec.sharding {
+            let index = try ShardKey.index(Self.column(sharding.column, columns), count: sharding.count)
+            shardPredicate = sharding.index.map { "\(index) = \($0)" }
+        }
     }
 
     private static func column(_ name: String, _ columns: [ColumnDefinition]) throws(LeibrixError) -> ColumnDefinition {
@@ -76,7 +82,8 @@ struct EpochKeys: Sendable {
     }
 
     /// Whether there is one epoch and no row is left out.
-    var isWhole: Bool { timeColumn == nil && dimensions.isEmpty }
+    var isWhole: Bool { timeColumn == nil && keepsAllRows }
+    var keepsAllRows: Bool { dimensions.isEmpty && filter.isOpen && shardPredicate == nil }
 
     /// The time as a timestamp without zone in UTC; NULL when it is not finite.
     var time: String? {
@@ -86,7 +93,9 @@ struct EpochKeys: Sendable {
         }
     }
 
-    var expression: String {
+    var expression: String { shardPredicate.map { "CASE WHEN \($0) THEN \(epochExpression) END" } ?? epochExpression }
+
+    private var epochExpression: String {
         let count = combinations.count
         let combination = combinationExpression
         guard let time, let granularity else { return combination }

@@ -105,8 +105,7 @@ extension LoadPlan {
 
     /// The rows of the dataset as one query of the source.
     func wholeQuery() throws(LeibrixError) -> String {
-        let isAll = keys.isWhole || (keys.dimensions.isEmpty && keys.filter.isOpen)
-        return "SELECT \(selection) FROM \(try table.whole())" + (isAll ? "" : " WHERE (\(keys.expression)) IS NOT NULL")
+        "SELECT \(selection) FROM \(try table.whole())" + (keys.keepsAllRows ? "" : " WHERE (\(keys.expression)) IS NOT NULL")
     }
 
     /// The statement that reads a group: the dataset's columns, then the key.

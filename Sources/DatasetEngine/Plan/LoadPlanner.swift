@@ -36,7 +36,7 @@ struct LoadPlanner {
 
     /// READY epochs by key that nothing at the source touched since: their rows need not be counted again.
     private func known(_ table: SourceTable, _ keys: EpochKeys) -> [Int64: Survey.Epoch] {
-        guard !reloadsAll, keys.granularity != nil, keys.dimensions.isEmpty, keys.filter.isOpen, !table.files.isEmpty else { return [:] }
+        guard !reloadsAll, keys.granularity != nil, keys.keepsAllRows, !table.files.isEmpty else { return [:] }
         var known: [Int64: Survey.Epoch] = [:]
         for epoch in ready where table.isUnchanged(epoch, epoch.range, isWhole: false) {
             if let key = keys.key(of: epoch) { known[key] = Survey.Epoch(rows: epoch.rows) }
@@ -48,8 +48,9 @@ struct LoadPlanner {
     func columns(_ table: SourceTable) throws(LeibrixError) -> (columns: [ColumnDefinition], widened: Bool) {
         guard !record.columns.isEmpty else { return (table.columns, false) }
         switch SchemaChange.between(dataset: record.columns, source: table.columns) {
-        case .none: return (record.columns, false)
-        case .compatible(let columns, _, let widened): return (columns, !widened.isEmpty)
+        // All shards must have the same columns, whichever earlier schemas each has seen.
+        case .none: return (spec.isShard ? table.columns : record.columns, false)
+        case .compatible(let columns, _, let widened): return (spec.isShard ? table.columns : columns, !widened.isEmpty)
         case .incompatible(let reason):
             throw LeibrixError(
                 .incompatibleSchema, "the schema of \(spec.sourceName) changed incompatibly: \(reason)",

@@ -59,7 +59,7 @@ struct Survey: Sendable {
 
     /// Counts the files that tell enough. Returns what reads the others; nil when there are none.
     private mutating func rest(of table: SourceTable, _ keys: EpochKeys, _ known: [Int64: Epoch]) throws(LeibrixError) -> String? {
-        guard let granularity = keys.granularity, keys.dimensions.isEmpty, keys.filter.isOpen, !table.files.isEmpty else { return try table.whole() }
+        guard let granularity = keys.granularity, keys.keepsAllRows, !table.files.isEmpty else { return try table.whole() }
         let files = table.files.filter { !Self.isHeld($0, by: known, granularity) }
         if files.isEmpty { return nil }
         guard let part = table.part else { return Self.relation(table, files, keys, known) }

@@ -29,7 +29,7 @@ public enum RelationChange: Sendable {
 @safe
 public final class RelationCatalog: @unchecked Sendable {
     public let name: String
-    private let handle: OpaquePointer
+    let handle: OpaquePointer
     /// Keeps the instance.
     private let connection: Connection
     private let published = Atomic<UInt64>(0)

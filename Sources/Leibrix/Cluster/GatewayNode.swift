@@ -7,12 +7,14 @@ internal import Gateway
 internal import HTTPDoor
 internal import Platform
 internal import PostgresDoor
+internal import RPCDoor
 internal import Reactor
 
 public final class GatewayNode: Sendable {
     private let configuration: Configuration
     private let gateway: Gateway
     private let http: HTTPServer<RoleState>
+    private let flight: RPCServer?
     public let postgres: ListenAddress
 
     public static func start(_ configuration: Configuration) async throws(LeibrixError) -> GatewayNode {
@@ -53,13 +55,16 @@ public final class GatewayNode: Sendable {
             forwarder: configuration.http.isLoopback || configuration.allowPlaintext ? gateway.requests : nil, allowedOrigins: configuration.httpOrigins)
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
         let web = ListenAddress(host: configuration.http.host, port: Int(http.localPort))
-        try ReadyFile.write(configuration, ["pg": .string(postgres.description), "http": .string(web.description)])
+        flight = try RPCListener.flight(configuration, group, postgres: postgres)
+        let addresses: [JSON.Member] = [.init("pg", .string(postgres.description)), .init("http", .string(web.description))]
+        try ReadyFile.write(configuration, .object(addresses + RPCListener.member("flight", flight, configuration.flight)))
         Log.info("gateway.ready", .text("pg", postgres.description), .text("http", web.description), .text("version", Version.current))
     }
 
     /// No new clients; running statements finish until `drain_timeout`.
     public func stop() async {
         await gateway.shutdown(deadlineMS: configuration.drainTimeoutMS)
+        flight?.stop()
         http.stop()
         ReadyFile.remove(configuration)
         Log.info("gateway.stopped")

@@ -68,7 +68,7 @@ public final class MasterNode: Sendable {
         rpc =
             if let gateway {
                 try RPCListener.make(
-                    configuration, group,
+                    configuration.rpc, configuration, group,
                     [
                         ManagementService(StatementDoor(ListenAddress(host: "127.0.0.1", port: Int(gateway.localPort)), isEncrypted: false)),
                         ControlPlaneService(watched, try ClusterControl(configuration)),
@@ -76,7 +76,7 @@ public final class MasterNode: Sendable {
             } else { nil }
         master.start()
         var addresses = [JSON.Member("http", .string(ListenAddress(host: configuration.http.host, port: Int(http.localPort)).description))]
-        if let rpc = RPCListener.address(rpc, configuration) { addresses.append(.init("rpc", .string(rpc.description))) }
+        addresses += RPCListener.member("rpc", rpc, configuration.rpc)
         try ReadyFile.write(configuration, .object(addresses))
         Log.info("master.ready", .text("name", cluster.name ?? ""), .text("version", Version.current))
     }

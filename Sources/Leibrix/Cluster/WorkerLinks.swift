@@ -1,4 +1,4 @@
-// A worker's listener for the cluster's other processes: a primary's files, questions to a tenant's home, HTTP requests that a gateway let in.
+// A worker's listener for the cluster's other processes: a primary's files, questions to a tenant's home, stages, HTTP requests that a gateway let in.
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -7,6 +7,7 @@ internal import HTTPDoor
 internal import Platform
 internal import Reactor
 internal import Session
+internal import Shards
 
 final class WorkerLinks: Sendable {
     private let parts: ServerParts
@@ -41,6 +42,7 @@ final class WorkerLinks: Sendable {
     private func serve(_ link: Link, _ request: JSON) async throws(LeibrixError) {
         switch request["kind"]?.string {
         case "standby": try await homes.follow(link, request)
+        case "shard": try await parts.shards?.answer(link, request)
         case "http": try await answer(link, try ConnectionRecord(json: request["record"] ?? .null), end: request["end"]?.string ?? "")
         default: try await link.reply(try await pool.run { [parts] () throws(LeibrixError) in try parts.tenants.answer(request) })
         }

@@ -8,6 +8,7 @@ internal import DatasetEngine
 internal import Platform
 internal import Reactor
 internal import Session
+internal import Shards
 
 public final class WorkerNode: Sendable {
     private static let reportMS = 200
@@ -62,6 +63,7 @@ public final class WorkerNode: Sendable {
         reports = Ticker(name: "worker-report", milliseconds: Self.reportMS) {
             // A load may end just after its dataset went elsewhere.
             for (dataset, _) in parts.datasets.published where !store.mayLoad(dataset) { parts.datasets.vacate(dataset) }
+            parts.shards?.tick()
             var report = report
             report.link = link
             homes.describe(in: &report)

@@ -15,6 +15,7 @@ public struct ClusterSettings: Sendable {
     public var advertise: String?
     public var link: ListenAddress?
     public var standby = true
+    public var exchangeBytes = 256 << 20
     public var waitMS = 45_000
     public var replicas = 2
     public var placement = "round-robin"
@@ -47,7 +48,8 @@ public enum ClusterRole: String, Sendable, CaseIterable {
         case .worker:
             ["cluster.replicas", "cluster.placement", "cluster.patience", "cluster.wait", "isolation", "rpc"].contains(name) || name.hasPrefix("etcd.")
         case .gateway:
-            !(Self.common + ["pg", "tls.cert", "tls.key", "tls.allow_plaintext", "max_connections", "drain_timeout", "http_origins", "cluster.wait"]).contains(name)
+            !(Self.common + ["pg", "flight", "tls.cert", "tls.key", "tls.allow_plaintext", "max_connections", "drain_timeout", "http_origins", "cluster.wait"]).contains(
+                name)
         }
     }
 

@@ -52,10 +52,7 @@ extension Configuration {
     }
 
     /// Settings of parts that are not in this version, so that nobody looks for a typing mistake.
-    static let later = [
-        "flight": "Arrow Flight SQL is not served yet.", "mysql": "The MySQL protocol is not served yet.",
-        "rpc": "The control plane has no gRPC yet: a cluster is governed by SQL and leibrix cluster.",
-    ]
+    static let later = ["mysql": "The MySQL protocol is not served yet."]
 
     private func validate() throws(LeibrixError) {
         guard (tlsCertificate == nil) == (tlsKey == nil) else {

@@ -51,7 +51,7 @@ extension Configuration {
 
             ## Not yet
 
-            `--flight`, `--mysql` and `--rpc` are refused: those doors are not in this version.
+            `--mysql` is refused: that door is not in this version.
 
             """
         return text

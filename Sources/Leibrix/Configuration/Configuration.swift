@@ -12,6 +12,7 @@ public struct Configuration: Sendable {
     public var http = ListenAddress(host: "127.0.0.1", port: 8_080)
     /// Where gRPC is served; nil: nowhere.
     public var rpc: ListenAddress?
+    public var flight: ListenAddress?
     /// Origins whose pages may send statements over HTTP.
     public var httpOrigins: [String] = []
     public var readyFile: String?

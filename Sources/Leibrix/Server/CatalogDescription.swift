@@ -115,7 +115,7 @@ final class CatalogDescription: Sendable {
 
     private var datasets: [CatalogSnapshot.Relation] {
         guard let engine else { return [] }
-        return engine.datasets(tenant: tenant).filter { $0.snapshotID != nil || $0.flippedMicros != nil }.map { dataset in
+        return engine.datasets(tenant: tenant).filter { $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil }.map { dataset in
             let ready = ((try? engine.epochs(tenant: tenant, dataset: dataset.spec.name)) ?? []).filter { $0.state == .ready }
             return CatalogSnapshot.Relation(
                 schema: "public", name: dataset.spec.name, columns: dataset.columns.map { .init($0.name, $0.type) },

@@ -7,6 +7,7 @@ internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
 internal import Session
+internal import Shards
 
 final class DatasetService: DatasetAdministration {
     private let engine: DatasetEngine
@@ -14,8 +15,10 @@ final class DatasetService: DatasetAdministration {
     private let principals: PrincipalDirectory
     private let tenant: String
     private let cluster: HomeKeeper?
+    private let shards: ShardKeeper?
 
-    init(_ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String, cluster: HomeKeeper?) {
+    init(_ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String, cluster: HomeKeeper?, shards: ShardKeeper?) {
+        self.shards = shards
         self.cluster = cluster
         self.engine = engine
         self.relations = relations
@@ -36,6 +39,9 @@ final class DatasetService: DatasetAdministration {
                 hint: "Drop one, or ask an administrator to raise the bound.")
         }
         try checkReplicas(options)
+        if shards == nil, options.contains(where: { $0.name == "shards" || $0.name == "shard_by" }) {
+            throw LeibrixError(.notSupported, "shards need workers, and one process serves this server's datasets", hint: "Leave shard_by and shards out.")
+        }
         var options = options
         if let cluster, !options.contains(where: { $0.name == "replicas" }) {
             options.append(SpecOption("replicas", .integer(Int64(min(cluster.view.replicas, CatalogLimits.replicasMax)))))
@@ -56,7 +62,13 @@ final class DatasetService: DatasetAdministration {
     }
 
     func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }
-    func refreshDataset(_ name: String) async throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name) }
+
+    func refreshDataset(_ name: String) async throws(LeibrixError) {
+        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded { return try await shards.refresh(record) }
+        try await engine.refreshDataset(tenant: tenant, name: name)
+    }
+
+    func isSharded(_ name: @autoclosure () -> String) -> Bool { shards != nil && engine.record(TenantName(tenant, name()))?.spec.isSharded == true }
 
     func notReady(_ name: String) -> LeibrixError? {
         guard case .notReady(let error, _) = engine.readiness(tenant: tenant, name: name) else { return nil }

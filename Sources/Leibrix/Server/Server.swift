@@ -21,6 +21,7 @@ public final class Server: Sendable {
     private let postgresDoor: PostgresDoor<TenantServers>
     private let httpServer: HTTPServer<ServerState>
     private let rpc: RPCServer?
+    private let flight: RPCServer?
     private let state: ServerState
 
     /// Opens the data directory, maps what is READY, and listens. Sources are asked only after that. Throws
@@ -44,7 +45,8 @@ public final class Server: Sendable {
     }
 
     private init(_ configuration: Configuration, _ parts: ServerParts) throws(LeibrixError) {
-        try ListenPolicy.check(configuration, usersHavePasswords: parts.principals.allHavePasswords)
+        // A worker asks everybody for the cluster's secret, and must run before a first password can be set.
+        try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || parts.principals.allHavePasswords)
         self.configuration = configuration
         self.parts = parts
         let group = try EventLoopGroup(loops: configuration.reactors)
@@ -55,7 +57,9 @@ public final class Server: Sendable {
         httpServer = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(postgresDoor.localPort))
         http = ListenAddress(host: configuration.http.host, port: Int(httpServer.localPort))
-        rpc = try RPCListener.make(configuration, group, [ManagementService(StatementDoor(postgres, isEncrypted: configuration.tlsCertificate != nil))])
+        rpc = try RPCListener.make(
+            configuration.rpc, configuration, group, [ManagementService(StatementDoor(postgres, isEncrypted: configuration.tlsCertificate != nil))])
+        flight = try RPCListener.flight(configuration, group, postgres: postgres)
         // Passwords do not go over a network in plain text unless told so; the rest of the door tells nothing of tenants.
         let takesStatements = configuration.http.isLoopback || configuration.allowPlaintext
         state.started(takesStatements ? parts.servers : nil) { parts.reasonsNotReady() }
@@ -78,7 +82,7 @@ public final class Server: Sendable {
     private func writeReadyFile() throws(LeibrixError) {
         guard let path = configuration.readyFile else { return }
         var addresses: [JSON.Member] = [.init("pg", .string(postgres.description)), .init("http", .string(http.description))]
-        if let rpc = RPCListener.address(rpc, configuration) { addresses.append(.init("rpc", .string(rpc.description))) }
+        addresses += RPCListener.member("rpc", rpc, configuration.rpc) + RPCListener.member("flight", flight, configuration.flight)
         try Files.replace(Files.absolute(path), with: Array((JSON.object(addresses).text(indent: true) + "\n").utf8))
     }
 
@@ -93,6 +97,7 @@ public final class Server: Sendable {
         async let others: Void? = try? BlockingPool(name: "stop-tenants", threads: 1).run { () throws(LeibrixError) in parts.closeProcesses(deadlineMS: drainMS) }
         await postgresDoor.shutdown(deadlineMS: drainMS)
         _ = await others
+        flight?.stop()
         parts.sql.cancelAll()
         parts.datasets.shutdown()
         // The log's last writes take time: not on this pool.

@@ -15,6 +15,7 @@ internal import DatasetEngine
 internal import Platform
 internal import PostgresCatalog
 internal import Session
+internal import Shards
 internal import StreamHost
 internal import TableEngine
 
@@ -32,6 +33,8 @@ final class ServerParts: Sendable {
     let tenants: TenantService
     private let processes: TenantProcesses?
     let rules: PlaceRules
+    /// A worker's.
+    let shards: ShardKeeper?
 
     /// What doors open sessions at.
     var servers: TenantServers { tenants.servers }
@@ -78,17 +81,29 @@ final class ServerParts: Sendable {
         let homes = try cluster.map { (store) throws(LeibrixError) in
             try HomeKeeper(store, directory: directory, tls: try settings.tls(), leaseMS: settings.leaseMS, wantsStandby: settings.standby)
         }
+        let shards: ShardKeeper? = if let cluster, let homes { try ShardKeeper(Self.shards(configuration, directory, principals, homes), cluster, datasets) } else { nil }
+        self.shards = shards
         // On a worker the default tenant comes and goes with its home like any other. The first parts serve nobody, and keep what all sessions share.
         tenants = TenantService(home, homes == nil ? first : "", datasets, principals, rules, processes, homes, directory) {
             [metrics] (tenant, database) throws(LeibrixError) in
             let metrics = tenant.name == first && database == nil ? metrics : MetricsRegistry()
-            return try TenantParts(tenant, database: database, configuration, directory, datasets, principals, rules, metrics, home: home.sql, cluster: homes)
+            return try TenantParts(
+                tenant, database: database, configuration, directory, datasets, principals, rules, metrics, home: home.sql, cluster: homes, shards: shards)
         }
         for tenant in principals.tenants where serves(tenant.name) { try tenants.removeForeignDatabases(of: tenant) }
         if let processes { home.include { [weak processes] in processes?.rows(of: $0) ?? [] } }
         try tenants.start()
         sql.setKeeper(tenants)
         publishGauges()
+    }
+
+    private static func shards(
+        _ configuration: Configuration, _ directory: String, _ principals: PrincipalDirectory, _ homes: HomeKeeper
+    ) throws(LeibrixError) -> ShardConfiguration {
+        let cluster = configuration.cluster
+        return ShardConfiguration(
+            tls: try cluster.tls(), patienceMS: cluster.leaseMS, exchangeBytesMax: cluster.exchangeBytes, view: { homes.view },
+            engine: { name throws(LeibrixError) in try TenantParts.engine(principals.tenant(name) ?? TenantRecord(name: name), nil, configuration, directory) })
     }
 
     private static func datasets(
@@ -104,6 +119,7 @@ final class ServerParts: Sendable {
         datasets.access = { rules.access(of: $0) }
         if let cluster {
             datasets.loads = { cluster.mayLoad($0) }
+            datasets.readyMark = { cluster.readyMark($0) }
             datasets.willRefresh = { cluster.willRefresh($0) }
         }
         return datasets
@@ -150,6 +166,7 @@ final class ServerParts: Sendable {
             let others = processes?.reports.reduce(0) { $0 + $1.datasets } ?? 0
             return principals.tenants.reduce(others) { $0 + datasets.datasets(tenant: $1.name).count }
         }
+        if let shards { metrics.computed("leibrix_stages_running", "Stages that run or wait at this worker's shards.") { shards.runningStages } }
         metrics.computed("leibrix_resident_bytes", "Bytes of all epochs held.") {
             Int((processes?.reports ?? []).reduce(datasets.residentBytes) { $0 + $1.residentBytes })
         }

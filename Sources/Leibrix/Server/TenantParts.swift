@@ -11,6 +11,7 @@ internal import DuckDBKit
 internal import Platform
 internal import PostgresCatalog
 internal import Session
+internal import Shards
 internal import StreamHost
 internal import TableEngine
 
@@ -33,7 +34,7 @@ final class TenantParts: Sendable {
     /// Blocks. `home` is nil for the first database of the process's first tenant. The default tenant's engines have the server's memory and threads.
     init(
         _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String, _ datasets: DatasetEngine,
-        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, home: SQLServer?, cluster: HomeKeeper? = nil
+        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
@@ -45,6 +46,7 @@ final class TenantParts: Sendable {
         let definitions: any ControlStore = cluster == nil ? principals.store : try StreamDefinitions(storage, worker: principals.store)
         let engine = try Database(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
+        shards?.install(into: connection)
         for function in configuration.functions { try connection.register(function) }
         streams =
             name != nil
@@ -63,7 +65,7 @@ final class TenantParts: Sendable {
         let catalog = catalog
         sql = try SQLServer(
             Self.sql(tenant, name, configuration, storage, isHome: isHome), engine: engine, principals: principals,
-            datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster) : nil, tables: tables,
+            datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: { schema, name in
                 catalog.model.relationNumbers(schema: schema, name: name).map { numbers in
@@ -157,7 +159,7 @@ final class TenantParts: Sendable {
         tables.detach()
     }
 
-    private static func engine(
+    static func engine(
         _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ directory: String
     ) throws(LeibrixError) -> DatabaseConfiguration {
         let scratch = directory + "/scratch/" + hexadecimal(tenant.name) + (name.map { "." + hexadecimal($0) } ?? "")

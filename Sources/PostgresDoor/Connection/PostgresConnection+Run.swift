@@ -21,6 +21,7 @@ extension PostgresConnection {
             await complete(portal)
         case .copyOut(let format, let columns):
             try refuseRerun(portal)
+            if let arrow = format.arrow { return try await copyOut(portal, arrow, columns) }
             try await copyOut(portal, format, columns)
         case .copyIn(let format, let columns):
             try refuseRerun(portal)
@@ -120,6 +121,23 @@ extension PostgresConnection {
         layout.appendTrailer(to: output)
         output.copyDone()
         portal.rowsSent = copying.rowsSent
+        portal.isFinished = true
+        await complete(portal)
+    }
+
+    /// Each of Arrow's messages is one CopyData.
+    private func copyOut(_ portal: Portal<Session>, _ arrow: CopyFormat.Arrow, _ columns: [ResultColumn]) async throws(LeibrixError) {
+        if arrow == .rows { _ = try await begin(portal) }
+        output.copyResponse("H", binary: true, columns: columns.count)
+        output.message("d") { $0.append(bytes: ArrowMessage.schema(columns)) }
+        while let batch = try await currentBatch(portal) {
+            let message = try ArrowMessage.rows(batch, as: columns, context)
+            output.message("d") { $0.append(bytes: message) }
+            (portal.batch, portal.rowsSent) = (nil, portal.rowsSent + batch.rowCount)
+            try await flushIfFull()
+        }
+        output.message("d") { $0.append(bytes: ArrowMessage.end) }
+        output.copyDone()
         portal.isFinished = true
         await complete(portal)
     }

@@ -6,6 +6,8 @@ struct Exchange {
     private var input: [UInt8] = []
     /// Those that wait for the one before.
     private(set) var messages: [ArraySlice<UInt8>] = []
+    /// Of the answer's messages.
+    var writtenBytes = 0
     var hasEnded = false
     var isWorking = false
     var isFinished = false

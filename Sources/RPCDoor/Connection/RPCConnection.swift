@@ -53,6 +53,7 @@ final class RPCConnection {
                 guard isFull else { break }
             } while true
             if session.isOver { return }
+            for (stream, exchange) in exchanges where exchange.isWorking { exchange.call?.clientTook(bytes: exchange.writtenBytes - (session.write(stream, []) ?? 0)) }
             let deadline = exchanges.isEmpty ? socket.loop.nowNanos &+ RPCLimits.idleNanos : UInt64.max
             switch try await socket.read(into: input, max: RPCLimits.readBytes, deadline: deadline, interruptible: true) {
             case .bytes(let count):
@@ -129,7 +130,8 @@ final class RPCConnection {
         case .message(let stream, let message):
             guard exchanges[stream]?.isFinished == false else { return }
             let head = [0] + (0..<4).map { UInt8(truncatingIfNeeded: message.count >> (24 - $0 * 8)) }
-            guard let waiting = session.write(stream, head + message), waiting > RPCLimits.waitingBytesMax else { return }
+            exchanges[stream]?.writtenBytes += message.count
+            guard let waiting = session.write(stream, head + message), waiting - message.count > RPCLimits.waitingBytesMax else { return }
             finish(stream, LeibrixError(.limitExceeded, "\(waiting) bytes wait for a client that does not take them"))
         case .done(let stream, let error):
             guard exchanges[stream]?.isFinished == false else { return }

@@ -6,6 +6,8 @@ enum RPCLimits {
     static let requestBytesMax = 4 << 20
     /// Bytes of answers that a call may have waiting for its client.
     static let waitingBytesMax = 64 << 20
+    /// How far bulk data may be ahead of its client.
+    static let aheadBytes = 2 << 20
     static let readBytes = 64 << 10
     /// Calls of all clients that are answered at a time, and those that go on until their client ends them.
     static let threads = 16

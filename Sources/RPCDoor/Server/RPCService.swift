@@ -22,6 +22,9 @@ public final class RPCCall: Sendable {
 
     private struct State {
         var isOver = false
+        /// Of messages that were sent, and of those that the client has taken.
+        var sentBytes = 0
+        var takenBytes = 0
         var ended: (@Sendable () -> Void)?
     }
 
@@ -37,9 +40,31 @@ public final class RPCCall: Sendable {
     public var isOver: Bool { state.withLock { $0.isOver } }
 
     /// Throws `cancelled` once the call is over.
-    public func send(_ message: JSON) throws(LeibrixError) {
+    public func send(_ message: JSON) throws(LeibrixError) { try send(encoded: ProtoSchema.own.encode(message, as: output)) }
+
+    /// A message of byte fields by their numbers, for bulk data: it waits while the client is behind.
+    public func send(fields: KeyValuePairs<Int, ArraySlice<UInt8>>) throws(LeibrixError) {
+        let deadline = Clock.system.monotonicNanos() + RPCLimits.idleNanos
+        while state.withLock({ $0.sentBytes - $0.takenBytes > RPCLimits.aheadBytes }), pause(milliseconds: 1_000) {
+            guard Clock.system.monotonicNanos() < deadline else { throw LeibrixError(.idleTimeout, "the client takes no more of its answer", hint: "Call again.") }
+        }
+        var writer = WireWriter()
+        for (number, bytes) in fields { writer.bytes(number, bytes) }
+        try send(encoded: writer.bytes)
+    }
+
+    private func send(encoded message: [UInt8]) throws(LeibrixError) {
         guard !isOver else { throw LeibrixError(.cancelled, "the client has ended the call") }
-        outbox.put(.message(stream, ProtoSchema.own.encode(message, as: output)))
+        state.withLock { $0.sentBytes += message.count }
+        outbox.put(.message(stream, message))
+    }
+
+    func clientTook(bytes: Int) {
+        let wasBehind = state.withLock { state in
+            defer { state.takenBytes = bytes }
+            return state.sentBytes - state.takenBytes > RPCLimits.aheadBytes
+        }
+        if wasBehind { bell.ring() }
     }
 
     /// Waits so long, or until the call is over. Whether it goes on.
@@ -57,7 +82,8 @@ public final class RPCCall: Sendable {
         if isOver { body?() }
     }
 
-    func end() {
+    /// Has whoever answers the call stop, as when its client has left.
+    public func end() {
         let ended = state.withLock { state in
             state.isOver = true
             defer { state.ended = nil }

@@ -10,7 +10,7 @@ extension Engine {
             do throws(LeibrixError) {
                 let stream = try self.open(request, lease, control)
                 let group = try stream.fetchGroup(control)
-                return Started(stream: stream, batches: group.batches, isFinished: group.isFinished)
+                return Started(stream: stream, batches: group.batches, isFinished: group.isFinished, isOfSource: true)
             } catch { throw request.text.located(error) }
         }
     }

@@ -27,6 +27,7 @@ final class Engine: Sendable {
         let stream: EngineStream
         let batches: [Batch]
         let isFinished: Bool
+        var isOfSource = false
     }
 
     /// Starts a query and fetches its first rows. `held` is the executor of a transaction that keeps one.

@@ -56,7 +56,9 @@ extension CopyFormat {
         var hasEscape = false
         for option in options {
             switch option.name.name {
-            case "format": break
+            case "format":
+                arrow = Arrow(rawValue: try Self.text(option).lowercased())
+                if isInput, arrow != nil { throw Self.invalid(option, "COPY FROM reads text, csv or binary.") }
             case "delimiter": delimiter = try Self.byte(option)
             case "null": null = try Self.text(option)
             case "header" where isInput && option.value == .word("match"):
@@ -91,8 +93,8 @@ extension CopyFormat {
         switch try text(option).lowercased() {
         case "text": return .text
         case "csv": return .csv
-        case "binary": return .binary
-        default: throw invalid(option, "Use text, csv or binary.")
+        case "binary", "arrow", "arrow_schema": return .binary
+        default: throw invalid(option, "Use text, csv, binary or arrow.")
         }
     }
 

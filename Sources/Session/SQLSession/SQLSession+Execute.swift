@@ -158,12 +158,10 @@ extension SQLSession {
         do throws(LeibrixError) {
             let isCounted = try await enterTenant(control)
             defer { if isCounted { server.tenants.leave(user.tenant) } }
-            let isSource = asksSource(plan)
-            if isSource { record?.update { $0.route = "source" } }
             let started = try await takingLocks(control) { () async throws(LeibrixError) in
-                isSource ? try await startOnSource(plan, request, control) : try await start(request, control)
+                try await startOnRoute(plan, request, control) { route in record?.update { $0.route = route } }
             }
-            if !isSource { lastExecutor = started.stream.executorNumber }
+            if !started.isOfSource { lastExecutor = started.stream.executorNumber }
             // A cursor's time is that of each FETCH, not of its life.
             if isCursor { deadline.map(server.deadlines.disarm) }
             let notices = calls.withLock { calls in
@@ -172,7 +170,7 @@ extension SQLSession {
             }
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
-            if let key, started.isFinished { keep(key, plan, started) }
+            if let key, started.isFinished, !started.isOfSource { keep(key, plan, started) }
             let execution = SQLExecution(
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
                 rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices,

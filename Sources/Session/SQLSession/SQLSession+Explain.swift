@@ -13,11 +13,7 @@ extension SQLSession {
     func report(
         _ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement, isInner: Bool = false
     ) async throws(LeibrixError) -> ExplainReport {
-        let execution = try await query(plan, parameters, tag: .fixed("EXPLAIN"), isInner: isInner)
-        var text = ""
-        while let batch = try await execution.next() {
-            for row in 0..<batch.rowCount { text += batch.columns.last?.value(at: row).text ?? "" }
-        }
+        let text = try await planText(plan, parameters, isInner: isInner)
         guard let json = try? JSON.parse(text) else {
             // Deeper than is read: as the engine has it.
             return ExplainReport(roots: [PlanNode(name: "Engine Plan", details: [.init("Plan", text)])], options: options)
@@ -35,12 +31,32 @@ extension SQLSession {
         let key = resultKey(text, parameters, profile)
         let isCached = plan.description.isCacheable && !transaction.holdsSnapshot && server.results.contains(key)
         let isSource = asksSource(plan)
+        let stages = isSource || !hasStages(plan) ? [] : try await stages(plan, parameters)
         let report = RouteReport(
-            route: isSource ? "source" : isCached ? "cache" : "local", relations: isSource ? plan.sourceNames : plan.description.relations, version: server.relationVersion,
+            route: isSource ? "source" : isCached ? "cache" : stages.isEmpty ? "local" : "stages", stages: stages,
+            relations: isSource ? plan.sourceNames : plan.description.relations, version: server.relationVersion,
             epochs: isSource ? [] : try await readyEpochs(plan.description.relations, text.sql),
             isCacheable: !isSource && plan.description.isCacheable && !transaction.holdsSnapshot, isHeld: transaction.holdsSnapshot)
         return SQLExecution(
             columns: RouteReport.columns, batches: [Batch.rows(report.rows, RouteReport.fields)], tag: .fixed("EXPLAIN"))
+    }
+
+    /// What each stage does at the shards and why it ends there; those that feed others first.
+    private func stages(_ plan: EnginePlan, _ parameters: [Value]) async throws(LeibrixError) -> [String] {
+        var description = plan.description
+        description.columns = RouteReport.fields
+        let explained = EnginePlan(parsed: plan.parsed, rewritten: plan.rewritten, prefix: "EXPLAIN (FORMAT json) ", suffix: "", description: description, tag: plan.tag)
+        func stages(_ node: JSON) -> [String] { (node.array ?? node["children"]?.array ?? []).flatMap(stages) + [node["extra_info"]?["Stage"]?.string].compactMap { $0 } }
+        return stages(try JSON.parse(try await planText(explained, parameters, isInner: true)))
+    }
+
+    private func planText(_ plan: EnginePlan, _ parameters: [Value], isInner: Bool) async throws(LeibrixError) -> String {
+        let execution = try await query(plan, parameters, tag: .fixed("EXPLAIN"), isInner: isInner)
+        var text = ""
+        while let batch = try await execution.next() {
+            for row in 0..<batch.rowCount { text += batch.columns.last?.value(at: row).text ?? "" }
+        }
+        return text
     }
 
     /// "lineitem: 3 of 84 epochs, 221446 rows" for each dataset among the relations: those that WHERE leaves, as far as it tells.
@@ -97,6 +113,7 @@ struct RouteReport {
     static let columns = fields.map { ResultColumn($0.name, $0.type) }
 
     let route: String
+    let stages: [String]
     let relations: [String]
     let version: UInt64
     let epochs: [String]
@@ -110,12 +127,14 @@ struct RouteReport {
             ("snapshot", route == "source" ? "the sources' current ones" : isHeld ? "the transaction's own" : "publication \(version)"),
             ("result kept", isCacheable ? "if it is small" : "no: it reads system state, or changes by itself"),
         ]
-        return rows.map { [.string($0.0), .string($0.1)] }
+        let numbered = stages.enumerated().map { ("stage \($0 + 1)", $1) }
+        return (rows + numbered).map { [.string($0.0), .string($0.1)] }
     }
 
     private var why: String {
         switch route {
         case "cache": "the same statement was answered over the same publication of relations"
+        case "stages": "a dataset it names is sharded: the workers of its shards run the stages below, this one the rest"
         case "source": "a dataset it names is not READY and has fallback = true: all it names are read from their sources"
         default:
             relations.isEmpty ? "it names no relation: the engine computes it" : "every relation it names is resident here"

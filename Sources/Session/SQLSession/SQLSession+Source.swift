@@ -1,4 +1,4 @@
-// The route "source": a statement that names a dataset which is not READY, and has fallback = true, is run where the source
+// The route "source": a statement that names a dataset which is not READY or whose shards are out of reach, and has fallback = true, is run where the source
 // can be read. All datasets it names are then read from their sources, so that no answer mixes epochs and source.
 //
 // The instance that reads sources reaches files and networks. A client's text gets there only after its syntax tree was
@@ -19,13 +19,7 @@ extension SQLSession {
         guard error.code == .undefinedRelation, let datasets = server.datasets else { return nil }
         // The very text that would run there, not the client's: nothing may stand between what is checked and what is run.
         let text = describer.rewritten.assemble(session: describer.session).sql
-        let profile = profile
-        let names = Set(datasets.datasetNames)
-        let reads = try await tracked { (control) async throws(LeibrixError) in
-            try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in
-                SourceReads.read(text, names, executor.connection)
-            }
-        }
+        let reads = try await tracked { (control) async throws(LeibrixError) in try await self.reads(of: text, datasets, control) }
         guard let reads, let missing = reads.datasets.first(where: { datasets.notReady($0) != nil }) else { return nil }
         try check(reads, missing, datasets, at: error.position)
         let wanted = reads.datasets.sorted()
@@ -34,6 +28,11 @@ extension SQLSession {
             return try await server.engine.describe(describer, sourceProfile, on: lease, control)
         }
         return (description, wanted)
+    }
+
+    private func reads(of text: String, _ datasets: any DatasetAdministration, _ control: StatementControl) async throws(LeibrixError) -> SourceReads? {
+        let names = Set(datasets.datasetNames)
+        return try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in SourceReads.read(text, names, executor.connection) }
     }
 
     private func check(
@@ -58,12 +57,32 @@ extension SQLSession {
         return plan.sourceNames.contains { datasets.notReady($0) != nil }
     }
 
-    func startOnSource(
-        _ plan: EnginePlan, _ request: EngineRequest, _ control: StatementControl
+    func hasStages(_ plan: EnginePlan) -> Bool { plan.description.relations.contains { server.datasets?.isSharded(Describer.lastName($0)) == true } }
+
+    /// Starts a query where it can be answered. `routed` hears of every route but the local one.
+    func startOnRoute(
+        _ plan: EnginePlan, _ request: EngineRequest, _ control: StatementControl, routed: (String) -> Void
+    ) async throws(LeibrixError) -> Engine.Started {
+        var names = plan.sourceNames
+        if !asksSource(plan) {
+            if hasStages(plan) { routed("stages") }
+            do throws(LeibrixError) { return try await start(request, control) } catch  where error.code == .outOfReach && !transaction.holdsSnapshot {
+                guard let datasets = server.datasets, let reads = try await reads(of: request.text.sql, datasets, control), reads.others.isEmpty,
+                    reads.datasets.allSatisfy(datasets.hasFallback)
+                else { throw error }
+                names = reads.datasets.sorted()
+            }
+        }
+        routed("source")
+        return try await startOnSource(names, plan, request, control)
+    }
+
+    private func startOnSource(
+        _ names: [String], _ plan: EnginePlan, _ request: EngineRequest, _ control: StatementControl
     ) async throws(LeibrixError) -> Engine.Started {
         guard let datasets = server.datasets else { throw LeibrixError(.internal, "there are no datasets") }
         if transaction.holdsSnapshot {
-            throw datasets.notReady(plan.sourceNames.first { datasets.notReady($0) != nil } ?? "")
+            throw datasets.notReady(names.first { datasets.notReady($0) != nil } ?? "")
                 ?? LeibrixError(.notReady, "a dataset is not READY", hint: "Run the statement again.")
         }
         transaction.hasRead = true
@@ -71,7 +90,7 @@ extension SQLSession {
         var request = request
         request.profile = sourceProfile
         request.isRepeatable = plan.description.isCacheable
-        return try await server.engine.start(request, on: try await openSource(plan.sourceNames, datasets), control)
+        return try await server.engine.start(request, on: try await openSource(names, datasets), control)
     }
 
     private func openSource(_ names: [String], _ datasets: any DatasetAdministration) async throws(LeibrixError) -> SourceLease {

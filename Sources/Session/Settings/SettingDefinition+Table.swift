@@ -37,7 +37,9 @@ extension SettingDefinition {
         .init("lock_timeout", .integer(0...longest, unit: "ms"), "0", "Statements", "Ends a statement that waits longer for another transaction; 0 is never."),
         .init("idle_in_transaction_session_timeout", .integer(0...longest, unit: "ms"), "0", "Statements", "Ends a session idle inside a transaction."),
         .init("idle_session_timeout", .integer(0...longest, unit: "ms"), "0", "Statements", "Ends an idle session."),
-        .init("synchronous_commit", .choice(["on", "off", "local", "remote_write", "remote_apply"]), "on", "Transactions", "Whether a commit waits until it is durable: off does not."),
+        .init(
+            "synchronous_commit", .choice(["on", "off", "local", "remote", "remote_write", "remote_apply"]), "on", "Transactions",
+            "Whether a commit waits until it is durable: off does not."),
         .init("jit", .choice(["off"]), "off", "Statements", "Plans are vectorised, not compiled."),
         .init("synchronize_seqscans", .choice(["on", "off"]), "on", "Statements", "Scans give rows in no order that is promised."),
         .init("check_function_bodies", .boolean, "on", "Statements", "There are no functions to define."),

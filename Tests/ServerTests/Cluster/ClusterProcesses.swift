@@ -34,11 +34,12 @@ final class ClusterProcesses {
         workers = try (1...count).map { number in
             try ServerProcess(
                 dataDirectory: path + "/w\(number)",
-                arguments: store + ["--cluster-name", "w\(number)", "--cluster-lease", "3s", "--threads", "2", "--memory", "512MB", "--dataset-memory", "512MB"],
+                arguments: store + ["--cluster-name", "w\(number)", "--cluster-lease", "3s", "--threads", "2", "--memory", "512MB", "--dataset-memory", "512MB"]
+                    + ["--cluster-exchange", "16MB"],
                 role: "worker")
         }
         gateways = try (0..<gatewayCount).map { number in
-            try ServerProcess(dataDirectory: path + "/g\(number)", arguments: store + ["--cluster-wait", wait], role: "gateway")
+            try ServerProcess(dataDirectory: path + "/g\(number)", arguments: store + ["--cluster-wait", wait, "--flight", "127.0.0.1:0"], role: "gateway")
         }
     }
 

@@ -11,6 +11,15 @@ import Testing
         #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)\n\(server.logTail())")
     }
 
+    /// Of a server or gateway that has the fixture lake's datasets.
+    static func expectFlight(_ server: ServerProcess, _ lake: FixtureLake) throws {
+        let arguments = ["-B", "\(ClientTests.folder)/flight_client.py", "\(server.flightPort)", "\(server.pgPort)", lake.folder, BuiltExecutable.extensions]
+        let result = try CommandResult.run(BuiltExecutable.python("venv-clients"), arguments)
+        #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)")
+    }
+
+    @Test func aServerAnswersByFlight() throws { try Self.expectFlight(SharedServer.get().server, SharedServer.get().lake) }
+
     @Test func aServerIsManaged() throws {
         let folder = TemporaryFolder("rpc")
         let server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--rpc", "127.0.0.1:0"])

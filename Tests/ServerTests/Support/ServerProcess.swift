@@ -12,6 +12,7 @@ final class ServerProcess: @unchecked Sendable {
     private(set) var pgPort = 0
     private(set) var httpPort = 0
     private(set) var rpcPort = 0
+    private(set) var flightPort = 0
     private let role: String
     private var process = Process()
     private let log: String
@@ -66,6 +67,7 @@ final class ServerProcess: @unchecked Sendable {
             if plain.hasPrefix("pg") || plain.hasPrefix("postgres") { pgPort = port }
             if plain.hasPrefix("http") { httpPort = port }
             if plain.hasPrefix("rpc") { rpcPort = port }
+            if plain.hasPrefix("flight") { flightPort = port }
         }
         guard pgPort > 0 || role == "master" else { throw HarnessError("no pg port in the ready file:\n\(text)") }
     }

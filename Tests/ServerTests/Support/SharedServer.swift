@@ -15,7 +15,7 @@ struct SharedServer: Sendable {
         let lakeFolder = folder.path + "/lake"
         try FileManager.default.createDirectory(atPath: lakeFolder, withIntermediateDirectories: true)
         lake = try FixtureLake(folder: lakeFolder)
-        server = try ServerProcess(dataDirectory: folder.path + "/data")
+        server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--flight", "127.0.0.1:0"])
         let connection = try server.connect()
         try Datasets.createCatalog(connection, name: "lake", folder: lakeFolder)
         for (name, options) in FixtureLake.datasets { _ = try connection.query("CREATE DATASET \(name) FROM lake.\(name)\(options)") }

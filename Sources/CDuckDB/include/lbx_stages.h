@@ -1,0 +1,60 @@
+// Statements over relations whose rows are on other workers. The instance that plans cuts stages out of its plan, has each run at every shard, and
+// goes on with what they answer. Requests and answers are bytes that only this shim reads, at the same version of DuckDB.
+#pragma once
+#include "lbx_scan.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// Makes a snapshot of facts stand for `count` shards, cut by column `key`. `version` is handed to who dispatches. Before the snapshot is published.
+void lbx_snapshot_set_shards(lbx_snapshot *snapshot, uint32_t count, uint32_t key, const char *version);
+// An estimate; 0 where there is none.
+uint64_t lbx_snapshot_distinct(const lbx_snapshot *snapshot, uint32_t column);
+
+// The answers of all shards to one stage. Any thread.
+typedef struct lbx_gather lbx_gather;
+
+typedef struct lbx_stage_request {
+	const uint8_t *bytes;
+	size_t size;
+	uint32_t shards;
+	const char *const *versions; // of the relations that it reads
+	size_t version_count;
+} lbx_stage_request;
+
+typedef struct lbx_dispatcher {
+	void *context;
+	// Must not wait. Takes over `gather`, and finishes it.
+	void (*dispatch)(void *context, const lbx_stage_request *request, lbx_gather *gather);
+	void (*release)(void *context);
+	uint64_t exchange_bytes_max; // of a stage's request, and of its answers together
+} lbx_dispatcher;
+
+// Once an instance.
+void lbx_stages_install(duckdb_connection connection, const lbx_dispatcher *dispatcher);
+
+// False when the statement wants no more.
+bool lbx_gather_add(lbx_gather *gather, uint32_t shard, const uint8_t *bytes, size_t size);
+// Forgets what a shard has answered, before another copy is asked.
+void lbx_gather_reset(lbx_gather *gather, uint32_t shard);
+// Has the waiting statement look whether it was interrupted. False when it wants no more.
+bool lbx_gather_poll(lbx_gather *gather);
+// Every shard has answered to its end, or `error` ends the statement. The first call counts.
+void lbx_gather_finish(lbx_gather *gather, const char *error);
+void lbx_gather_release(lbx_gather *gather);
+
+// A stage at one shard, on a connection that is used for nothing else. One thread at a time.
+typedef struct lbx_stage lbx_stage;
+
+lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog);
+// The rows that a relation's name stands for.
+void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot);
+// Both return NULL, or a malloc'ed error. The bytes of `next` are valid until the next call; there are none at the end.
+char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size);
+char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size);
+void lbx_stage_release(lbx_stage *stage);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,135 @@
+// A stage at a shard: the plan is read, its scans find the shard's rows, its inputs those that came with it. It is not optimised again, but for the
+// filters that joins give to scans, which a plan does not carry.
+#include "stages.hpp"
+
+#include "duckdb/execution/operator/scan/physical_column_data_scan.hpp"
+#include "duckdb/execution/physical_plan_generator.hpp"
+#include "duckdb/main/client_config.hpp"
+#include "duckdb/optimizer/join_filter_pushdown_optimizer.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
+#include "duckdb/parser/statement/logical_plan_statement.hpp"
+#include "duckdb/planner/binder.hpp"
+
+struct lbx_stage {
+	duckdb::Connection &connection;
+	lbx::RelationCatalog &catalog;
+	lbx::unique_ptr<duckdb::QueryResult> result;
+	duckdb::MemoryStream piece;
+};
+
+namespace lbx {
+
+using namespace duckdb;
+
+namespace {
+
+constexpr idx_t PIECE_BYTES = 512 << 10;
+
+class LogicalInput final : public StandIn {
+public:
+	LogicalInput(LogicalOperator &empty, ClientContext &context, MemoryStream &stream)
+	    : StandIn(empty), rows(make_uniq<ColumnDataCollection>(BufferManager::GetBufferManager(context), empty.types)) {
+		for (DataChunk chunk; ReadChunk(stream, chunk);) {
+			rows->Append(chunk);
+		}
+		SetEstimatedCardinality(rows->Count());
+	}
+	PhysicalOperator &CreatePlan(ClientContext &, PhysicalPlanGenerator &planner) override {
+		return planner.Make<PhysicalColumnDataScan>(types, PhysicalOperatorType::COLUMN_DATA_SCAN, estimated_cardinality, std::move(rows));
+	}
+
+private:
+	unique_ptr<ColumnDataCollection> rows;
+};
+
+void Complete(Plan &plan, ClientContext &context, MemoryStream &stream) {
+	for (auto &child : plan->children) {
+		Complete(child, context, stream);
+	}
+	if (plan->type == LogicalOperatorType::LOGICAL_EMPTY_RESULT) {
+		plan = make_uniq<LogicalInput>(*plan, context, stream);
+	} else if (plan->type == LogicalOperatorType::LOGICAL_GET) {
+		auto &get = plan->Cast<LogicalGet>();
+		auto &scan = get.bind_data->Cast<ScanBindData>();
+		if (scan.Hold()->types != get.returned_types) {
+			throw InvalidInputException("LBX-5004: this shard of \"%s\" has other columns than the stage reads", scan.name);
+		}
+	}
+}
+
+Plan ReadPlan(ClientContext &context, MemoryStream &stream) {
+	auto plan = ReadObject<LogicalOperator>(stream, context);
+	Complete(plan, context, stream);
+	if (plan->type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+		ExportStates(plan->Cast<LogicalAggregate>());
+	}
+	auto binder = Binder::CreateBinder(context);
+	Optimizer optimizer(*binder, context);
+	JoinFilterPushdownOptimizer(optimizer).VisitOperator(*plan);
+	plan->ResolveOperatorTypes();
+	return plan;
+}
+
+char *Guarded(lbx_stage &stage, const std::function<void()> &body) {
+	try {
+		body();
+		return stage.result && stage.result->HasError() ? CopyMessage(stage.result->GetError()) : nullptr;
+	} catch (const std::exception &failure) {
+		ErrorData error(failure);
+		error.ConvertErrorToJSON();
+		return CopyMessage(error.Message());
+	}
+}
+
+} // namespace
+} // namespace lbx
+
+using namespace lbx;
+
+lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog) {
+	return new lbx_stage {*reinterpret_cast<Connection *>(connection), *catalog->catalog, nullptr, MemoryStream(Allocator::DefaultAllocator())};
+}
+
+void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot) {
+	auto shards = stage->connection.context->registered_state->GetOrCreate<StageShards>(StageShards::KEY);
+	shards->entries[name] = stage->catalog.Unpublished(name, snapshot->snapshot);
+}
+
+char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size) {
+	return Guarded(*stage, [&] {
+		auto &context = *stage->connection.context;
+		MemoryStream stream(const_cast<uint8_t *>(request), size);
+		ApplySettings(stream, stage->connection);
+		ClientConfig::GetConfig(context).enable_optimizer = false;
+		Plan plan;
+		context.RunFunctionInTransaction([&] { plan = ReadPlan(context, stream); });
+		stage->result = context.Query(make_uniq<LogicalPlanStatement>(std::move(plan)), QueryResultOutputType::ALLOW_STREAMING);
+	});
+}
+
+char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size) {
+	*size = 0;
+	return !stage->result ? nullptr : Guarded(*stage, [&] {
+		stage->piece.Rewind();
+		while (stage->result && stage->piece.GetPosition() < PIECE_BYTES) {
+			auto chunk = stage->result->Fetch();
+			if (stage->result->HasError()) {
+				return;
+			}
+			if (chunk && chunk->size() > 0) {
+				WriteChunk(stage->piece, *chunk);
+			} else {
+				stage->result = nullptr;
+			}
+		}
+		EndRows(stage->piece);
+		auto budget = stage->result ? nullptr : ScanBudget::Of(*stage->connection.context);
+		stage->piece.Write<uint64_t>(budget ? budget->Spent() : 0);
+		*bytes = stage->piece.GetData();
+		*size = stage->piece.GetPosition();
+	});
+}
+
+void lbx_stage_release(lbx_stage *stage) {
+	delete stage;
+}

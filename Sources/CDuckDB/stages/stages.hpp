@@ -1,0 +1,93 @@
+// What the parts of stages share. Every item below is one object of DuckDB's binary serialisation.
+//
+//   request   settings; plan; for each input of the plan, in the order of a walk from its root: rows
+//   answer    pieces, each: rows, then u64 rows that were scanned for them
+//   rows      u8 1 and a chunk, any number of times; u8 0
+//
+// In a plan an input stands as an empty result, the one operator that is serialised with any bindings.
+#pragma once
+#include "../scan.hpp"
+#include "lbx_stages.h"
+
+#include "duckdb/common/serializer/binary_deserializer.hpp"
+#include "duckdb/common/serializer/binary_serializer.hpp"
+#include "duckdb/common/serializer/memory_stream.hpp"
+#include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/operator/list.hpp"
+#include "duckdb/planner/operator/logical_extension_operator.hpp"
+
+namespace lbx {
+
+using Plan = unique_ptr<duckdb::LogicalOperator>;
+
+struct Dispatcher final : public duckdb::OptimizerExtensionInfo {
+	explicit Dispatcher(const lbx_dispatcher &calls) : calls(calls) {}
+	~Dispatcher() override {
+		calls.release(calls.context);
+	}
+
+	const lbx_dispatcher calls;
+};
+
+// What every shard is asked, but for the inputs' rows.
+struct Stage {
+	const Dispatcher *dispatcher;
+	idx_t shards;
+	vector<string> versions;
+	string plan;
+	// For EXPLAIN.
+	vector<string> steps;
+	string reason;
+};
+
+// An operator of ours in the place of another, with that one's columns.
+class StandIn : public duckdb::LogicalExtensionOperator {
+public:
+	explicit StandIn(duckdb::LogicalOperator &other) : bindings(other.GetColumnBindings()) {
+		other.ResolveOperatorTypes();
+		own_types = other.types;
+	}
+	vector<duckdb::ColumnBinding> GetColumnBindings() override {
+		return bindings;
+	}
+
+protected:
+	void ResolveTypes() override {
+		types = own_types;
+	}
+
+private:
+	vector<duckdb::ColumnBinding> bindings;
+	vector<LogicalType> own_types;
+};
+
+// gather.cpp: what stands for `fragment` in the plan. Its children are to be the inputs.
+Plan MakeGather(duckdb::LogicalOperator &fragment, Stage stage);
+
+// partials.cpp. The first puts an aggregate for each shard below this one, which then merges. Where that cannot be, it changes nothing and names the function.
+string SplitAggregate(ClientContext &context, duckdb::Binder &binder, duckdb::LogicalAggregate &aggregate);
+void ExportStates(duckdb::LogicalAggregate &partial);
+
+// wire.cpp
+template <class T>
+void WriteObject(duckdb::MemoryStream &stream, const T &object) {
+	duckdb::SerializationOptions options;
+	options.serialization_compatibility = duckdb::SerializationCompatibility::Latest();
+	duckdb::BinarySerializer::Serialize(object, stream, options);
+}
+template <class T>
+unique_ptr<T> ReadObject(duckdb::MemoryStream &stream, ClientContext &context) {
+	duckdb::bound_parameter_map_t parameters;
+	return duckdb::BinaryDeserializer::Deserialize<T>(stream, context, parameters);
+}
+void WriteChunk(duckdb::MemoryStream &stream, DataChunk &chunk);
+void EndRows(duckdb::MemoryStream &stream);
+// False at the end of the rows.
+bool ReadChunk(duckdb::MemoryStream &stream, DataChunk &chunk);
+void WriteSettings(duckdb::MemoryStream &stream, ClientContext &context);
+void ApplySettings(duckdb::MemoryStream &stream, duckdb::Connection &connection);
+// The expression as a shard will have it; null where it would not mean the same there.
+unique_ptr<duckdb::Expression> Shipped(ClientContext &context, const duckdb::Expression &expression);
+
+} // namespace lbx

@@ -1,0 +1,70 @@
+// A worker's part in sharded datasets: the shards that it holds are read by stages and published nowhere; the dataset itself is published, without rows.
+public import Base
+public import Catalog
+internal import Columnar
+public import DuckDBKit
+internal import Platform
+
+extension DatasetEngine {
+    public func record(_ key: TenantName) -> DatasetRecord? { state.withLock { $0.datasets[key]?.record } }
+
+    /// Each with the mark that is published here.
+    public var shardedDatasets: [(record: DatasetRecord, mark: String?)] {
+        state.withLock { $0.datasets.values.filter(\.spec.isSharded).map { ($0.record, $0.published == nil ? nil : $0.record.sourceMark) } }
+    }
+
+    /// A shard's rows at one state of the source. Throws `notReady`.
+    public func shard(_ key: TenantName, createdMicros: Int64, mark: String) throws(LeibrixError) -> RelationSnapshot {
+        let found = state.withLock { state -> RelationSnapshot? in
+            guard let shard = state.datasets[key], shard.record.createdMicros == createdMicros else { return nil }
+            return shard.record.sourceMark == mark ? shard.published : shard.earlier.last { $0.mark == mark }?.snapshot
+        }
+        guard let found else { throw LeibrixError(.notReady, "it does not hold \"\(key.name)\" at the statement's snapshot", hint: "Run the statement again.") }
+        return found
+    }
+
+    /// Why a dataset's last refresh failed.
+    public func failure(of key: TenantName) -> LeibrixError? { state.withLock { $0.datasets[key]?.failure } }
+
+    /// Shows a shard's failure as its dataset's.
+    public func setFailure(_ error: LeibrixError?, ofSharded key: TenantName) { state.withLock { $0.datasets[key]?.failure = error } }
+
+    /// Has statements read a sharded dataset at another state of its source.
+    public func publish(sharded record: DatasetRecord, mark: String, epochs: [EpochRecord], _ snapshot: RelationSnapshot) {
+        let key = record.spec.key
+        var old: DatasetState?
+        publishing.withLock { _ in
+            let executors = state.withLock { state -> [EngineState.Executor] in
+                guard var dataset = state.datasets[key], dataset.record.createdMicros == record.createdMicros else { return [] }
+                (dataset.published, dataset.shardedEpochs, dataset.failure) = (snapshot, epochs, nil)
+                (dataset.record.columns, dataset.record.sourceMark) = (record.columns, mark)
+                dataset.record.snapshotID = epochs.max { $0.createdMicros < $1.createdMicros }?.snapshotID
+                old = state.datasets.updateValue(dataset, forKey: key)
+                return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
+            }
+            for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }
+        }
+        withExtendedLifetime(old) {}
+    }
+
+    func requireWhole(_ key: TenantName) throws(LeibrixError) -> DatasetSpec {
+        let spec = try requireDataset(key).spec
+        guard let whole = spec.wholeKey else { return spec }
+        throw LeibrixError(.undefinedDataset, "\"\(key.name)\" is a shard", hint: "Name its dataset, \"\(whole.name)\".")
+    }
+
+    /// Keeps the state that the cluster reads, and for a while the one it read before.
+    func releaseEarlierShards() {
+        let now = steadyMS
+        for spec in state.withLock({ $0.datasets.values.filter { !$0.earlier.isEmpty }.map(\.spec) }) {
+            let served = configuration.loads(spec.key) ? spec.wholeKey.flatMap(configuration.readyMark) : nil
+            let before = state.withLock { state in
+                var earlier = state.datasets[spec.key]?.earlier ?? []
+                if let place = earlier.lastIndex(where: { $0.mark == served }) { earlier[place].untilMS = now + DatasetLimits.shardGraceMS }
+                state.datasets[spec.key]?.earlier = earlier.filter { $0.untilMS > now }.sorted { $0.untilMS < $1.untilMS }.suffix(2)
+                return earlier
+            }
+            withExtendedLifetime(before) {}
+        }
+    }
+}

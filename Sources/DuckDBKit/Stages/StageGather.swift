@@ -1,0 +1,61 @@
+// The side of stages that asks: lbx_stages.h's dispatcher and gather.
+public import Base
+internal import CDuckDB
+
+/// A stage that a statement waits for. Any thread.
+@safe
+public final class StageGather: @unchecked Sendable {
+    /// For a `StageRun` at each shard.
+    public let request: [UInt8]
+    public let shards: Int
+    /// The `RelationShards.version` of each relation that it reads.
+    public let versions: Set<String>
+    private let handle: OpaquePointer?
+
+    fileprivate init(_ stage: lbx_stage_request, taking handle: OpaquePointer?) {
+        request = unsafe Array(UnsafeBufferPointer(start: stage.bytes, count: stage.size))
+        shards = unsafe Int(stage.shards)
+        versions = unsafe Set((0..<stage.version_count).map { unsafe String(cString: stage.versions[$0]!) })
+        unsafe self.handle = unsafe handle
+    }
+
+    deinit { unsafe lbx_gather_release(handle) }
+
+    /// The next piece of a shard's answer. False when the statement wants no more.
+    public func add(_ piece: ArraySlice<UInt8>, shard: Int) -> Bool {
+        unsafe piece.withUnsafeBufferPointer { unsafe lbx_gather_add(handle, UInt32(shard), $0.baseAddress, $0.count) }
+    }
+
+    /// Forgets a shard's pieces, before another copy is asked.
+    public func reset(shard: Int) { unsafe lbx_gather_reset(handle, UInt32(shard)) }
+
+    /// A waiting statement notices an interrupt only by this. False when it wants no more.
+    public func poll() -> Bool { unsafe lbx_gather_poll(handle) }
+
+    /// All shards have answered, or the statement is to fail. The first call counts.
+    public func finish(_ error: LeibrixError? = nil) {
+        guard let error else { return unsafe lbx_gather_finish(handle, nil) }
+        unsafe lbx_gather_finish(handle, "\(error.code.rawValue)/\(error.sqlState)" + error.codedText.dropFirst(error.code.rawValue.count))
+    }
+}
+
+private final class StageDispatcher: Sendable {
+    let dispatch: @Sendable (StageGather) -> Void
+
+    init(_ dispatch: @escaping @Sendable (StageGather) -> Void) { self.dispatch = dispatch }
+}
+
+extension Connection {
+    /// Has the instance plan what reads sharded relations as stages. `dispatch` must not wait, and must see each stage finished. A stage may send
+    /// `exchangeBytesMax`, and receive as much. Once an instance.
+    public func installStages(exchangeBytesMax: Int, dispatch: @escaping @Sendable (StageGather) -> Void) {
+        var calls = unsafe lbx_dispatcher()
+        unsafe calls.context = unsafe Unmanaged.passRetained(StageDispatcher(dispatch)).toOpaque()
+        unsafe calls.dispatch = { context, request, gather in
+            unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).takeUnretainedValue().dispatch(StageGather(request!.pointee, taking: gather))
+        }
+        unsafe calls.release = { context in unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).release() }
+        unsafe calls.exchange_bytes_max = UInt64(exchangeBytesMax)
+        unsafe lbx_stages_install(handle, &calls)
+    }
+}

@@ -1,0 +1,33 @@
+public import Base
+internal import CDuckDB
+
+/// A stage at one shard. Its calls block and come one at a time, `interrupt` aside; so does letting go of one that has not ended.
+@safe
+public final class StageRun: @unchecked Sendable {
+    private let connection: Connection
+    private let handle: OpaquePointer?
+    /// Until it starts.
+    private var request: [UInt8]?
+
+    /// `shards`: the rows that each relation's name stands for. `catalog` is one of the database's.
+    public init(_ request: [UInt8], over shards: [String: RelationSnapshot], _ database: Database, _ catalog: RelationCatalog) throws(LeibrixError) {
+        self.request = request
+        connection = try database.connect()
+        unsafe handle = unsafe lbx_stage_make(connection.handle, catalog.handle)
+        connection.revive()
+        for (name, snapshot) in shards { unsafe lbx_stage_bind(handle, name, snapshot.handle) }
+    }
+
+    deinit { unsafe lbx_stage_release(handle) }
+
+    public func interrupt() { connection.interrupt() }
+
+    /// The next piece of the answer; nil at its end.
+    public func next() throws(LeibrixError) -> [UInt8]? {
+        if let request = request.take(), let message = unsafe lbx_stage_start(handle, request, request.count) { throw unsafe .taken(message) }
+        var bytes: UnsafePointer<UInt8>?
+        var count = 0
+        if let message = unsafe lbx_stage_next(handle, &bytes, &count) { throw unsafe .taken(message) }
+        return unsafe count == 0 ? nil : Array(UnsafeBufferPointer(start: bytes, count: count))
+    }
+}

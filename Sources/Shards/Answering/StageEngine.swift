@@ -1,0 +1,36 @@
+internal import Base
+internal import DuckDBKit
+internal import Platform
+
+/// Where one tenant's stages run at a worker, which need not have its sessions. A stage never waits for another, so with threads of their own statements
+/// at different workers cannot hold each other up for ever.
+final class StageEngine: Sendable {
+    let configuration: DatabaseConfiguration
+    let pool: BlockingPool
+    private let opened = Lock<(database: Database, catalog: RelationCatalog)?>(nil)
+
+    init(_ configuration: DatabaseConfiguration) {
+        self.configuration = configuration
+        pool = BlockingPool(name: "stage", threads: max(2, (configuration.threads ?? 1) * 2))
+    }
+
+    /// Blocks.
+    func makeRun(_ request: [UInt8], over shards: [String: RelationSnapshot]) throws(LeibrixError) -> StageRun {
+        let (database, catalog) = try open()
+        return try StageRun(request, over: shards, database, catalog)
+    }
+
+    private func open() throws(LeibrixError) -> (database: Database, catalog: RelationCatalog) {
+        if let known = opened.withLock({ $0 }) { return known }
+        let database = try Database(configuration)
+        let connection = try database.connect()
+        try connection.installDialect()
+        let made = (database, try RelationCatalog(attachingTo: connection, name: "lbx"))
+        try connection.execute("SET enable_external_access = false")
+        defer { withExtendedLifetime(made) {} }
+        return opened.withLock { opened in
+            opened = opened ?? made
+            return opened ?? made
+        }
+    }
+}

@@ -1,0 +1,15 @@
+enum ShardLimits {
+    /// How often a statement that waits for shards looks whether it was cancelled, and REFRESH whether all have loaded.
+    static let pollNanos: UInt64 = 50_000_000
+    /// How long a worker that did not answer is asked last.
+    static let shunNanos: UInt64 = 5_000_000_000
+    /// How often shards that differ ask their source again.
+    static let catchUpNanos: UInt64 = 1_000_000_000
+    /// How long REFRESH tries again while shards have no worker, or do not come to one state of the source.
+    static let refreshNanos: UInt64 = 60_000_000_000
+    /// How long a tenant's engine for stages is kept unused.
+    static let idleEngineNanos: UInt64 = 300_000_000_000
+    /// A tenant's stages that may wait for a thread at one worker.
+    static let queuedStagesMax = 1_024
+    static let frameBytesMax = Int(Int32.max)
+}
