@@ -94,7 +94,7 @@ static shared_ptr<RelationEntry> MakeEntry(RelationCatalog &catalog, RelationSch
 
 shared_ptr<RelationEntry> RelationCatalog::Unpublished(const string &name, const shared_ptr<Snapshot> &snapshot) {
 	std::lock_guard<std::mutex> guard(lock);
-	return MakeEntry(*this, SchemaLocked(PUBLIC_SCHEMA), name, Relation {snapshot, nullptr, nullptr, snapshot}, *state->names);
+	return MakeEntry(*this, SchemaLocked(PUBLIC_SCHEMA), name, Relation{snapshot, nullptr, nullptr, snapshot}, *state->names);
 }
 
 // The columns are found out when the view is first used.

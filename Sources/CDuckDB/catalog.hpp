@@ -201,9 +201,7 @@ public:
 	duckdb::virtual_column_map_t GetVirtualColumns() const override;
 	// Whether its columns are called what they are to be called.
 	bool IsNamedBy(const OtherNames &names) const;
-	const Sharding *Shards() const {
-		return relation.columns->sharding.get();
-	}
+	const Sharding *Shards() const { return relation.columns->sharding.get(); }
 
 	const Relation relation;
 };

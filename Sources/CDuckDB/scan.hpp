@@ -58,9 +58,7 @@ public:
 	static shared_ptr<ScanBudget> Of(ClientContext &context);
 	// Counts rows that are about to be read; throws when they pass the bound.
 	void Spend(idx_t rows);
-	idx_t Spent() const {
-		return spent;
-	}
+	idx_t Spent() const { return spent; }
 	void QueryBegin(ClientContext &context) override {
 		spent = 0;
 	}

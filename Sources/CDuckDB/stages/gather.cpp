@@ -70,21 +70,13 @@ public:
 	};
 
 	PhysicalBroadcast(PhysicalPlan &plan, PhysicalOperator &input, const Stage &stage)
-	    : PhysicalOperator(plan, PhysicalOperatorType::EXTENSION, input.types, input.estimated_cardinality), stage(stage) {
+		: PhysicalOperator(plan, PhysicalOperatorType::EXTENSION, input.types, input.estimated_cardinality), stage(stage) {
 		children.push_back(input);
 	}
-	string GetName() const override {
-		return "BROADCAST";
-	}
-	bool IsSink() const override {
-		return true;
-	}
-	bool ParallelSink() const override {
-		return true;
-	}
-	unique_ptr<GlobalSinkState> GetGlobalSinkState(ClientContext &context) const override {
-		return make_uniq<State>(context);
-	}
+	string GetName() const override { return "BROADCAST"; }
+	bool IsSink() const override { return true; }
+	bool ParallelSink() const override { return true; }
+	unique_ptr<GlobalSinkState> GetGlobalSinkState(ClientContext &context) const override { return make_uniq<State>(context); }
 	SinkResultType Sink(ExecutionContext &, DataChunk &chunk, OperatorSinkInput &input) const override {
 		auto &state = input.global_state.Cast<State>();
 		std::lock_guard<std::mutex> guard(state.writing);
@@ -135,22 +127,16 @@ struct GatherState final : public GlobalSourceState {
 class PhysicalGather final : public PhysicalOperator {
 public:
 	PhysicalGather(PhysicalPlan &plan, LogicalOperator &op, Stage stage)
-	    : PhysicalOperator(plan, PhysicalOperatorType::EXTENSION, op.types, op.estimated_cardinality), stage(std::move(stage)) {}
-	string GetName() const override {
-		return "GATHER";
-	}
+		: PhysicalOperator(plan, PhysicalOperatorType::EXTENSION, op.types, op.estimated_cardinality), stage(std::move(stage)) {}
+	string GetName() const override { return "GATHER"; }
 	InsertionOrderPreservingMap<string> ParamsToString() const override {
 		InsertionOrderPreservingMap<string> result;
 		result["Stage"] = StringUtil::Join(stage.steps, ", ") + " at " + std::to_string(stage.shards) + " shards; " + stage.reason;
 		SetEstimatedCardinality(result, estimated_cardinality);
 		return result;
 	}
-	bool IsSource() const override {
-		return true;
-	}
-	vector<const_reference<PhysicalOperator>> GetSources() const override {
-		return {*this};
-	}
+	bool IsSource() const override { return true; }
+	vector<const_reference<PhysicalOperator>> GetSources() const override { return {*this}; }
 	void BuildPipelines(Pipeline &current, MetaPipeline &pipelines) override {
 		pipelines.GetState().SetPipelineSource(current, *this);
 		for (auto &input : children) {
@@ -158,9 +144,7 @@ public:
 			pipelines.CreateChildMetaPipeline(current, input).Build(input.get().children[0]);
 		}
 	}
-	unique_ptr<GlobalSourceState> GetGlobalSourceState(ClientContext &) const override {
-		return make_uniq<GatherState>();
-	}
+	unique_ptr<GlobalSourceState> GetGlobalSourceState(ClientContext &) const override { return make_uniq<GatherState>(); }
 	SourceResultType GetDataInternal(ExecutionContext &context, DataChunk &chunk, OperatorSourceInput &input) const override {
 		auto &state = input.global_state.Cast<GatherState>();
 		if (!state.answers) {
@@ -201,8 +185,8 @@ private:
 		if (stream.GetPosition() > calls.exchange_bytes_max / stage.shards) {
 			throw InvalidInputException(BeyondExchange(stage));
 		}
-		lbx_stage_request request {stream.GetData(), stream.GetPosition(), uint32_t(stage.shards), versions.data(), versions.size()};
-		calls.dispatch(calls.context, &request, new lbx_gather {answers});
+		lbx_stage_request request{stream.GetData(), stream.GetPosition(), uint32_t(stage.shards), versions.data(), versions.size()};
+		calls.dispatch(calls.context, &request, new lbx_gather{answers});
 	}
 };
 

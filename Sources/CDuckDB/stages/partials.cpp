@@ -20,11 +20,37 @@ enum class Split { NONE, BY_STATE, REPEATED, BY_VALUES };
 
 Split SplitOf(const BoundAggregateExpression &call, bool has_groups) {
 	// No pointers in their states, and nothing but the last step reads their bind data.
-	static const unordered_set<string> plain {
-	    "count",   "count_star", "count_if",   "countif",    "sum",         "sum_no_overflow", "avg",       "mean",      "fsum",     "favg",
-	    "product", "stddev",     "stddev_pop", "stddev_samp", "variance",   "var_pop",         "var_samp",  "covar_pop", "covar_samp", "corr",
-	    "sem",     "skewness",   "kurtosis",   "regr_slope", "regr_intercept", "regr_count",   "regr_avgx", "regr_avgy", "regr_r2",  "approx_count_distinct"};
-	static const unordered_set<string> repeated {"min", "max", "any_value", "bool_and", "bool_or", "bit_and", "bit_or", "bit_xor"};
+	static const unordered_set<string> plain{"count",
+	                                         "count_star",
+	                                         "count_if",
+	                                         "countif",
+	                                         "sum",
+	                                         "sum_no_overflow",
+	                                         "avg",
+	                                         "mean",
+	                                         "fsum",
+	                                         "favg",
+	                                         "product",
+	                                         "stddev",
+	                                         "stddev_pop",
+	                                         "stddev_samp",
+	                                         "variance",
+	                                         "var_pop",
+	                                         "var_samp",
+	                                         "covar_pop",
+	                                         "covar_samp",
+	                                         "corr",
+	                                         "sem",
+	                                         "skewness",
+	                                         "kurtosis",
+	                                         "regr_slope",
+	                                         "regr_intercept",
+	                                         "regr_count",
+	                                         "regr_avgx",
+	                                         "regr_avgy",
+	                                         "regr_r2",
+	                                         "approx_count_distinct"};
+	static const unordered_set<string> repeated{"min", "max", "any_value", "bool_and", "bool_or", "bit_and", "bit_or", "bit_xor"};
 	auto &name = call.function.name;
 	if (call.order_bys) {
 		return Split::NONE;
@@ -42,12 +68,8 @@ Split SplitOf(const BoundAggregateExpression &call, bool has_groups) {
 
 struct StateData final : public FunctionData {
 	StateData(const AggregateFunction &function, shared_ptr<FunctionData> own) : function(function), own(std::move(own)), size(function.state_size(function)) {}
-	unique_ptr<FunctionData> Copy() const override {
-		return make_uniq<StateData>(function, own);
-	}
-	bool Equals(const FunctionData &other) const override {
-		return function == other.Cast<StateData>().function && own == other.Cast<StateData>().own;
-	}
+	unique_ptr<FunctionData> Copy() const override { return make_uniq<StateData>(function, own); }
+	bool Equals(const FunctionData &other) const override { return function == other.Cast<StateData>().function && own == other.Cast<StateData>().own; }
 
 	const AggregateFunction function;
 	const shared_ptr<FunctionData> own;

@@ -28,7 +28,7 @@ constexpr idx_t PIECE_BYTES = 512 << 10;
 class LogicalInput final : public StandIn {
 public:
 	LogicalInput(LogicalOperator &empty, ClientContext &context, MemoryStream &stream)
-	    : StandIn(empty), rows(make_uniq<ColumnDataCollection>(BufferManager::GetBufferManager(context), empty.types)) {
+		: StandIn(empty), rows(make_uniq<ColumnDataCollection>(BufferManager::GetBufferManager(context), empty.types)) {
 		for (DataChunk chunk; ReadChunk(stream, chunk);) {
 			rows->Append(chunk);
 		}
@@ -87,7 +87,7 @@ char *Guarded(lbx_stage &stage, const std::function<void()> &body) {
 using namespace lbx;
 
 lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog) {
-	return new lbx_stage {*reinterpret_cast<Connection *>(connection), *catalog->catalog, nullptr, MemoryStream(Allocator::DefaultAllocator())};
+	return new lbx_stage{*reinterpret_cast<Connection *>(connection), *catalog->catalog, nullptr, MemoryStream(Allocator::DefaultAllocator())};
 }
 
 void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot) {

@@ -35,7 +35,7 @@ struct Spread {
 	}
 	// The same of an operator whose columns are these expressions.
 	Spread Through(const vector<unique_ptr<Expression>> &expressions, idx_t table = 0) const {
-		Spread result {shards, {}};
+		Spread result{shards, {}};
 		for (idx_t i = 0; i < expressions.size(); i++) {
 			if (IsKey(*expressions[i])) {
 				result.keys.emplace(table, i);
@@ -109,16 +109,14 @@ private:
 		return std::nullopt;
 	}
 
-	static const Sharding *ShardingOf(LogicalGet &get) {
-		return get.function.name == "lbx_scan" ? get.bind_data->Cast<ScanBindData>().entry->Shards() : nullptr;
-	}
+	static const Sharding *ShardingOf(LogicalGet &get) { return get.function.name == "lbx_scan" ? get.bind_data->Cast<ScanBindData>().entry->Shards() : nullptr; }
 
 	static Place Scan(LogicalGet &get) {
 		auto sharding = ShardingOf(get);
 		if (!sharding) {
 			return std::nullopt;
 		}
-		Spread spread {sharding->count, {}};
+		Spread spread{sharding->count, {}};
 		auto &columns = get.GetColumnIds();
 		for (idx_t i = 0; i < columns.size(); i++) {
 			if (columns[i].GetPrimaryIndex() == sharding->key) {
@@ -249,7 +247,7 @@ private:
 		if (left.shards != right.shards || join.join_type == JoinType::MARK || std::none_of(join.conditions.begin(), join.conditions.end(), pairs_keys)) {
 			return std::nullopt;
 		}
-		Spread spread {left.shards, {}};
+		Spread spread{left.shards, {}};
 		for (idx_t side : {0, 1}) {
 			// A side that is filled up with NULLs has those at every shard.
 			if (auto &keys = side == 0 ? left.keys : right.keys; Distributes(join.join_type, side)) {
@@ -273,7 +271,7 @@ private:
 		if (!place) {
 			return;
 		}
-		Stage stage {&dispatcher, place->shards};
+		Stage stage{&dispatcher, place->shards};
 		stage.reason = reason;
 		vector<Plan> own_inputs;
 		Collect(*plan, stage, own_inputs);
@@ -330,7 +328,7 @@ void lbx_stages_install(duckdb_connection connection, const lbx_dispatcher *disp
 }
 
 void lbx_snapshot_set_shards(lbx_snapshot *snapshot, uint32_t count, uint32_t key, const char *version) {
-	snapshot->snapshot->sharding = make_uniq<Sharding>(Sharding {count, key, version});
+	snapshot->snapshot->sharding = make_uniq<Sharding>(Sharding{count, key, version});
 }
 
 uint64_t lbx_snapshot_distinct(const lbx_snapshot *snapshot, uint32_t column) {

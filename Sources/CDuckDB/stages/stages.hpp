@@ -23,9 +23,7 @@ using Plan = unique_ptr<duckdb::LogicalOperator>;
 
 struct Dispatcher final : public duckdb::OptimizerExtensionInfo {
 	explicit Dispatcher(const lbx_dispatcher &calls) : calls(calls) {}
-	~Dispatcher() override {
-		calls.release(calls.context);
-	}
+	~Dispatcher() override { calls.release(calls.context); }
 
 	const lbx_dispatcher calls;
 };
@@ -48,14 +46,10 @@ public:
 		other.ResolveOperatorTypes();
 		own_types = other.types;
 	}
-	vector<duckdb::ColumnBinding> GetColumnBindings() override {
-		return bindings;
-	}
+	vector<duckdb::ColumnBinding> GetColumnBindings() override { return bindings; }
 
 protected:
-	void ResolveTypes() override {
-		types = own_types;
-	}
+	void ResolveTypes() override { types = own_types; }
 
 private:
 	vector<duckdb::ColumnBinding> bindings;

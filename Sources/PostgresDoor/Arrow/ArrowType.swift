@@ -3,7 +3,11 @@ internal import Columnar
 
 struct ArrowType {
     /// The numbers of the union `Type` in Arrow's Schema.fbs.
-    enum Kind: Int { case integer = 2, float, binary, text, boolean, decimal, date, time, timestamp, interval, list, structure, map = 17 }
+    enum Kind: Int {
+        case integer = 2
+        case float, binary, text, boolean, decimal, date, time, timestamp, interval, list, structure
+        case map = 17
+    }
 
     let kind: Kind
     private let fields: [FlatBuffer?]
@@ -37,7 +41,9 @@ struct ArrowType {
         case .list(let element), .array(let element, _): .init(.list, children: [of(element).field("item")])
         case .structure(let fields): .init(.structure, children: fields.map { of($0.type).field($0.name) })
         case .map(let key, let value):
-            .init(.map, children: [ArrowType(.structure, children: [of(key).field("key", isNullable: false), of(value).field("value")]).field("entries", isNullable: false)])
+            .init(
+                .map,
+                children: [ArrowType(.structure, children: [of(key).field("key", isNullable: false), of(value).field("value")]).field("entries", isNullable: false)])
         default: .init(.text)
         }
     }

@@ -102,7 +102,9 @@ final class ShardClient: @unchecked Sendable {
         return all.indices.sorted { rank($0) < rank($1) }.map { all[$0].worker }
     }
 
-    private func ask(_ worker: WorkerReport, _ request: ShardRequest, _ body: [UInt8]?, _ links: Links, _ receive: (ArraySlice<UInt8>?) -> Void) async throws(LeibrixError) {
+    private func ask(_ worker: WorkerReport, _ request: ShardRequest, _ body: [UInt8]?, _ links: Links, _ receive: (ArraySlice<UInt8>?) -> Void)
+        async throws(LeibrixError)
+    {
         let link = try await Link.open(worker, request.json, secret: secret, tls: configuration.tls, on: loop)
         defer { link.socket.close() }
         guard !links.isEnded else { return }

@@ -55,9 +55,13 @@ public final class ShardKeeper: Sendable {
                 defer { _ = busy.withLock { $0.remove(key) } }
                 do throws(LeibrixError) {
                     // The first shard is the one that meets a source's new faults.
-                    if isNewer { try await publish(record) } else { try await client.ask(.check, ShardedVersion(record), of: isWhole(record) ? 0..<1 : record.spec.shards.indices) }
+                    if isNewer {
+                        try await publish(record)
+                    } else {
+                        try await client.ask(.check, ShardedVersion(record), of: isWhole(record) ? 0..<1 : record.spec.shards.indices)
+                    }
                     datasets.setFailure(nil, ofSharded: key)
-                } catch where !Self.passes(error) { datasets.setFailure(error, ofSharded: key) } catch {}
+                } catch  where !Self.passes(error) { datasets.setFailure(error, ofSharded: key) } catch {}
             }
         }
     }
@@ -78,7 +82,8 @@ public final class ShardKeeper: Sendable {
         guard shards.allSatisfy({ $0["columns"] == shards[0]["columns"] }), rows == epochs.reduce(0, { $0 + $1.rows }),
             let key = columns.firstIndex(where: { $0.foldedName == ColumnDefinition.folded(sharding.column) })
         else {
-            throw LeibrixError(.validationFailed, "the shards of \"\(record.spec.name)\" have other columns or rows than its READY set", hint: "DROP DATASET and create it again.")
+            throw LeibrixError(
+                .validationFailed, "the shards of \"\(record.spec.name)\" have other columns or rows than its READY set", hint: "DROP DATASET and create it again.")
         }
         let distinct = columns.indices.map { column in
             let counts = shards.map { $0["distinct"]?.array?.dropFirst(column).first?.integer ?? 0 }
@@ -110,7 +115,7 @@ public final class ShardKeeper: Sendable {
                     tick()
                     await pause()
                 }
-            } catch where Self.passes(error) { reason = error.message }
+            } catch  where Self.passes(error) { reason = error.message }
             await pause()
             deadline = deadline ?? client.loop.nowNanos + ShardLimits.refreshNanos
         } while client.loop.nowNanos < deadline ?? 0 && datasets.record(key)?.createdMicros == record.createdMicros

@@ -26,7 +26,9 @@ struct ShardedVersion: Sendable {
     var json: JSON { ["tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "created": .integer(createdMicros), "mark": .string(mark)] }
 
     init?(json: JSON) {
-        guard let tenant = json["tenant"]?.string, let name = json["dataset"]?.string, let created = json["created"]?.integer, let mark = json["mark"]?.string else { return nil }
+        guard let tenant = json["tenant"]?.string, let name = json["dataset"]?.string, let created = json["created"]?.integer, let mark = json["mark"]?.string else {
+            return nil
+        }
         (dataset, createdMicros, self.mark) = (TenantName(tenant, name), created, mark)
     }
 }

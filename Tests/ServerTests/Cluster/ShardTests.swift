@@ -61,7 +61,9 @@ import Testing
     }
 
     @Test func everyJoinAgreesHoweverItsSidesLie() throws {
-        let sides = ["SELECT person_id AS k FROM events WHERE id < 90", "SELECT id AS k FROM people", "SELECT maybe AS k FROM nums WHERE id < 30", "SELECT id AS k FROM depts"]
+        let sides = [
+            "SELECT person_id AS k FROM events WHERE id < 90", "SELECT id AS k FROM people", "SELECT maybe AS k FROM nums WHERE id < 30", "SELECT id AS k FROM depts",
+        ]
         var statements: [String] = []
         for (left, right) in sides.flatMap({ left in sides.map { (left, $0) } }) {
             statements += ["", "LEFT", "RIGHT", "FULL"].map { "SELECT b.k, count(*), sum(a.k) FROM (\(left)) a \($0) JOIN (\(right)) b ON a.k = b.k GROUP BY 1" }
@@ -92,7 +94,9 @@ import Testing
     }
 
     @Test func aCancelledStatementLeavesNoStage() throws {
-        #expect(refusal("SET statement_timeout = 500; SELECT max(hash(o.id, a, b)) FROM orders o, range(5000) a(a), range(5000) b(b) WHERE a > o.id % 3 AND b > o.id % 5").contains("timeout"))
+        #expect(
+            refusal("SET statement_timeout = 500; SELECT max(hash(o.id, a, b)) FROM orders o, range(5000) a(a), range(5000) b(b) WHERE a > o.id % 3 AND b > o.id % 5")
+                .contains("timeout"))
         for worker in cluster.processes.workers {
             let arguments = ["-sS", "--noproxy", "*", "http://127.0.0.1:\(worker.httpPort)/metrics"]
             while try !CommandResult.run("/usr/bin/curl", arguments).output.contains("leibrix_stages_running 0") { usleep(50_000) }
