@@ -5,9 +5,9 @@ internal import DatasetEngine
 internal import Glibc
 
 // Not a command for people: a server starts it to read a source (see LoaderMain).
-if CommandLine.arguments.dropFirst().first == "loader", !CommandLine.arguments.contains("--help") {
+if Invocation.words.dropFirst().first == "loader", !Invocation.words.contains("--help") {
     // Without a server at the other end the command says what it is.
     if LoaderMain.run() == 0 { exit(0) }
 }
 LoaderMain.isKnownHere()
-exit(await CommandLineTool.run(Array(CommandLine.arguments.dropFirst())))
+exit(await CommandLineTool.run(Array(Invocation.words.dropFirst())))

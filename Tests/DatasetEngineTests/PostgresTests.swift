@@ -121,8 +121,9 @@ import Testing
             for _ in 0..<3_000 where try bench.rows("SELECT sum(id)::BIGINT FROM \(name)") != right { usleep(10_000) }
             #expect(try bench.rows("SELECT sum(id)::BIGINT FROM \(name)") == right)
         }
-        let rows = try bench.engine.systemTables().first { $0.name == "datasets" }!.rows()
-        #expect(rows.map { [$0[1], $0.last!] } == [["p", false], ["v", true]])
+        let table = try #require(bench.engine.systemTables().first { $0.name == "datasets" })
+        let reread = try #require(table.columns.firstIndex { $0.name == "reread" })
+        #expect(try table.rows().map { [$0[1], $0[reread]] } == [["p", false], ["v", true]])
         // No row is written for this.
         try server.psql("ALTER TABLE p ADD COLUMN more int DEFAULT 7")
         try eventually { try bench.rows("FROM p WHERE id = 1") == [[1, 1, 7]] }

@@ -13,7 +13,6 @@ from check import check, done, equal
 from pyarrow import flight
 
 port, pg_port, lake, extensions = sys.argv[1:]
-pa.enable_signal_handlers(False)  # With them pyarrow takes a cancelled call for Ctrl-C.
 client = flight.connect(f"grpc://127.0.0.1:{port}")
 duckdb.sql("SET TimeZone = 'UTC'")
 
@@ -48,7 +47,8 @@ def cancelled():
     reader = client.do_get(ticket)
     reader.read_chunk()
     equal([result.body for result in client.do_action(("cancel_query", ticket.ticket))], [b"cancelled"])
-    return equal(refusal(reader.read_all), "FlightCancelledError")
+    # read_all() would take the cancelled call for Ctrl-C.
+    return equal(refusal(lambda: sum(1 for _ in reader)), "FlightCancelledError")
 
 
 def by_adbc():

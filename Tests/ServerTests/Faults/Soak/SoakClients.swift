@@ -174,7 +174,12 @@ enum SoakClients {
             try client.send(connection, "SUBSCRIBE loud")
             usleep(UInt32(client.random.below(200_000)))
             if client.random.chance(50) { return connection.abort() }
-            try PostgresConnection.cancel(host: "127.0.0.1", port: client.run.server.pgPort, processID: connection.processID, secret: connection.secret)
+            // A cancel that comes before the statement has begun ends nothing, and this one never ends by itself.
+            let (port, number, secret, ended) = (client.run.server.pgPort, connection.processID, connection.secret, DispatchSemaphore(value: 0))
+            Thread.detachNewThread {
+                repeat { try? PostgresConnection.cancel(host: "127.0.0.1", port: port, processID: number, secret: secret) } while ended.wait(timeout: .now() + 1) == .timedOut
+            }
+            defer { ended.signal() }
             try readCancelled(connection)
             client.run.answer()
         }
