@@ -26,7 +26,7 @@ struct EnginePlanReader {
             facts.append((member.name, values.map { Self.resolved($0, below) }))
         }
         func fact(_ name: String) -> [String]? { facts.first { $0.name == name }?.values }
-        let kind = json["name"]?.string ?? json["operator_type"]?.string ?? ""
+        let kind = json["name"]?.string ?? json[json["operator_type"]?.string == "EXTENSION" ? "operator_name" : "operator_type"]?.string ?? ""
         let projections = fact("Projections")
         if kind == "PROJECTION", !isVerbose, let child = children.first, children.count == 1 { return (child.node, projections) }
         var node = PlanNode(name: EngineOperators.name(kind, fact("Join Type")?.first), children: children.map(\.node))

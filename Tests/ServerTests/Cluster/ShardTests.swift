@@ -58,6 +58,7 @@ import Testing
             #expect(route.first == "stages" && route.contains { $0.contains(words) }, "\(sql): \(route)")
         }
         try expectAgreement(Self.planned.map(\.0))
+        #expect(try admin.query("EXPLAIN ANALYZE SELECT max(id) FROM orders")[0].textRows.contains { $0[0]?.contains("Gather") == true })
     }
 
     @Test func everyJoinAgreesHoweverItsSidesLie() throws {
