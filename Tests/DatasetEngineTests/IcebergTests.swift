@@ -148,6 +148,16 @@ import Testing
         #expect(try bench.epochs("t", .failed).isEmpty)
     }
 
+    @Test func aLoadBringsNoRowsThoughTheSourceHasSome() async throws {
+        let folder = try Folder()
+        let emptied = "import glob, pyarrow.parquet as pq\nfor p in glob.glob(root + '/ns/t/data/*.parquet'): pq.write_table(pq.read_table(p).slice(0, 0), p)"
+        try Lake.python(folder, "table('t', rows(0, 1000))\n" + emptied)
+        let bench = try await Bench(folder)
+        try await bench.createCatalog("iceberg")
+        #expect(await failure { try await bench.create("t", from: ["ns", "t"]) } != nil)
+        #expect(bench.engine.readiness(tenant: "default", name: "t") != .ready)
+    }
+
     /// A manifest that counts more rows than its file holds. Avro's zig-zag varints of two bytes are patched in place, so
     /// the manifest is written without compression.
     @Test func aRowCountThatLiesFails() async throws {
