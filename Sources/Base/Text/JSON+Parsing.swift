@@ -29,7 +29,7 @@ private struct JSONParser {
     }
 
     mutating func skipSpace() {
-        while index < bytes.count, [0x20, 0x0A, 0x0D, 0x09].contains(bytes[index]) { index += 1 }
+        while index < bytes.count, bytes[index] <= 0x20, [0x20, 0x0A, 0x0D, 0x09].contains(bytes[index]) { index += 1 }
     }
 
     mutating func take(_ character: Unicode.Scalar) -> Bool {
@@ -86,8 +86,7 @@ private struct JSONParser {
 
     mutating func number() throws(LeibrixError) -> JSON {
         let start = index
-        let allowed = Array("+-.eE0123456789".utf8)
-        while index < bytes.count, allowed.contains(bytes[index]) { index += 1 }
+        while index < bytes.count, bytes[index] &- UInt8(ascii: "0") < 10 || "+-.eE".utf8.contains(bytes[index]) { index += 1 }
         let text = String(decoding: bytes[start..<index], as: UTF8.self)
         if let number = Int64(text) { return .integer(number) }
         guard let number = Double(text) else {
@@ -100,12 +99,14 @@ private struct JSONParser {
     mutating func string() throws(LeibrixError) -> String {
         index += 1
         var out: [UInt8] = []
-        while index < bytes.count {
-            let byte = bytes[index]
-            index += 1
-            if byte == UInt8(ascii: "\"") { return String(decoding: out, as: UTF8.self) }
-            if byte == UInt8(ascii: "\\") { try escape(&out) } else { out.append(byte) }
+        while let end = bytes[index...].firstIndex(where: { $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }) {
+            let plain = bytes[index..<end]
+            index = end + 1
+            if bytes[end] == UInt8(ascii: "\"") { return out.isEmpty ? String(decoding: plain, as: UTF8.self) : String(decoding: out + plain, as: UTF8.self) }
+            out += plain
+            try escape(&out)
         }
+        index = bytes.count
         throw failure("a string has no end")
     }
 

@@ -221,7 +221,8 @@ public final class EventLoop: TaskExecutor, @unchecked Sendable {
         while true {
             let count = unsafe poll(events, 0)
             if count > 0 || inbox.withLock({ !$0.work.isEmpty || $0.stopped }) {
-                patience.ended(found: true)
+                // Found late, it came because this thread lost its processor to the one that it was keeping from answering.
+                patience.ended(found: nowNanos <= end)
                 return count
             }
             if nowNanos > end {

@@ -177,7 +177,9 @@ enum SoakClients {
             // A cancel that comes before the statement has begun ends nothing, and this one never ends by itself.
             let (port, number, secret, ended) = (client.run.server.pgPort, connection.processID, connection.secret, DispatchSemaphore(value: 0))
             Thread.detachNewThread {
-                repeat { try? PostgresConnection.cancel(host: "127.0.0.1", port: port, processID: number, secret: secret) } while ended.wait(timeout: .now() + 1) == .timedOut
+                repeat {
+                    try? PostgresConnection.cancel(host: "127.0.0.1", port: port, processID: number, secret: secret)
+                } while ended.wait(timeout: .now() + 1) == .timedOut
             }
             defer { ended.signal() }
             try readCancelled(connection)
