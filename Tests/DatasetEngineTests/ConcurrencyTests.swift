@@ -1,6 +1,7 @@
 import Base
 import Catalog
 import Columnar
+import ControlStore
 import DuckDBKit
 import Glibc
 import Platform
@@ -61,6 +62,22 @@ private final class Signals: Sendable {
         #expect(try bench.count("t") == Int64(1_000 + flips))
         try bench.settle()
         #expect(try bench.segmentFiles().count == 2)
+    }
+
+    /// A worker that was away hears of both at once. What it deletes in its store, the whole cluster loses.
+    @Test func aDatasetThatOthersDroppedAndMadeAnewStays() async throws {
+        let folder = try Folder()
+        try Lake.duckDB("COPY (SELECT 1 AS a) TO '\(folder.path)/lake/t.parquet'")
+        let bench = try await Bench(folder)
+        try await bench.createCatalog("parquet")
+        try await bench.create("t", from: ["t"])
+        var spec = try #require(bench.engine.datasets(tenant: "default").first).spec
+        // A load would write the record again.
+        spec.source[1] = "absent"
+        let writes: [ControlWrite] = [.delete(.dataset(spec.key)), .put(.dataset(DatasetRecord(spec: spec, createdMicros: 1)))]
+        _ = try bench.store.commit(writes)
+        bench.engine.follow(writes)
+        #expect(try bench.store.load().datasets[spec.key]?.createdMicros == 1)
     }
 
     @Test func manyRefreshesAtOnceShareFlights() async throws {

@@ -6,11 +6,12 @@ internal import DuckDBKit
 internal import Platform
 
 extension DatasetEngine {
-    func drop(_ key: TenantName) throws(LeibrixError) {
+    /// `replaced`: names whose records are those of newer datasets by now, and stay.
+    func drop(_ key: TenantName, replaced: Set<TenantName> = []) throws(LeibrixError) {
         var gone: DatasetState?
         try committing { () throws(LeibrixError) in
             let dataset = try requireDataset(key)
-            var writes: [ControlWrite] = ([key] + dataset.spec.shards.map(\.key)).map { .delete(.dataset($0)) }
+            var writes: [ControlWrite] = ([key] + dataset.spec.shards.map(\.key)).filter { !replaced.contains($0) }.map { .delete(.dataset($0)) }
             for epoch in dataset.epochs.values {
                 guard epoch.machine.state == .ready else {
                     writes.append(.delete(.epoch(key, epochID: epoch.record.epochID, version: epoch.record.version)))
@@ -26,7 +27,7 @@ extension DatasetEngine {
             waiter(.failure(LeibrixError(.undefinedDataset, "dataset \"\(key.name)\" was dropped", hint: "CREATE DATASET makes it anew.")))
         }
         // Their records went with this one; their epochs are left.
-        for shard in gone?.spec.shards ?? [] { try? drop(shard.key) }
+        for shard in gone?.spec.shards ?? [] { try? drop(shard.key, replaced: replaced) }
         gone = nil
         Log.info("dataset.dropped", .text("tenant", key.tenant), .text("dataset", key.name))
     }
