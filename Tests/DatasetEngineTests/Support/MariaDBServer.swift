@@ -13,7 +13,8 @@ final class MariaDBServer {
 
     init() throws {
         folder = "/tmp/leibrix-mariadb-\(Random.integer(UInt64.self))"
-        port = Int.random(in: 20_000...59_000)
+        // Below the ports that the kernel gives to clients.
+        port = Int.random(in: 20_000..<32_000)
         try Files.createDirectory(folder)
         try Self.run(
             "/usr/bin/mariadb-install-db",

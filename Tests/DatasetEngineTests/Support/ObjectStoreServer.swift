@@ -11,7 +11,8 @@ final class ObjectStoreServer {
     private let server: Process
 
     init() throws {
-        port = Int.random(in: 20_000...59_000)
+        // Below the ports that the kernel gives to clients.
+        port = Int.random(in: 20_000..<32_000)
         server = Process()
         server.executableURL = URL(filePath: Self.program)
         server.arguments = ["-H", "127.0.0.1", "-p", "\(port)"]

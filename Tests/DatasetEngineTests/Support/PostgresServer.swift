@@ -13,7 +13,8 @@ final class PostgresServer {
 
     init(replicaOf primary: PostgresServer? = nil) throws {
         folder = "/tmp/leibrix-postgres-\(Random.integer(UInt64.self))"
-        port = Int.random(in: 20_000...59_000)
+        // Below the ports that the kernel gives to clients.
+        port = Int.random(in: 20_000..<32_000)
         try Files.createDirectory(folder)
         try Self.run("/bin/chown", ["postgres", folder])
         let making =

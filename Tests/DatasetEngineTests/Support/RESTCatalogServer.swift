@@ -9,7 +9,8 @@ final class RESTCatalogServer {
 
     /// `folder` holds catalog.db and warehouse. An empty token lets everybody in.
     init(_ folder: String, token: String) throws {
-        port = Int.random(in: 20_000...59_000)
+        // Below the ports that the kernel gives to clients.
+        port = Int.random(in: 20_000..<32_000)
         server = Process()
         server.executableURL = URL(filePath: Lake.venv)
         server.arguments = [packageRoot + "/Tests/DatasetEngineTests/Support/iceberg_rest.py", folder, "\(port)", token]

@@ -12,7 +12,8 @@ final class PostgresServer {
 
     init() throws {
         folder = "/tmp/leibrix-postgres-\(UInt64.random(in: 0 ... .max))"
-        port = Int.random(in: 20_000...59_000)
+        // Below the ports that the kernel gives to clients.
+        port = Int.random(in: 20_000..<32_000)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let prefix = getuid() == 0 ? ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : []
         if getuid() == 0 { _ = try CommandResult.run("/bin/chown", ["postgres", folder]) }
