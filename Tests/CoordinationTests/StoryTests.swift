@@ -77,6 +77,17 @@ import Testing
         #expect(master.decide(nowMS: 9_000) == [.init(unit: "t", workers: ["b"])])
     }
 
+    @Test func aWorkerThatStoppedLoadingIsNotAskedWhileANewSetIsUnreported() {
+        var map = RoutingMap()
+        map.assign("t/d", ["full", "well"])
+        for (name, token) in [("full", Int64(1)), ("well", 5)] {
+            map.worker(WorkerReport(name: name, address: "", serving: ["t/d": token]))
+            map.worker(WorkerReport(name: name, address: ""))
+        }
+        map.ready("t", dataset: "t/d", token: 6)
+        #expect(map.rank("t", datasets: ["t/d"]).best.map(\.name) == ["well"])
+    }
+
     @Test func aNewcomerServesOnlyWhenWarm() {
         let map = map([report("a", ["t/d": 5]), report("new")], assigned: ["a", "new"])
         #expect((0..<10).allSatisfy { map.route("t", turn: $0).first?.name == "a" })

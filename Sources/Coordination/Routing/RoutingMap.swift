@@ -7,16 +7,24 @@ public struct RoutingMap: Sendable {
     public var homes: [String: HomeRecord] = [:]
     private var ready: [String: [String: Int64]] = [:]
     private var assigned: [String: [String]] = [:]
+    /// By dataset and worker, the last set that it was heard to serve. A new set is READY a moment before anybody reports it: then this tells a worker that
+    /// is one set behind from one that stopped loading long ago.
+    private var served: [String: [String: Int64]] = [:]
 
     public init() {}
 
-    public mutating func worker(_ report: WorkerReport) { workers[report.name] = report }
+    public mutating func worker(_ report: WorkerReport) {
+        workers[report.name] = report
+        for (dataset, token) in report.serving { served[dataset, default: [:]][report.name] = token }
+    }
+
     public mutating func workerGone(_ name: String) { workers[name] = nil }
     public mutating func assign(_ unit: String, _ names: [String]) { assigned[unit] = names.isEmpty ? nil : names }
 
     /// nil: the dataset has no READY set any more.
     public mutating func ready(_ unit: String, dataset: String, token: Int64?) {
         ready[unit, default: [:]][dataset] = token
+        if token == nil { served[dataset] = nil }
         if ready[unit]?.isEmpty == true { ready[unit] = nil }
     }
 
@@ -38,11 +46,12 @@ public struct RoutingMap: Sendable {
         let sets = ready[unit] ?? [:]
         let wanted = datasets ?? Array(sets.keys)
         let holders = (wanted.isEmpty ? [unit] : wanted).compactMap { assigned[$0] ?? assigned[unit] }
-        func rank(_ worker: WorkerReport) -> (Int, Int, Int, Int) {
-            let lacking = wanted.count { sets[$0] != nil && worker.serving[$0] != sets[$0] }
+        func rank(_ worker: WorkerReport) -> (Int, Int, Int, Int, Int) {
+            let lacking = wanted.filter { sets[$0] != nil && worker.serving[$0] != sets[$0] }
+            let ahead = lacking.compactMap { served[$0] }.reduce(0) { sum, tokens in sum + tokens.values.count { $0 > tokens[worker.name] ?? 0 } }
             // One that is leaving answers well, but its clients would have to move soon. Equals are of one release, so that a client who is spread
             // over them is not answered by two in turns.
-            return (lacking, holders.count { !$0.contains(worker.name) }, worker.isDraining ? 1 : 0, worker.release.reduce(0) { $0 &* 1_000 &- $1 })
+            return (lacking.count, holders.count { !$0.contains(worker.name) }, ahead, worker.isDraining ? 1 : 0, worker.release.reduce(0) { $0 &* 1_000 &- $1 })
         }
         let ranked = workers.values.map { (rank: rank($0), worker: $0) }.sorted { $0.rank == $1.rank ? $0.worker.name < $1.worker.name : $0.rank < $1.rank }
         let best = ranked.prefix { $0.rank == ranked[0].rank }.map(\.worker)
