@@ -221,8 +221,7 @@ public final class EventLoop: TaskExecutor, @unchecked Sendable {
         while true {
             let count = unsafe poll(events, 0)
             if count > 0 || inbox.withLock({ !$0.work.isEmpty || $0.stopped }) {
-                // Found late, it came because this thread lost its processor to the one that it was keeping from answering.
-                patience.ended(found: nowNanos <= end)
+                patience.ended(found: true)
                 return count
             }
             if nowNanos > end {
