@@ -47,6 +47,26 @@ import Testing
         for _ in 0..<2 { #expect(((try? file.dataSync()) != nil) == isReleased) }
     }
 
+    @Test func localSyncsWaitOnlyForAStandbyThatIsFarBehind() throws {
+        let (primary, standby) = (try Folder(), try Folder())
+        let nanos = Lock<UInt64>(0)
+        let disk = MirroredDisk(primary.path) { _ in false }
+        let file = try disk.openFile(primary.path + "/log", .create)
+        try disk.attach(clock: Clock(monotonicNanos: { nanos.withLock { $0 } }, wallMicros: { 0 })) { (frame) throws(LeibrixError) in
+            for change in try FileChange.decode(frame) { try change.apply(in: standby.path) }
+        }
+        func commit(_ byte: UInt8) throws -> [UInt8] {
+            try Self.write(file, [byte], at: Int(byte))
+            try file.localDataSync()
+            return try Files.read(standby.path + "/log")
+        }
+        #expect(try commit(0) == [])
+        disk.heartbeat()
+        #expect(try commit(1) == [0])
+        nanos.withLock { $0 = UInt64(MirroredDisk.lagMSMax) * 1_000_000 }
+        #expect(try commit(2) == [0, 1, 2])
+    }
+
     @Test func aFrameStaysInsideItsFolder() {
         var frame: [UInt8] = []
         FileChange(.create, "/a/../../b").append(to: &frame)

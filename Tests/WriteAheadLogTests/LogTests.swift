@@ -72,7 +72,7 @@ import Testing
         #expect(admitted.all.count == 1 && admitted.all[0] == nil)
         #expect(try disk.files(in: "/log").filter { $0.hasSuffix(".wal") }.count == 2)
         let payload = pattern(10)
-        _ = try unsafe core.append(LogKind(rawValue: 3), transaction: 1, payload: payload.span.bytes, admitted: 10, isUrgent: true)
+        _ = try unsafe core.append(LogKind(rawValue: 3), transaction: 1, payload: payload.span.bytes, admitted: 10, urgency: .now)
         #expect(core.writeGroup() == .wrote)
         disk.crash()
         let (again, records) = try LogCore.make(disk)
@@ -126,7 +126,7 @@ import Testing
         for round in 0..<100 where refused.all.isEmpty {
             let payload = pattern(1000, round)
             if try core.tryAdmit(1000) {
-                _ = try unsafe core.append(LogKind(rawValue: 1), transaction: 1, payload: payload.span.bytes, admitted: 1000, isUrgent: true)
+                _ = try unsafe core.append(LogKind(rawValue: 1), transaction: 1, payload: payload.span.bytes, admitted: 1000, urgency: .now)
                 kept.append(payload)
                 #expect(core.writeGroup() == .wrote)
                 core.allocate()

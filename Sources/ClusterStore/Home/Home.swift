@@ -129,7 +129,9 @@ final class Home: Sendable {
             close(engines, isFinal: false)
             defer { state.withLock { $0.isChanging = false } }
             for standby in state.withLock({ $0.standbys }).values { standby.seal() }
+            let isTakeover = stored.record?.standby == record.primary
             try write(record, &stored)
+            if isTakeover { Log.warning("home.taken-over", .text("tenant", tenant), .number("local_commits_lost_ms_max", Int64(MirroredDisk.lagMSMax))) }
             try serve(record, engines)
         case .close: close(engines)
         case .write(let record):

@@ -7,9 +7,8 @@ internal import Base
 internal import Platform
 
 final class MirroredDisk: Disk {
-    /// Brings a frame to the standby and waits until it is applied.
-    typealias Send = @Sendable ([UInt8]) throws(LeibrixError) -> Void
-
+    /// How far a standby may be behind before local syncs wait for it too: what a takeover can lose of them.
+    static let lagMSMax = 1_000
     private static let pieceBytes = 512 << 10
 
     /// What an open file is called now; nil once it is deleted. Guarded by the disk's lock.
@@ -19,8 +18,7 @@ final class MirroredDisk: Disk {
     }
 
     private struct State {
-        var send: Send?
-        var frame: [UInt8] = []
+        var feed: StandbyFeed?
         /// The record names the standby, or may come to.
         var isRequired = false
         var failure: LeibrixError?
@@ -33,7 +31,7 @@ final class MirroredDisk: Disk {
             return name
         }
 
-        mutating func detach() { (send, frame, isRequired) = (nil, [], false) }
+        mutating func detach() { (feed, isRequired) = (nil, false) }
     }
 
     let folder: String
@@ -50,10 +48,10 @@ final class MirroredDisk: Disk {
     // MARK: - The standby
 
     /// Copies everything while writers go on. From its return on, syncs require the standby. Blocks.
-    func attach(_ send: @escaping Send) throws(LeibrixError) {
+    func attach(clock: Clock = .system, _ send: @escaping StandbyFeed.Send) throws(LeibrixError) {
         do throws(LeibrixError) {
             let names = try locked { (state) throws(LeibrixError) in
-                (state.send, state.failure) = (send, nil)
+                (state.feed, state.failure) = (StandbyFeed(clock, send), nil)
                 return try outline(folder, &state)
             }
             for name in names {
@@ -108,8 +106,10 @@ final class MirroredDisk: Disk {
         }
     }
 
-    /// A sign of life for the standby, and the way to notice its loss while nobody writes. Blocks.
-    func heartbeat() { try? locked { (state) throws(LeibrixError) in try flush(&state) } }
+    /// Sends what nobody waits for, while writers go on. It is a sign of life for the standby, and the way to notice its loss while nobody writes. Blocks.
+    func heartbeat() {
+        do throws(LeibrixError) { try state.withLock { $0.feed }?.flush() } catch { try? locked { (state) throws(LeibrixError) in try flush(&state) } }
+    }
 
     private static let fenced = LeibrixError(
         .io, "this worker may no longer write the tenant's tables and streams", hint: "Connect again, and look whether the last commit was done.", sqlState: "08007")
@@ -124,15 +124,14 @@ final class MirroredDisk: Disk {
     private func relative(_ path: String) -> String { String(decoding: path.utf8.dropFirst(folder.utf8.count), as: UTF8.self) }
 
     private func feed(_ kind: FileChange.Kind, _ path: String?, offset: Int = 0, data: [UInt8] = [], waits: Bool = false, _ state: inout State) throws(LeibrixError) {
-        guard state.send != nil, let path, path.hasPrefix(folder) else { return }
-        FileChange(kind, relative(path), offset: offset, data: data).append(to: &state.frame)
-        if waits || state.frame.count >= Self.pieceBytes { try flush(&state) }
+        guard let feed = state.feed, let path, path.hasPrefix(folder) else { return }
+        let waiting = feed.append(FileChange(kind, relative(path), offset: offset, data: data))
+        if waits || waiting >= Self.pieceBytes { try flush(&state) }
     }
 
     private func flush(_ state: inout State) throws(LeibrixError) {
         do throws(LeibrixError) {
-            try state.send?(state.frame)
-            state.frame = []
+            try state.feed?.flush()
         } catch {
             state.failure = error
             state.isFenced = state.isRequired && !release(error)
@@ -197,9 +196,9 @@ final class MirroredDisk: Disk {
         }
     }
 
-    fileprivate func sync(_ kind: FileChange.Kind, _ file: any DiskFile, _ name: Name) throws(LeibrixError) {
+    fileprivate func sync(_ kind: FileChange.Kind, _ file: any DiskFile, _ name: Name, isLocal: Bool = false) throws(LeibrixError) {
         if kind == .sync { try file.sync() } else { try file.dataSync() }
-        try locked { (state) throws(LeibrixError) in try feed(kind, name.path, waits: true, &state) }
+        try locked { (state) throws(LeibrixError) in try feed(kind, name.path, waits: !isLocal || state.feed?.lagMS ?? 0 >= Self.lagMSMax, &state) }
     }
 }
 
@@ -214,5 +213,6 @@ private final class MirroredFile: DiskFile {
     func read(_ count: Int, at offset: Int) throws(LeibrixError) -> [UInt8] { try file.read(count, at: offset) }
     func write(_ bytes: RawSpan, at offset: Int) throws(LeibrixError) { try disk.write(bytes, at: offset, file, name) }
     func dataSync() throws(LeibrixError) { try disk.sync(.dataSync, file, name) }
+    func localDataSync() throws(LeibrixError) { try disk.sync(.dataSync, file, name, isLocal: true) }
     func sync() throws(LeibrixError) { try disk.sync(.sync, file, name) }
 }

@@ -4,7 +4,7 @@
 //   2. To go on without its standby, the primary first takes it out of the record. That fails once the standby was promoted.
 //   3. A promoted standby stops following before it opens its copy, so the old primary can acknowledge nothing more.
 //
-// Leases only decide when a standby tries.
+// Leases only decide when a standby tries. Commits under `synchronous_commit = local` are exempt from the first rule.
 
 public struct HomeState: Sendable {
     public enum Step: Sendable, Hashable {

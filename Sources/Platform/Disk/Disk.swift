@@ -38,4 +38,10 @@ public protocol DiskFile: AnyObject, Sendable {
     func dataSync() throws(LeibrixError)
     /// As `dataSync`, with all metadata.
     func sync() throws(LeibrixError)
+    /// As `dataSync`, but a copy on another machine may follow a moment later.
+    func localDataSync() throws(LeibrixError)
+}
+
+extension DiskFile {
+    public func localDataSync() throws(LeibrixError) { try dataSync() }
 }

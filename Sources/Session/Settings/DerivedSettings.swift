@@ -12,6 +12,7 @@ final class DerivedSettings: Sendable {
     let idleTimeoutMS: Int
     let idleInTransactionTimeoutMS: Int
     let isSynchronous: Bool
+    let commitsLocally: Bool
     let isReadOnly: Bool
     let isDeferrable: Bool
     let isolation: IsolationLevel
@@ -27,6 +28,7 @@ final class DerivedSettings: Sendable {
         idleTimeoutMS = settings.integer("idle_session_timeout")
         idleInTransactionTimeoutMS = settings.integer("idle_in_transaction_session_timeout")
         isSynchronous = settings.value("synchronous_commit") != "off"
+        commitsLocally = settings.value("synchronous_commit") == "local"
         isReadOnly = settings.isOn("default_transaction_read_only")
         isDeferrable = settings.isOn("default_transaction_deferrable")
         isolation = settings.value("default_transaction_isolation").flatMap { IsolationLevel(rawValue: $0) } ?? .readCommitted

@@ -39,7 +39,7 @@ extension SettingDefinition {
         .init("idle_session_timeout", .integer(0...longest, unit: "ms"), "0", "Statements", "Ends an idle session."),
         .init(
             "synchronous_commit", .choice(["on", "off", "local", "remote", "remote_write", "remote_apply"]), "on", "Transactions",
-            "Whether a commit waits until it is durable: off does not."),
+            "Whether a commit waits until it is durable: off does not, and local not for a standby."),
         .init("jit", .choice(["off"]), "off", "Statements", "Plans are vectorised, not compiled."),
         .init("synchronize_seqscans", .choice(["on", "off"]), "on", "Statements", "Scans give rows in no order that is promised."),
         .init("check_function_bodies", .boolean, "on", "Statements", "There are no functions to define."),

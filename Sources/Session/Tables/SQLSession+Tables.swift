@@ -71,12 +71,12 @@ extension SQLSession {
             throw error
         }
         if let running = tables {
-            let waits = derived.isSynchronous
+            let (waits, isLocal) = (derived.isSynchronous, derived.commitsLocally)
             tables = nil
             definitions = 0
             deferred = DeferredKeys()
             do throws(LeibrixError) {
-                try await running.commit(waits: waits)
+                try await running.commit(waits: waits, isLocal: isLocal)
             } catch {
                 rollBackTables()
                 throw error

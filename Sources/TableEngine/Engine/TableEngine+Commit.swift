@@ -16,8 +16,8 @@ internal import WriteAheadLog
 extension TableTransaction {
     /// Makes everything durable and visible, then returns. Throws, with everything undone, when that cannot be: 40001 when a
     /// SERIALIZABLE transaction cannot have run in any order with the others, or what the log says. Without `waits`
-    /// (synchronous_commit off) it returns when the commit is in the log's memory: a crash may lose the last ones.
-    public func commit(waits: Bool = true) async throws(LeibrixError) {
+    /// (synchronous_commit off) it returns when the commit is in the log's memory: a crash may lose the last ones. `isLocal`: it does not wait for a standby.
+    public func commit(waits: Bool = true, isLocal: Bool = false) async throws(LeibrixError) {
         guard try mayCommit() else { return }
         let durability = engine.durability
         let number: UInt64
@@ -31,7 +31,7 @@ extension TableTransaction {
                 let payload = try encodeCommit(watch.tables)
                 durability.faults.reach(.commitEncoded)
                 let ticket = try await durability.log.admit(payload.count)
-                if let done = try numbered(durability, payload, watch, ticket, waits: waits) {
+                if let done = try numbered(durability, payload, watch, ticket, !waits ? .later : isLocal ? .local : .now) {
                     (number, position) = done
                     break
                 }
@@ -83,11 +83,11 @@ extension TableTransaction {
 
     /// Steps 2 with a log; nil when somebody has begun to follow tables since the commit was encoded: then it is encoded again.
     private func numbered(
-        _ durability: Durability, _ payload: [UInt8], _ watch: ChangeReaders.Watch, _ ticket: CommitTicket, waits: Bool
+        _ durability: Durability, _ payload: [UInt8], _ watch: ChangeReaders.Watch, _ ticket: CommitTicket, _ urgency: LogUrgency
     ) throws(LeibrixError) -> (number: UInt64, position: LSN)? {
         try engine.number(self) { (number) throws(LeibrixError) in
             guard engine.changeReaders.isCurrent(watch) else { return nil }
-            return try durability.log.append(payload, number: number, ticket, waits: waits)
+            return try durability.log.append(payload, number: number, ticket, urgency: urgency)
         }
     }
 
@@ -114,7 +114,7 @@ extension TableTransaction {
                 guard let ticket = try durability.log.tryAdmit(payload.count) else {
                     throw LeibrixError(.diskFull, "no room for the write-ahead log at the moment")
                 }
-                if let done = try numbered(durability, payload, watch, ticket, waits: true) {
+                if let done = try numbered(durability, payload, watch, ticket, .now) {
                     (number, position) = done
                     break
                 }

@@ -47,12 +47,13 @@ extension LogCore {
         for body in bodies { body(nil) }
     }
 
-    /// Appends one admitted record; its frames lie right after the last one's. The writer is woken when `isUrgent`, or when it
+    /// Appends one admitted record; its frames lie right after the last one's. The writer is woken when it is urgent, or when it
     /// has nothing to do.
     func append(
-        _ kind: LogKind, transaction: UInt64, payload: RawSpan, admitted: Int, isUrgent: Bool
+        _ kind: LogKind, transaction: UInt64, payload: RawSpan, admitted: Int, urgency: LogUrgency
     ) throws(LeibrixError) -> (start: LSN, end: LSN) {
         precondition(payload.byteCount <= admitted)
+        let isUrgent = urgency != .later
         let head = RecordHead(kind: kind, transaction: transaction, micros: configuration.clock.wallMicros())
         let (answer, rings, allocates) = state.withLock { state -> (Result<(LSN, LSN), LeibrixError>, Bool, Bool) in
             state.reserved -= geometry.spaceMax(admitted)
@@ -64,6 +65,7 @@ extension LogCore {
             state.end = state.pending.append(head, payload: payload, at: start, geometry: geometry)
             state.counts.records += 1
             state.isHurried = state.isHurried || isUrgent
+            state.isLocal = urgency == .local && (wasEmpty || state.isLocal)
             let needsSegment = isShort(state)
             return (.success((start, state.end)), isUrgent || wasEmpty, needsSegment)
         }

@@ -25,6 +25,7 @@ extension LogCore {
             state.withLock { state in
                 swap(&writer.group, &state.pending)
                 state.isHurried = false
+                writer.isLocal = state.isLocal
             }
             if writer.group.isEmpty { return (.idle, [], nil) }
             writer.group.seal(durable: durable, salt: identity.salt)
@@ -39,7 +40,10 @@ extension LogCore {
             return fail(error)
         }
         do throws(LeibrixError) {
-            for run in writer.group.runs { try file(geometry.segment(of: run.start), &writer).dataSync() }
+            for run in writer.group.runs {
+                let file = try file(geometry.segment(of: run.start), &writer)
+                if writer.isLocal { try file.localDataSync() } else { try file.dataSync() }
+            }
         } catch {
             // A second sync may succeed although the bytes are lost: whatever the error was, it is the last.
             return fail(error)

@@ -23,6 +23,7 @@ final class LogCore: Sendable {
     struct Writer {
         /// Taken from the state and not yet written and synced.
         var group = AppendBuffer()
+        var isLocal = false
         var files: [UInt64: any DiskFile] = [:]
     }
 

@@ -18,6 +18,8 @@ struct LogState {
     var pending = AppendBuffer()
     /// Somebody is about to wait for a record of `pending`.
     var isHurried = false
+    /// No record of `pending` waits for a standby.
+    var isLocal = false
     /// Where the next record begins.
     var end: LSN
     /// The first position without an allocated file.

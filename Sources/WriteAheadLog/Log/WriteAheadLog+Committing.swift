@@ -28,6 +28,8 @@ public struct LogAdmission: ~Copyable, Sendable {
 public enum LogUrgency: Sendable, Hashable {
     /// Written as soon as the writer is free.
     case now
+    /// The same, and durable before a standby has it.
+    case local
     /// Written with the next urgent one, or after `flushDelayMS`.
     case later
 }
@@ -59,7 +61,7 @@ extension WriteAheadLog {
     public func append(
         _ kind: LogKind, transaction: UInt64, payload: RawSpan, _ admission: consuming LogAdmission, urgency: LogUrgency = .now
     ) throws(LeibrixError) -> LSN {
-        try core.append(kind, transaction: transaction, payload: payload, admitted: admission.take(), isUrgent: urgency == .now).end
+        try core.append(kind, transaction: transaction, payload: payload, admitted: admission.take(), urgency: urgency).end
     }
 
     /// Returns when everything below `position` is on stable storage. An error is `logFailed`: whether what was not durable
@@ -84,7 +86,7 @@ extension WriteAheadLog {
     ) async throws(LeibrixError) -> LSN {
         let admission = try await admit(payload.count)
         let end = try unsafe append(kind, transaction: transaction, payload: payload.span.bytes, admission, urgency: urgency)
-        if urgency == .now { try await durable(upTo: end) }
+        if urgency != .later { try await durable(upTo: end) }
         return end
     }
 }

@@ -107,7 +107,7 @@ private final class Writer: Sendable {
         let old = try home().primary
         _ = try client.query("CREATE DATABASE other")
         func other() throws -> PostgresConnection { try PostgresConnection(host: "127.0.0.1", port: cluster.gateways[0].pgPort, user: "admin", database: "other") }
-        _ = try other().query("CREATE TABLE t AS SELECT 7 AS n")
+        _ = try other().query("SET synchronous_commit = local; CREATE TABLE t AS SELECT 7 AS n")
         _ = try client.query("CHECKPOINT")
         let halfway = try cluster.gateways[0].connect()
         _ = try halfway.query("BEGIN; UPDATE once SET n = 10")

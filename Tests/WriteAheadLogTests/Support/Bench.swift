@@ -29,7 +29,8 @@ extension LogCore {
     func put(_ payload: [UInt8], transaction: UInt64 = 1, kind: UInt8 = 3) throws -> LSN {
         guard try tryAdmit(payload.count) else { throw LeibrixError(.queueFull, "not admitted") }
         return try unsafe append(
-            LogKind(rawValue: kind), transaction: transaction, payload: payload.span.bytes, admitted: payload.count, isUrgent: true).end
+            LogKind(rawValue: kind), transaction: transaction, payload: payload.span.bytes, admitted: payload.count, urgency: .now
+        ).end
     }
 }
 

@@ -37,13 +37,13 @@ final class TableLog: Sendable {
     }
 
     /// Takes a commit's record over; never waits. Called under the commit lock. The position behind it.
-    func append(_ payload: [UInt8], number: UInt64, _ ticket: CommitTicket, waits: Bool) throws(LeibrixError) -> LSN {
+    func append(_ payload: [UInt8], number: UInt64, _ ticket: CommitTicket, urgency: LogUrgency) throws(LeibrixError) -> LSN {
         // The lock spans both, so that nobody who asks where to begin misses a record that is in the log.
         try starts.withLock { (starts) throws(LeibrixError) in
             guard let admission = ticket.take() else { throw LeibrixError(.internal, "a commit was appended twice") }
             let start = log.status.end
             let end = try unsafe log.append(
-                TableRecord.commit, transaction: number, payload: payload.span.bytes, admission, urgency: waits ? .now : .later)
+                TableRecord.commit, transaction: number, payload: payload.span.bytes, admission, urgency: urgency)
             starts.append((number, start))
             return end
         }
