@@ -58,6 +58,7 @@ let rooms: [Room] = [
     Room(1, "Columnar", uses: ["Base"]),
     Room(1, "ProcessLink", uses: ["Base", "Platform"]),
     Room(1, "Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
+    Room(1, "HTTPClient", uses: ["Base", "Reactor"]),
     Room(1, "SQLSyntax", uses: ["Base"]),
     Room(1, "PostgresInput", uses: ["Base", "Platform", "Columnar"]),
     Room(1, "Doorway", uses: ["Base", "Columnar", "Reactor"]),
@@ -67,13 +68,13 @@ let rooms: [Room] = [
     Room(2, "Catalog", uses: ["Base", "Columnar", "Platform"]),
     Room(2, "Analyzer", uses: ["CPostgresGrammar", "Base", "Columnar", "PostgresInput", "Catalog"]),
     Room(2, "SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
-    Room(2, "EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor"]),
+    Room(2, "EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Coordination", uses: ["Base"]),
     Room(2, "WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
     Room(2, "ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     // Floor 3: engines.
     Room(3, "ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
-    Room(3, "DatasetEngine", uses: ["Base", "Platform", "Columnar", "ProcessLink", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore"]),
+    Room(3, "DatasetEngine", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
     Room(3, "TableEngine", uses: [
         "Base", "Platform", "Columnar", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
     ]),

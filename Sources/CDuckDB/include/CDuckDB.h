@@ -8,6 +8,7 @@
 
 #include "lbx_adbc.h"
 #include "lbx_dialect.h"
+#include "lbx_remote.h"
 #include "lbx_scan.h"
 #include "lbx_stages.h"
 #include "lbx_system.h"

@@ -3,7 +3,7 @@ internal import Columnar
 
 /// Where a catalog's tables lie. MySQL and StarRocks speak one protocol and share an adapter.
 public enum CatalogType: String, Sendable, Hashable, CaseIterable {
-    case iceberg, delta, parquet, postgres, mysql, starrocks, flightsql
+    case iceberg, delta, parquet, postgres, mysql, starrocks, flightsql, trino
 }
 
 /// A named source of tables, as CREATE CATALOG made it.
@@ -52,6 +52,7 @@ extension CatalogSpec {
         case .delta, .parquet: return [("uri", true, false)] + objectStore
         case .postgres, .mysql: return server
         case .starrocks: return server + [("flight_port", false, false)]
+        case .trino: return [("uri", true, false), ("catalog_name", true, false), ("user", false, false), ("password", false, true), ("token", false, true)]
         case .flightsql: return [("uri", true, false), ("user", false, false), ("password", false, true), ("token", false, true)]
         }
     }
@@ -88,9 +89,10 @@ extension CatalogSpec {
     }
 
     private static func missing(_ option: String, _ type: CatalogType) -> LeibrixError {
-        LeibrixError(
+        let examples: [CatalogType: String] = [.flightsql: "'grpc+tls://host:port'", .trino: "'https://host:port', catalog_name = 'hive'"]
+        return LeibrixError(
             .invalidOption, "a catalog of type \(type.rawValue) needs option \"\(option)\"",
-            hint: "For example: WITH (type = '\(type.rawValue)', uri = '\(type == .flightsql ? "grpc+tls://host:port" : "file:///path/to/the/tables")').")
+            hint: "For example: WITH (type = '\(type.rawValue)', uri = \(examples[type] ?? "'file:///path/to/the/tables'")).")
     }
 
     private func check() throws(LeibrixError) {
@@ -113,6 +115,10 @@ extension CatalogSpec {
                     .invalidOption, "option \"uri\" does not take '\(uri)'", hint: "It takes grpc+tls://host:port, or grpc://host:port without encryption.")
             }
             return
+        }
+        if type == .trino, !uri.hasPrefix("https://"), !uri.hasPrefix("http://") || !secrets.isEmpty {
+            throw LeibrixError(
+                .invalidOption, "option \"uri\" does not take '\(uri)'", hint: "It takes https://host:port, or http://host:port without a password or token.")
         }
         let schemes = ["file://", "s3://", "http://", "https://", "/", "gs://", "az://", "abfss://"]
         guard schemes.contains(where: uri.hasPrefix) else {

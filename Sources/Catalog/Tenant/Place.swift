@@ -133,7 +133,7 @@ extension CatalogSpec {
             if let warehouse = self["warehouse"], warehouse.contains("://") || warehouse.hasPrefix("/") { found.append(Place(warehouse)) }
             if let endpoint = self["endpoint"] { found.append(endpoint.contains("://") ? Place(endpoint) : .server(endpoint)) }
             return found
-        case .flightsql: return self["uri"].map { [Place($0)] } ?? []
+        case .flightsql, .trino: return self["uri"].map { [Place($0)] } ?? []
         case .postgres, .mysql, .starrocks:
             if let uri = self["uri"] {
                 if let servers = Place.servers(in: uri) { return servers }

@@ -119,7 +119,7 @@ struct LeaderRecords: Sendable {
     /// A sharded dataset is READY at a state of its source with the last of its shards.
     private func whole(_ key: TenantName, of shard: DatasetSpec, with set: EpochSet) -> EpochSet? {
         let parts = (0..<(shard.sharding?.count ?? 0)).map { key.shard($0) == shard.key ? set : sets[key.shard($0)] }
-        guard parts.allSatisfy({ $0?.mark == set.mark }), sets[key]?.mark != set.mark else { return nil }
+        guard ShardRule.completes(parts.map { $0?.mark }, whole: sets[key]?.mark) else { return nil }
         let epochs = Dictionary(parts.flatMap { $0?.epochs ?? [] }.map { ($0.epochID, $0) }) { one, other in
             var sum = one.createdMicros > other.createdMicros ? one : other
             (sum.rows, sum.bytes) = (one.rows + other.rows, one.bytes + other.bytes)

@@ -30,8 +30,7 @@ struct FlightAdapter: SourceAdapter {
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
-        let mark = "read \(String(Random.integer(UInt64.self), radix: 16))"
-        return SourcePoll(mark: mark, snapshotID: MarkHash.of([mark]), location: table.map(Self.name).joined(separator: "."), isCertain: false)
+        return .uncertain(location: table.map(Self.name).joined(separator: "."))
     }
 
     /// Many such servers quote names with other marks than the standard's: most names need none.

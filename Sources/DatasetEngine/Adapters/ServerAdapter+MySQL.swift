@@ -74,7 +74,7 @@ extension ServerAdapter {
         _ table: inout SourceTable, _ schema: String, _ name: String, _ use: SourceUse, _ connection: Connection
     ) throws(LeibrixError) {
         // By the attachment: the count is of the snapshot that the load reads.
-        table.rowsTotal = try connection.rows("SELECT count(*) FROM \(table.relation)").first?.first?.int64
+        if !delegates(use) { table.rowsTotal = try connection.rows("SELECT count(*) FROM \(table.relation)").first?.first?.int64 }
         let settings = try serverSettings(connection)
         let level = settings["transaction_isolation"] ?? settings["tx_isolation"] ?? "REPEATABLE-READ"
         if !["REPEATABLE-READ", "SERIALIZABLE"].contains(level) { table.looseIsolation = level }
@@ -101,6 +101,22 @@ extension ServerAdapter {
         guard !expressions.isEmpty else { return }
         table.relation = Self.replacing(expressions, in: table.relation)
         table.columns = try SourceAdapters.columns(of: table.relation, connection)
+    }
+
+    /// MySQL itself is no engine for large queries.
+    func delegates(_ use: SourceUse) -> Bool { use.delegates && catalog.type == .starrocks }
+
+    func remoteTable(_ schema: String, _ name: String, _ columns: [ColumnDefinition], _ connection: Connection) throws(LeibrixError) -> RemoteTable {
+        let comparesBytes = try remote("SELECT CASE WHEN 'a' = 'A' OR 'a' = 'a ' THEN 0 ELSE 1 END AS c", connection).first?.first?.int64 == 1
+        return RemoteTable(
+            catalog, dialect: comparesBytes ? "starrocks" : "mysql", name: "\(spelled(schema)).\(spelled(name))", cells: columns.map { spelled($0.name) },
+            columns: columns
+        ) { sql, types, _ in
+            // A sum may be declared with more than 38 digits, which the scanner would read as a float.
+            let asked = types.enumerated().map { $1 == "HUGEINT" || $1.hasPrefix("DECIMAL") ? "concat(c\($0)) AS c\($0)" : "c\($0)" }
+            let query = SQLText.literal("SELECT \(asked.joined(separator: ", ")) FROM (\(sql)) t")
+            return "SELECT \(types.enumerated().map { "CAST(c\($0) AS \($1))" }.joined(separator: ", ")) FROM mysql_query(\(SQLText.literal(attached)), \(query))"
+        }
     }
 
     /// A value that came since the column was looked at ends the load: nothing but 0 and 1 has a truth.

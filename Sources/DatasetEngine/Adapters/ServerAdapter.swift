@@ -106,6 +106,7 @@ struct ServerAdapter: SourceAdapter {
         case .postgres: try describePostgres(&found, schema, name, use, connection)
         case .mysql: try describeMySQL(&found, schema, name, use, connection)
         }
+        if delegates(use) { found.remote = try remoteTable(schema, name, found.columns, connection) }
         return found
     }
 

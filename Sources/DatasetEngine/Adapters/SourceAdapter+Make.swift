@@ -13,6 +13,7 @@ enum SourceAdapters {
         case .starrocks where catalog.tenant == TenantRecord.defaultName:
             ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)
         case .mysql, .starrocks: ServerAdapter(catalog: catalog, dialect: .mysql)
+        case .trino: TrinoAdapter(catalog: catalog)
         case .flightsql: FlightAdapter(catalog: catalog, extensionDirectory: configuration.extensionDirectory)
         }
     }
@@ -20,7 +21,7 @@ enum SourceAdapters {
     /// Whether asking for many tables takes hardly longer than for one. Over HTTP each is a request, and those are better made side by side.
     static func pollsTogether(_ catalog: CatalogSpec) -> Bool {
         switch catalog.type {
-        case .postgres, .mysql, .starrocks, .flightsql: true
+        case .postgres, .mysql, .starrocks, .flightsql, .trino: true
         case .parquet, .iceberg, .delta: isLocal(path(catalog["warehouse"] ?? "/")) && isLocal(path(catalog["uri"] ?? ""))
         }
     }

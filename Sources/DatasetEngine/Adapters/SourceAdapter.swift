@@ -3,6 +3,7 @@
 internal import Base
 internal import Catalog
 internal import DuckDBKit
+internal import Platform
 
 /// One catalog, as a type of source. Calls block and use the given connection of the loader's instance.
 protocol SourceAdapter: Sendable {
@@ -58,13 +59,18 @@ struct SourceUse: Sendable {
     var timeColumn: String?
     /// What it serves already: a column keeps its type where the source leaves a choice. Empty for a new dataset.
     var columns: [ColumnDefinition] = []
+    /// For a query that the source's engine should run if it can.
+    var delegates = false
 
     init(timeColumn: String?, columns: [ColumnDefinition] = []) {
         self.timeColumn = timeColumn
         self.columns = columns
     }
 
-    init(_ record: DatasetRecord) { self.init(timeColumn: record.spec.timeColumn, columns: record.columns) }
+    init(_ record: DatasetRecord, delegates: Bool = false) {
+        self.init(timeColumn: record.spec.timeColumn, columns: record.columns)
+        self.delegates = delegates
+    }
 }
 
 struct SourcePoll: Sendable, Equatable {
@@ -81,6 +87,12 @@ struct SourcePoll: Sendable, Equatable {
     var hasNewerSchema = false
     /// False while another change may leave the same mark.
     var isSettled = true
+
+    /// Of a source that tells nothing of its changes.
+    static func uncertain(location: String) -> SourcePoll {
+        let mark = "read \(String(Random.integer(UInt64.self), radix: 16))"
+        return SourcePoll(mark: mark, snapshotID: MarkHash.of([mark]), location: location, isCertain: false)
+    }
 }
 
 /// One data file of a snapshot.
@@ -133,6 +145,8 @@ struct SourceTable: Sendable {
     var partitions: SourcePartitions?
     /// The server's isolation level, where it does not keep one snapshot for a whole transaction.
     var looseIsolation: String?
+    /// Where rows are read by sending queries to the source's engine, and not through `relation`.
+    var remote: RemoteTable?
 }
 
 /// How many rows there are of each combination of partition values, by the source's metadata.

@@ -2,6 +2,7 @@
 // source is done by a loader.
 internal import Base
 internal import Catalog
+internal import Coordination
 internal import Columnar
 internal import ControlStore
 internal import Platform
@@ -31,14 +32,11 @@ struct RefreshRun: Sendable {
         return false
     }
 
-    /// The first shard chooses a state of the source and stays at it until the others have it too: else a source that changes faster than it loads would never
-    /// be whole. It does not wait for ever, since they may be unable to.
     private func wantedMark(_ dataset: DatasetState) -> String? {
         guard let whole = dataset.spec.wholeKey else { return nil }
-        let first = engine.configuration.readyMark(whole.shard(0))
-        guard key == whole.shard(0) else { return first }
-        let movesOn = isForced || first == engine.configuration.readyMark(whole) || engine.steadyMS > dataset.rereadDueMS + DatasetLimits.shardPatienceMS
-        return movesOn ? nil : first
+        return ShardRule.wanted(
+            isFirst: key == whole.shard(0), first: engine.configuration.readyMark(whole.shard(0)), whole: engine.configuration.readyMark(whole),
+            isImpatient: isForced || engine.steadyMS > dataset.rereadDueMS + DatasetLimits.shardPatienceMS)
     }
 
     /// Whether an epoch has left the retention window while the source stayed the same.

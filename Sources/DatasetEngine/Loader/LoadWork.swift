@@ -20,7 +20,8 @@ struct LoadWork {
         else { throw LoaderService.unknown(request) }
         let poll = try adapter.poll(table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, connection)
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
-        let found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
+        var found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
+        if let remote = found.remote { found.relation = try remote.copy(of: record.spec, nowMS: nowMS, connection) }
         let planner = LoadPlanner(
             record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
         let plan = try planner.plan(found, connection)

@@ -61,7 +61,9 @@ final class LoaderDatabase: Sendable {
         try Files.createDirectory(scratch)
         let made = try Database(own)
         // Clients' statements run here, too, while a dataset is not READY.
-        try made.connect().installDialect()
+        let connection = try made.connect()
+        try connection.installDialect()
+        connection.installRemoteTables()
         if let directories = access(tenant)?.directories {
             try Self.confine(made, to: directories, isForServers: isForServers, extensions: extensionDirectory)
         }

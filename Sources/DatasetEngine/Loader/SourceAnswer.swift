@@ -2,7 +2,8 @@
 //
 // It runs in a database of its own that holds one view a dataset, each over one snapshot of its source. The view is made from the same plan as a
 // load is: the same columns, the same rows (filter, dimensions, retention), and the survey has compared the source's rows with its metadata.
-// So the answer is what the dataset would give were it READY now, or an error; never a mixture of epochs and source.
+// So the answer is what the dataset would give were it READY now, or an error; never a mixture of epochs and source. An engine for large queries is not
+// surveyed: it gets as much of the statement as it can run.
 internal import Base
 internal import Catalog
 internal import ColumnStore
@@ -50,7 +51,7 @@ struct SourceAnswer {
             try asking(read) { () throws(LeibrixError) in
                 try service.database.prepare(connection, for: read.adapter, table: read.table)
                 let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
-                let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record), connection)
+                let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: true), connection)
                 let columns = try LoadPlanner(record: read.record, ready: [], nowMS: 0, reloadsAll: false).columns(found).columns
                 shapes.append(["name": .string(read.record.spec.name), "columns": .array(columns.map(\.json))])
             }
@@ -59,6 +60,15 @@ struct SourceAnswer {
     }
 
     func run() throws(LeibrixError) -> JSON {
+        do throws(LeibrixError) { return try run(delegates: true) } catch  where error.code == .io && reads.contains(where: { $0.adapter.catalog.type == .starrocks }) {
+            // Releases of StarRocks and Doris differ in their functions, but all can be scanned.
+            Log.warning("source.delegated", .text("error", error.message))
+            try connection.execute("SET TimeZone = 'UTC'")
+            return try run(delegates: false)
+        }
+    }
+
+    private func run(delegates: Bool) throws(LeibrixError) -> JSON {
         guard let sql = request["sql"]?.string, let folder = request["folder"]?.string else { throw LoaderService.unknown(request) }
         let database = SQLText.name("lbx_answer_\(String(Random.integer(UInt64.self), radix: 16))")
         defer {
@@ -67,13 +77,12 @@ struct SourceAnswer {
         }
         try connection.execute("ATTACH ':memory:' AS \(database)")
         try connection.execute("CREATE SCHEMA \(database).public")
-        var marks: [String] = []
-        for read in reads { marks.append(try asking(read) { () throws(LeibrixError) in try makeView(read, database) }) }
+        let tables = try reads.map { (read) throws(LeibrixError) in try asking(read) { () throws(LeibrixError) in try makeView(read, database, delegates) } }
         try connection.execute("USE \(database).public")
         try connection.execute("SET TimeZone = \(SQLText.literal(request["time_zone"]?.string ?? "UTC"))")
         connection.setDialect(.duckDB)
-        let answer = try write(sql, folder)
-        for (read, mark) in zip(reads, marks) where read.adapter.mayChangeWhileReading { try check(read, mark) }
+        let answer = try write(sql, over: tables.compactMap(\.remote), folder)
+        for (read, mark) in zip(reads, tables.map(\.mark)) where read.adapter.mayChangeWhileReading { try check(read, mark) }
         return answer
     }
 
@@ -84,20 +93,23 @@ struct SourceAnswer {
     }
 
     /// Views of the dataset's name in the schemas public and main, which are one for clients. Returns the mark of what they read.
-    private func makeView(_ read: Read, _ database: String) throws(LeibrixError) -> String {
+    private func makeView(_ read: Read, _ database: String, _ delegates: Bool) throws(LeibrixError) -> (mark: String, remote: RemoteTable?) {
         try service.database.prepare(connection, for: read.adapter, table: read.table)
         let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
-        let found = try read.adapter.fetched(read.adapter.describe(read.table, poll, for: SourceUse(read.record), connection), read.table, poll, connection)
-        let nowMS = service.configuration.clock.wallMicros() / 1_000
-        let plan = try LoadPlanner(record: read.record, ready: [], nowMS: nowMS, reloadsAll: false).plan(found, connection)
+        let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: delegates), connection)
+        let planner = LoadPlanner(record: read.record, ready: [], nowMS: service.configuration.clock.wallMicros() / 1_000, reloadsAll: false)
+        let query =
+            if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
+                "SELECT \(LoadPlan.selection(try planner.columns(found).columns, of: found)) FROM \(rows)"
+            } else { try planner.plan(read.adapter.fetched(found, read.table, poll, connection), connection).wholeQuery() }
         let name = SQLText.name(read.record.spec.name)
-        try connection.execute("CREATE VIEW \(database).public.\(name) AS \(plan.wholeQuery())")
+        try connection.execute("CREATE VIEW \(database).public.\(name) AS \(query)")
         try connection.execute("CREATE VIEW \(database).main.\(name) AS SELECT * FROM \(database).public.\(name)")
-        return poll.mark
+        return (poll.mark, found.remote)
     }
 
     /// The rows in the order in which the query gives them.
-    private func write(_ sql: String, _ folder: String) throws(LeibrixError) -> JSON {
+    private func write(_ sql: String, over remote: [RemoteTable], _ folder: String) throws(LeibrixError) -> JSON {
         let query = try connection.prepare(sql)
         for (index, name) in query.parameterNames.enumerated() {
             guard let parameter = request["parameters"]?.array?.first(where: { $0["number"]?.integer == Int64(name) }),
@@ -105,7 +117,7 @@ struct SourceAnswer {
             else { throw LeibrixError(.undefinedParameter, "there is no value for parameter $\(name)", hint: "Bind one value a parameter.") }
             try query.bind(index, try connection.rows("SELECT \(literal)").first?.first ?? .null, as: type)
         }
-        var result = try query.execute(streaming: true)
+        var result = try RemoteTable.execute(query, over: remote, connection)
         let columns = result.columns.map { ColumnDefinition($0.name, $0.type) }
         let writer = try SegmentWriter(directory: folder, name: "rows", columns: columns.enumerated().map { RelationColumn("c\($0)", $1.type) })
         let lane = try writer.makeLane()

@@ -93,7 +93,9 @@ extension LoadPlan {
     }
 
     /// The dataset's columns in order, as the source's table gives them.
-    var selection: String {
+    var selection: String { Self.selection(columns, of: table) }
+
+    static func selection(_ columns: [ColumnDefinition], of table: SourceTable) -> String {
         let names = Dictionary(table.columns.map { ($0.foldedName, $0) }, uniquingKeysWith: { first, _ in first })
         let picked = columns.map { column in
             guard let source = names[column.foldedName] else { return "NULL::\(column.type) AS \(SQLText.name(column.name))" }

@@ -9,6 +9,11 @@ extension DatasetEngine {
         state.withLock { $0.datasets[TenantName(tenant, name)]?.spec.fallback ?? false }
     }
 
+    /// Whether its source is an engine that runs queries itself.
+    public func hasEngine(tenant: String, name: String) -> Bool {
+        [.starrocks, .trino].contains(try? requireCatalog(requireDataset(TenantName(tenant, name)).spec.catalog).type)
+    }
+
     /// The way to these datasets as their sources have them now. Throws `undefinedDataset`, `sourceUnavailable`, and what else keeps a dataset from
     /// being described.
     public func openSource(tenant: String, datasets names: [String]) async throws(LeibrixError) -> SourceLease {

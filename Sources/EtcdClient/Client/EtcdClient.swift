@@ -1,6 +1,7 @@
 // etcd v3 by its own JSON gateway: the same calls as by gRPC, one POST each. Members are asked in turn; the one that answered is asked
 // first the next time.
 internal import Base
+internal import HTTPClient
 internal import Platform
 public import Reactor
 
@@ -8,7 +9,7 @@ public import Reactor
 public final class EtcdClient: Sendable {
     private struct State {
         /// Connections that wait for a call, by member.
-        var idle: [Int: [EtcdSocket]] = [:]
+        var idle: [Int: [HTTPSocket]] = [:]
         var preferred = 0
     }
 
@@ -34,7 +35,7 @@ public final class EtcdClient: Sendable {
         for offset in 0..<members.count {
             let member = (first + offset) % members.count
             let answer: (status: Int, json: JSON)
-            do throws(EtcdFailure) { answer = try ask(member, path, body) } catch {
+            do throws(HTTPFailure) { answer = try ask(member, path, body) } catch {
                 if case .lost(let reason) = error, !isRepeatable { throw EtcdError(.outcomeUnknown, reason) }
                 reasons.append(error.reason)
                 continue
@@ -51,18 +52,23 @@ public final class EtcdClient: Sendable {
         throw EtcdError(.unavailable, reasons.joined(separator: "; "))
     }
 
-    private func ask(_ member: Int, _ path: String, _ body: JSON) throws(EtcdFailure) -> (Int, JSON) {
+    private func ask(_ member: Int, _ path: String, _ body: JSON) throws(HTTPFailure) -> (Int, JSON) {
         // A connection that waited may have been closed meanwhile; one that is new was not.
         while let socket = state.withLock({ $0.idle[member]?.popLast() }) {
-            do throws(EtcdFailure) { return try exchange(socket, member, path, body) } catch {
+            do throws(HTTPFailure) { return try exchange(socket, member, path, body) } catch {
                 if case .lost(let reason) = error, !reason.hasSuffix("closed the connection") { throw error }
             }
         }
-        return try exchange(EtcdSocket(members[member], tls, timeoutMS: timeoutMS, readTimeoutMS: timeoutMS), member, path, body)
+        return try exchange(socket(to: members[member], readTimeoutMS: timeoutMS), member, path, body)
     }
 
-    private func exchange(_ socket: EtcdSocket, _ member: Int, _ path: String, _ body: JSON) throws(EtcdFailure) -> (Int, JSON) {
-        try socket.post(path, body.text())
+    private func socket(to address: EtcdAddress, readTimeoutMS: Int) throws(HTTPFailure) -> HTTPSocket {
+        guard tls != nil || !address.isEncrypted else { throw .unreachable("\(address) wants TLS: cluster.ca is not set") }
+        return try HTTPSocket(host: address.host, port: address.port, tls: address.isEncrypted ? tls : nil, timeoutMS: timeoutMS, readTimeoutMS: readTimeoutMS)
+    }
+
+    private func exchange(_ socket: HTTPSocket, _ member: Int, _ path: String, _ body: JSON) throws(HTTPFailure) -> (Int, JSON) {
+        try socket.send("POST", path, fields: ["Content-Type: application/json"], body: body.text())
         let head = try socket.head()
         let bytes = try socket.body(head)
         if !head.closes {
@@ -77,14 +83,14 @@ public final class EtcdClient: Sendable {
     }
 
     /// A connection of its own for an answer without an end.
-    func open(_ path: String, _ body: JSON, silenceMS: Int) throws(EtcdError) -> EtcdSocket {
+    func open(_ path: String, _ body: JSON, silenceMS: Int) throws(EtcdError) -> HTTPSocket {
         let first = state.withLock { $0.preferred }
         var reasons: [String] = []
         for offset in 0..<members.count {
             let member = (first + offset) % members.count
-            do throws(EtcdFailure) {
-                let socket = try EtcdSocket(members[member], tls, timeoutMS: timeoutMS, readTimeoutMS: silenceMS)
-                try socket.post(path, body.text())
+            do throws(HTTPFailure) {
+                let socket = try socket(to: members[member], readTimeoutMS: silenceMS)
+                try socket.send("POST", path, fields: ["Content-Type: application/json"], body: body.text())
                 let head = try socket.head()
                 if head.status == 200, head.length == nil { return socket }
                 reasons.append("\(members[member]): status \(head.status)")

@@ -1,6 +1,7 @@
 // Changes as they come, over one answer without an end. etcd is asked for signs of life, so that a member that froze or was cut off is
 // noticed and another one is asked, from the revision after the last one seen.
 internal import Base
+internal import HTTPClient
 internal import Platform
 
 public enum EtcdChange: Sendable, Hashable {
@@ -17,11 +18,11 @@ public enum EtcdChange: Sendable, Hashable {
 
 /// One watch, read by one thread.
 public final class EtcdWatch: Sendable {
-    private let socket: EtcdSocket
+    private let socket: HTTPSocket
     /// Text of an answer that is not whole yet.
     private let rest = Lock<[UInt8]>([])
 
-    init(_ socket: EtcdSocket) { self.socket = socket }
+    init(_ socket: HTTPSocket) { self.socket = socket }
 
     /// Ends it from any thread: `next` throws.
     public func stop() { socket.interrupt() }
@@ -30,7 +31,7 @@ public final class EtcdWatch: Sendable {
     public func next() throws(EtcdError) -> (changes: [EtcdChange], revision: Int64) {
         while true {
             if let line = nextLine() { return try Self.read(line) }
-            do throws(EtcdFailure) {
+            do throws(HTTPFailure) {
                 guard let chunk = try socket.chunk() else { throw .lost("the watch ended") }
                 rest.withLock { $0 += chunk }
             } catch { throw EtcdError(.unavailable, error.reason) }

@@ -75,6 +75,7 @@ final class DatasetService: DatasetAdministration {
         return error
     }
 
+    func hasEngine(_ name: String) -> Bool { engine.hasEngine(tenant: tenant, name: name) }
     func hasFallback(_ name: String) -> Bool { engine.hasFallback(tenant: tenant, name: name) }
 
     func openSource(_ names: [String]) async throws(LeibrixError) -> SourceLease {

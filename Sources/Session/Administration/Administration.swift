@@ -22,6 +22,8 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func notReady(_ name: String) -> LeibrixError?
     /// Whether the dataset's source may answer while it is not READY.
     func hasFallback(_ name: String) -> Bool
+    /// Whether its source runs queries itself.
+    func hasEngine(_ name: String) -> Bool
     /// Whether its rows are spread over workers. The name is only made where any can be.
     func isSharded(_ name: @autoclosure () -> String) -> Bool
     /// A connection on which these names read the sources.
@@ -31,6 +33,7 @@ public protocol DatasetAdministration: AnyObject, Sendable {
 extension DatasetAdministration {
     public func notReady(_ name: String) -> LeibrixError? { nil }
     public func hasFallback(_ name: String) -> Bool { false }
+    public func hasEngine(_ name: String) -> Bool { false }
     public func isSharded(_ name: @autoclosure () -> String) -> Bool { false }
     public func openSource(_ names: [String]) async throws(LeibrixError) -> SourceLease {
         throw LeibrixError(.notSupported, "this server cannot ask sources", hint: "Wait until the dataset is READY.")

@@ -31,7 +31,8 @@ extension SQLSession {
         let key = resultKey(text, parameters, profile)
         let isCached = plan.description.isCacheable && !transaction.holdsSnapshot && server.results.contains(key)
         let isSource = asksSource(plan)
-        let stages = isSource || !hasStages(plan) ? [] : try await stages(plan, parameters)
+        let isStaged = isSource ? plan.sourceNames.contains { server.datasets?.hasEngine($0) == true } : hasStages(plan)
+        let stages = isStaged ? try await stages(plan, parameters) : []
         let report = RouteReport(
             route: isSource ? "source" : isCached ? "cache" : stages.isEmpty ? "local" : "stages", stages: stages,
             relations: isSource ? plan.sourceNames : plan.description.relations, version: server.relationVersion,
@@ -41,11 +42,13 @@ extension SQLSession {
             columns: RouteReport.columns, batches: [Batch.rows(report.rows, RouteReport.fields)], tag: .fixed("EXPLAIN"))
     }
 
-    /// What each stage does at the shards and why it ends there; those that feed others first.
+    /// What each stage does at the shards and why it ends there, or what a source's engine is asked; those that feed others first.
     private func stages(_ plan: EnginePlan, _ parameters: [Value]) async throws(LeibrixError) -> [String] {
         var description = plan.description
         description.columns = RouteReport.fields
-        let explained = EnginePlan(parsed: plan.parsed, rewritten: plan.rewritten, prefix: "EXPLAIN (FORMAT json) ", suffix: "", description: description, tag: plan.tag)
+        let explained = EnginePlan(
+            parsed: plan.parsed, rewritten: plan.rewritten, prefix: "EXPLAIN (FORMAT json) ", suffix: "", description: description, tag: plan.tag,
+            sourceNames: plan.sourceNames)
         func stages(_ node: JSON) -> [String] { (node.array ?? node["children"]?.array ?? []).flatMap(stages) + [node["extra_info"]?["Stage"]?.string].compactMap { $0 } }
         return stages(try JSON.parse(try await planText(explained, parameters, isInner: true)))
     }
@@ -135,6 +138,7 @@ struct RouteReport {
         switch route {
         case "cache": "the same statement was answered over the same publication of relations"
         case "stages": "a dataset it names is sharded: the workers of its shards run the stages below, this one the rest"
+        case "source" where !stages.isEmpty: "a dataset it names is not READY and has fallback = true: its source's engine runs the stages below"
         case "source": "a dataset it names is not READY and has fallback = true: all it names are read from their sources"
         default:
             relations.isEmpty ? "it names no relation: the engine computes it" : "every relation it names is resident here"

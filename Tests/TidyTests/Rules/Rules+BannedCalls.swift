@@ -10,7 +10,7 @@ struct BannedCall {
 }
 
 extension Rules {
-    private static let network: Set<String> = ["Platform", "Reactor", "CLinux", "PostgresClient", "ProcessLink", "EtcdClient"]
+    private static let network: Set<String> = ["Platform", "Reactor", "CLinux", "PostgresClient", "ProcessLink", "HTTPClient"]
     private static let top: Set<String> = ["leibrix-cli"]
 
     static let banned: [BannedCall] =

@@ -1,18 +1,17 @@
-// A blocking connection that speaks as much of HTTP/1.1 as etcd's JSON gateway needs (RFC 9112): POST with a body, answers with a
+// A blocking connection that speaks as much of HTTP/1.1 as etcd and Trino need (RFC 9112): requests with a body, answers with a
 // length or in chunks, one after another on one connection.
 internal import Base
 internal import Glibc
-internal import Platform
-internal import Reactor
+public import Reactor
 
 /// Why a call failed, as far as it matters for what the caller may do next.
-enum EtcdFailure: Error {
-    /// Nothing was sent: another member may be asked.
+public enum HTTPFailure: Error {
+    /// Nothing was sent: another server may be asked.
     case unreachable(String)
-    /// It broke after something was sent: the member may have done it.
+    /// It broke after something was sent: the server may have done it.
     case lost(String)
 
-    var reason: String {
+    public var reason: String {
         switch self {
         case .unreachable(let reason), .lost(let reason): reason
         }
@@ -20,7 +19,7 @@ enum EtcdFailure: Error {
 }
 
 /// Used by one thread at a time, but for `interrupt`.
-final class EtcdSocket: @unchecked Sendable {
+public final class HTTPSocket: @unchecked Sendable {
     /// What an answer may be: more than etcd sends with its own limits.
     private static let bodyMax = 512 << 20
     private static let headMax = 64 << 10
@@ -32,27 +31,26 @@ final class EtcdSocket: @unchecked Sendable {
     private var position = 0
 
     /// `timeoutMS` bounds connecting, and each wait for bytes; 0 waits for ever for bytes.
-    init(_ address: EtcdAddress, _ context: TLSClientContext?, timeoutMS: Int, readTimeoutMS: Int) throws(EtcdFailure) {
-        host = address.description
+    public init(host name: String, port: Int, tls context: TLSClientContext?, timeoutMS: Int, readTimeoutMS: Int) throws(HTTPFailure) {
+        host = name.contains(":") ? "[\(name)]:\(port)" : "\(name):\(port)"
         var hints = unsafe addrinfo()
         unsafe hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var list: UnsafeMutablePointer<addrinfo>?
-        let code = unsafe getaddrinfo(address.host, String(address.port), &hints, &list)
-        guard code == 0, let first = unsafe list else { throw .unreachable("\(address.host): \(unsafe String(cString: gai_strerror(code)))") }
+        let code = unsafe getaddrinfo(name, String(port), &hints, &list)
+        guard code == 0, let first = unsafe list else { throw .unreachable("\(name): \(unsafe String(cString: gai_strerror(code)))") }
         defer { unsafe freeaddrinfo(list) }
         descriptor = unsafe Glibc.socket(first.pointee.ai_family, first.pointee.ai_socktype | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { throw .unreachable(Self.lastError()) }
         // On Linux the time for sending bounds connect, too.
         set(SO_SNDTIMEO, timeoutMS)
-        set(SO_RCVTIMEO, address.isEncrypted ? timeoutMS : readTimeoutMS)
+        set(SO_RCVTIMEO, context != nil ? timeoutMS : readTimeoutMS)
         guard unsafe Glibc.connect(descriptor, first.pointee.ai_addr, first.pointee.ai_addrlen) == 0 else {
             throw .unreachable("\(host): \(Self.lastError())")
         }
         var one: Int32 = 1
         unsafe setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &one, 4)
-        guard address.isEncrypted else { return }
-        guard let context else { throw .unreachable("\(host) wants TLS: cluster.ca is not set") }
-        do throws(LeibrixError) { tls = try TLSClient(descriptor: descriptor, host: address.host, context: context) } catch { throw .unreachable(error.message) }
+        guard let context else { return }
+        do throws(LeibrixError) { tls = try TLSClient(descriptor: descriptor, host: name, context: context) } catch { throw .unreachable(error.message) }
         set(SO_RCVTIMEO, readTimeoutMS)
     }
 
@@ -64,17 +62,18 @@ final class EtcdSocket: @unchecked Sendable {
     }
 
     /// Ends whatever waits on it, from any thread.
-    func interrupt() { _ = Glibc.shutdown(descriptor, Int32(SHUT_RDWR)) }
+    public func interrupt() { _ = Glibc.shutdown(descriptor, Int32(SHUT_RDWR)) }
 
     // MARK: - Requests
 
-    func post(_ path: String, _ body: String) throws(EtcdFailure) {
-        let bytes = Array(body.utf8)
-        let head = "POST \(path) HTTP/1.1\r\nHost: \(host)\r\nContent-Type: application/json\r\nContent-Length: \(bytes.count)\r\n\r\n"
-        try sendAll(Array(head.utf8) + bytes)
+    /// `fields` are lines such as "Content-Type: text/plain".
+    public func send(_ method: String, _ path: String, fields: [String], body: String = "") throws(HTTPFailure) {
+        let lines = ["\(method) \(path) HTTP/1.1", "Host: \(host)", "Content-Length: \(body.utf8.count)"] + fields
+        guard !lines.contains(where: { $0.utf8.contains { $0 < 32 } }) else { throw .unreachable("a request's head has a control character") }
+        try sendAll(Array((lines + ["", body]).joined(separator: "\r\n").utf8))
     }
 
-    private func sendAll(_ bytes: [UInt8]) throws(EtcdFailure) {
+    private func sendAll(_ bytes: [UInt8]) throws(HTTPFailure) {
         var sent = 0
         while sent < bytes.count {
             if let tls {
@@ -91,8 +90,8 @@ final class EtcdSocket: @unchecked Sendable {
         }
     }
 
-    /// A call of TLS: what it fails with says nothing of whether the member has done what it was asked.
-    private static func secured(_ result: Result<Int, LeibrixError>) throws(EtcdFailure) -> Int {
+    /// A call of TLS: what it fails with says nothing of whether the server has done what it was asked.
+    private static func secured(_ result: Result<Int, LeibrixError>) throws(HTTPFailure) -> Int {
         switch result {
         case .success(let count): return count
         case .failure(let error): throw .lost(error.message)
@@ -101,14 +100,14 @@ final class EtcdSocket: @unchecked Sendable {
 
     // MARK: - Answers
 
-    struct Head {
-        var status = 0
+    public struct Head {
+        public var status = 0
         /// nil: in chunks.
-        var length: Int?
-        var closes = false
+        public var length: Int?
+        public var closes = false
     }
 
-    func head() throws(EtcdFailure) -> Head {
+    public func head() throws(HTTPFailure) -> Head {
         let words = try line().split(separator: " ")
         guard words.count >= 2, words[0].hasPrefix("HTTP/1."), let status = Int(words[1]) else { throw .lost("\(host) does not speak HTTP") }
         var head = Head(status: status, length: 0)
@@ -127,7 +126,7 @@ final class EtcdSocket: @unchecked Sendable {
         }
     }
 
-    func body(_ head: Head) throws(EtcdFailure) -> [UInt8] {
+    public func body(_ head: Head) throws(HTTPFailure) -> [UInt8] {
         if let length = head.length { return try take(length) }
         var all: [UInt8] = []
         while let chunk = try chunk() {
@@ -138,7 +137,7 @@ final class EtcdSocket: @unchecked Sendable {
     }
 
     /// The next chunk; nil after the last.
-    func chunk() throws(EtcdFailure) -> [UInt8]? {
+    public func chunk() throws(HTTPFailure) -> [UInt8]? {
         let size = try line().prefix { $0 != ";" }
         guard let count = Int(size, radix: 16), count >= 0 else { throw .lost("\(host) sent a chunk without a size") }
         let bytes = try take(count)
@@ -147,7 +146,7 @@ final class EtcdSocket: @unchecked Sendable {
         return count == 0 ? nil : bytes
     }
 
-    private func line() throws(EtcdFailure) -> String {
+    private func line() throws(HTTPFailure) -> String {
         var from = position
         while true {
             if let end = input[from...].firstIndex(of: 10) {
@@ -163,14 +162,14 @@ final class EtcdSocket: @unchecked Sendable {
         }
     }
 
-    private func take(_ count: Int) throws(EtcdFailure) -> [UInt8] {
-        guard count <= Self.bodyMax else { throw .lost("\(host) announced \(count) bytes") }
+    private func take(_ count: Int) throws(HTTPFailure) -> [UInt8] {
+        guard (0...Self.bodyMax).contains(count) else { throw .lost("\(host) announced \(count) bytes") }
         while input.count - position < count { try receive() }
         defer { position += count }
         return Array(input[position..<position + count])
     }
 
-    private func receive() throws(EtcdFailure) {
+    private func receive() throws(HTTPFailure) {
         if position > 0 {
             input.removeFirst(position)
             position = 0
