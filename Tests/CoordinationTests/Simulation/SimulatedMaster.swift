@@ -80,7 +80,8 @@ final class SimulatedMaster {
             let ready = seen.sets[dataset].map { [dataset: $0.ready.token] } ?? [:]
             machine?.handle(.unit(dataset, .init(copies: copies, ready: ready, parent: String(dataset.prefix(1)))), nowMS: clockMS)
         }
-        for unit in units + SimulationTests.datasets { machine?.handle(.assigned(unit, seen.assignments[unit] ?? []), nowMS: clockMS) }
+        for name in SimulatedShards.names { machine?.handle(.unit(name, SimulatedShards.unit(name, token: seen.sets[name]?.ready.token)), nowMS: clockMS) }
+        for unit in units + SimulationTests.datasets + SimulatedShards.names { machine?.handle(.assigned(unit, seen.assignments[unit] ?? []), nowMS: clockMS) }
         for change in machine?.decide(nowMS: clockMS) ?? [] {
             check(change, seen.reports, seen.assignments[change.unit] ?? [], seen.sets)
             world.send { [self] in if !store.fenced(fence, { store.assign(change) }) { answer(.leaseEnded) } }
@@ -106,6 +107,7 @@ final class SimulatedMaster {
             let token = max((old?.ready.token ?? 0) + 1, fence.packed)
             let isDone = store.fenced(fence) {
                 store.publish(dataset, .init(ready: ReadySet(token: token, mark: String(mark), rows: ["all": rows]), version: mark))
+                SimulatedShards.complete(store)
             }
             if isDone { answer(.copy(token: token), token) }
         }

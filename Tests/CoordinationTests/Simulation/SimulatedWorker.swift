@@ -68,7 +68,7 @@ final class SimulatedWorker {
     private func refresh(_ dataset: String) {
         guard !loading.contains(dataset), let source = sources[dataset] else { return }
         let known = store.sets[dataset]?.ready.token ?? 0
-        let version = source.version
+        let version = SimulatedShards.wanted(dataset, store, isImpatient: world.strikes(oneIn: 50)) ?? source.version
         if let held = held[dataset], held.version == version, held.token == known { return }
         loading.insert(dataset)
         let life = life

@@ -21,7 +21,8 @@ import Testing
         init(seed: UInt64) {
             let world = World(seed: seed)
             let store = SimulatedStore(world)
-            let sources = Dictionary(uniqueKeysWithValues: SimulationTests.datasets.map { ($0, SimulatedSource()) })
+            var sources = Dictionary(uniqueKeysWithValues: SimulationTests.datasets.map { ($0, SimulatedSource()) })
+            for name in SimulatedShards.names { sources[name] = sources["c/x"] }
             let masters = (0..<3).map { SimulatedMaster("m\($0)", world, store, units: SimulationTests.units) }
             self.world = world
             self.store = store
@@ -81,6 +82,7 @@ import Testing
             world.isHostile = false
             world.run(until: world.nowMS + 40_000)
             if masters.filter(\.isLeading).count != 1 { store.breach("\(masters.filter(\.isLeading).count) masters lead in the end") }
+            SimulatedShards.checkHealed(store, workers, newest: sources["c/x"]?.version)
             for unit in SimulationTests.units {
                 let best = map.route(unit, turn: 0).first
                 for dataset in SimulationTests.datasets where dataset.hasPrefix(unit + "/") {
