@@ -142,6 +142,17 @@ def fill_disk(name):
     os.remove(f"{folder}/{name}/filler")
 
 
+def slow_syncs():
+    """Each fsync of the members of etcd takes 1.5 s, for a minute."""
+    members = [open(path).read() for name in MASTERS for path in glob.glob(f"/proc/{processes[name].pid}/task/*/children")]
+    traced = [f"--attach={member}" for member in " ".join(members).split()]
+    tracer = subprocess.Popen(["strace", "-fq", "-o", f"{folder}/syncs", "--trace=fsync,fdatasync", "--inject=fsync,fdatasync:delay_enter=1500ms", *traced])
+    yield from range(60 // (LEASE_SECONDS * 3))
+    tracer.terminate()
+    tracer.wait()
+    assert "DELAYED" in open(f"{folder}/syncs").read()
+
+
 def jump_clocks():
     for name, offset in zip(HOSTS, itertools.cycle(("-1h", "+1d"))):
         set_clock(name, offset)
@@ -211,6 +222,7 @@ try:
     for gateway in GATEWAYS.values():
         repeat(write, gateway, 0.1)
     worker_faults("the home", home)
+    check("fsync takes 1.5 s for a minute", lambda: survive(slow_syncs()))
     check("clocks jump by an hour back and a day ahead", lambda: survive(jump_clocks()))
 finally:
     over.set()

@@ -3,6 +3,7 @@
   lake_writer.py iceberg-create FOLDER ROWS      FOLDER/warehouse with its catalog.db, table db.events
   lake_writer.py iceberg-append FOLDER ROWS      one more snapshot; ids go on where they ended
   lake_writer.py iceberg-delete FOLDER BELOW     a snapshot without the rows whose id is below
+  lake_writer.py iceberg-roll-back FOLDER        the snapshot before is the current one again
   lake_writer.py iceberg-add-column FOLDER       an optional column more
   lake_writer.py iceberg-retype FOLDER           a column dropped and added again as text: incompatible
   lake_writer.py iceberg-lie FOLDER ROWS         a data file whose manifest entry says five rows more than it has
@@ -86,6 +87,8 @@ def iceberg_command(command, folder, argument):
             with table.update_schema(allow_incompatible_changes=True) as update:
                 update.add_column("amount", StringType())
             table.append(pa.table({"id": pa.array([1], pa.int64()), "at": pa.array([datetime.datetime(2024, 1, 1)], pa.timestamp("us")), "name": ["x"], "amount": ["not a number"]}))
+        elif command == "iceberg-roll-back":
+            table.manage_snapshots().rollback_to_snapshot(table.current_snapshot().parent_snapshot_id).commit()
         elif command == "iceberg-lie":
             lie(table, argument)
         else:

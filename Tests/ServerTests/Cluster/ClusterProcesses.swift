@@ -35,7 +35,7 @@ final class ClusterProcesses {
             try ServerProcess(
                 dataDirectory: path + "/w\(number)",
                 arguments: store + ["--cluster-name", "w\(number)", "--cluster-lease", "3s", "--threads", "2", "--memory", "512MB", "--dataset-memory", "512MB"]
-                    + ["--cluster-exchange", "16MB"],
+                    + ["--cluster-exchange", "16MB", "--flight", "127.0.0.1:0"],
                 role: "worker")
         }
         gateways = try (0..<gatewayCount).map { number in

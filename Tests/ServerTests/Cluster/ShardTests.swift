@@ -135,6 +135,31 @@ import Testing
         try cluster.wait("SELECT count(*) FROM leibrix.assignments WHERE dataset LIKE 'moving%'", gives: "0")
     }
 
+    @Test(.enabled(if: LakeWriter.isInstalled)) func theSourceRollsASnapshotBackOrReplacesFiles() throws {
+        let (admin, writer) = (try cluster.connect(), LakeWriter(folder: cluster.processes.folder.path + "/rolled"))
+        let (before, after) = (try writer.run("iceberg-create", 100), try writer.run("iceberg-append", 100))
+        let (files, loose) = (try writer.dataFiles().map { URL(filePath: $0) }, URL(filePath: cluster.lake.folder + "/loose.parquet"))
+        try Data(contentsOf: files[1]).write(to: loose)
+        try Datasets.createCatalog(admin, name: "rolled", folder: writer.folder + "/warehouse", type: "iceberg")
+        let datasets = [("r1", "rolled.db.events", ""), ("r2", "rolled.db.events", ", shard_by = 'id', shards = 2"), ("r3", "lake.loose", "")]
+        for (name, table, more) in datasets { _ = try admin.query("CREATE DATASET \(name) FROM \(table) WITH (refresh = '1s'\(more))") }
+        try cluster.waitForAllCopies()
+        try cluster.wait("SELECT sum(id) FROM r2", gives: "\(after.sum)")
+        #expect(try writer.run("iceberg-roll-back") == before)
+        try Data(contentsOf: files[0]).write(to: loose, options: .atomic)
+        for (name, _, _) in datasets {
+            try cluster.wait("SELECT sum(id) FROM \(name)", gives: "\(before.sum)")
+            _ = try admin.query("DROP DATASET \(name)")
+        }
+    }
+
+    @Test func aWorkerAnswersByFlightToWhoHasTheSecret() throws {
+        let worker = cluster.processes.workers[0]
+        let arguments = ["-B", "\(ClientTests.folder)/flight_worker.py", "\(worker.flightPort)", worker.dataDirectory + "/cluster.secret"]
+        let result = try CommandResult.run(BuiltExecutable.python("venv-clients"), arguments)
+        #expect(result.status == 0, "\(result.output)")
+    }
+
     @Test func aWorkerOfShardsIsKilled() throws {
         for (name, fallback) in [("single", false), ("backed", true)] {
             _ = try admin.query("CREATE DATASET \(name) FROM lake.orders WITH (shard_by = 'id', shards = 3, replicas = 1, fallback = \(fallback))")
