@@ -3,6 +3,7 @@ import Base
 import Catalog
 import Columnar
 import DuckDBKit
+import Platform
 import Testing
 
 @testable import DatasetEngine
@@ -18,9 +19,26 @@ import Testing
         ("SELECT a.id, b.id FROM t a, t b ORDER BY 1, 2", "CROSS JOIN", false),
         ("SELECT id FROM t a WHERE price > (SELECT min(price) FROM t WHERE id > a.id) OR id NOT IN (1, NULL) ORDER BY 1", "`t`", true),
         ("SELECT sum(id), count(*) FROM t WHERE day > DATE '2030-01-01'", "2030", true),
+        ("SELECT id FROM t a WHERE id < 4 AND EXISTS (SELECT * FROM t b WHERE a.big = b.big AND a.id <> b.id) ORDER BY 1", "< (4)", true),
         // MariaDB refuses it, and is scanned.
         ("SELECT date_trunc('month', day), count(*) FROM t GROUP BY 1 ORDER BY 1", "date_trunc('month', CAST(c", true),
     ]
+
+    /// Rows of two integers, x and y, by operators that are sent and others that are not.
+    private static func generated(depth: Int, _ chance: inout SeededGenerator) -> String {
+        func any(_ texts: String...) -> String { texts.randomElement(using: &chance) ?? "" }
+        guard depth > 0 else { return "SELECT \(any("id", "id % 2", "length(name)")) AS x, \(any("month(day)", "id - 1", "nullif(id, 2)", "1")) AS y FROM t" }
+        let (a, b) = (generated(depth: depth - 1, &chance), generated(depth: depth - 1, &chance))
+        let condition = any("a.x = b.x", "a.x = b.y AND a.y <> b.x", "a.x < b.y", "a.x = b.x OR a.y IS NULL", "a.x = b.x AND b.y > 1")
+        return any(
+            "SELECT a.x, b.y FROM (\(a)) a \(any("INNER", "LEFT", "RIGHT", "FULL")) JOIN (\(b)) b ON \(condition)",
+            "FROM (\(a)) a WHERE \(any("EXISTS", "NOT EXISTS", "y IN", "y NOT IN")) (SELECT y FROM (\(b)) b WHERE \(condition))",
+            "SELECT x, (SELECT count(*) FROM (\(b)) b WHERE \(condition)) AS y FROM (\(a)) a",
+            "SELECT x, \(any("sum(y)", "count(DISTINCT y)", "max(y)", "count(*)")) AS y FROM (\(a)) GROUP BY \(any("x", "x", "ROLLUP (x)"))",
+            "SELECT DISTINCT \(any("x", "1 AS x")), y FROM (\(a)) WHERE \(any("x BETWEEN 1 AND 3", "y IS NOT NULL", "false"))",
+            "FROM (\(a)) ORDER BY y DESC, x LIMIT 3", "(\(a)) \(any("UNION", "UNION ALL", "EXCEPT")) (\(b))",
+            "WITH c AS (\(a)) SELECT a.x, rank() OVER (ORDER BY b.y) AS y FROM c a, c b WHERE \(condition)")
+    }
 
     @Test func theEngineRunsWhatMeansTheSameThere() async throws {
         let server = try MariaDBServer()
@@ -40,6 +58,11 @@ import Testing
         for (sql, piece, isSent) in Self.queries {
             let plan = try answer("EXPLAIN (FORMAT json) " + sql)[0][1].text ?? ""
             #expect(plan.split(separator: "\n").contains { $0.contains("at catalog lake") && $0.contains(piece) } == isSent, "\(sql)")
+            #expect(try answer(sql) == bench.rows(sql), "\(sql)")
+        }
+        var chance = SeededGenerator(seed: 1)
+        for number in 0..<80 {
+            let sql = "FROM (\(Self.generated(depth: 2 + number % 2, &chance))) ORDER BY ALL"
             #expect(try answer(sql) == bench.rows(sql), "\(sql)")
         }
     }

@@ -79,7 +79,7 @@ def types():
 
 
 def compare(sql, sent, parameters=None):
-    route = str(far.execute("EXPLAIN ROUTE " + sql, parameters).fetchall())
+    route = " ".join(value for _, value in far.execute("EXPLAIN ROUTE " + sql, parameters))
     assert "at catalog tpch" in route and sent in route, route
     rows, wanted = (server.execute(sql, parameters).fetchall() for server in (far, near))
     equal(len(rows), len(wanted))

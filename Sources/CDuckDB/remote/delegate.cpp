@@ -167,7 +167,15 @@ void lbx_remote_install(duckdb_connection connection) {
 }
 
 void lbx_remote_set(duckdb_connection connection, lbx_remote_read read, void *context) {
-	auto reader = reinterpret_cast<duckdb::Connection *>(connection)->context->registered_state->GetOrCreate<lbx::remote::Reader>(lbx::remote::FUNCTION_NAME);
+	auto &client = *reinterpret_cast<duckdb::Connection *>(connection)->context;
+	auto reader = client.registered_state->GetOrCreate<lbx::remote::Reader>(lbx::remote::FUNCTION_NAME);
+	// This pass gives wrong answers for EXISTS with an inequality once unused columns were removed before it.
+	auto &disabled = duckdb::DBConfig::GetConfig(client).options.disabled_optimizers;
+	if (read) {
+		disabled.insert(duckdb::OptimizerType::DELIMINATOR);
+	} else {
+		disabled.erase(duckdb::OptimizerType::DELIMINATOR);
+	}
 	reader->read = read;
 	reader->context = context;
 }

@@ -24,6 +24,7 @@ public final class SourceLease: Sendable {
         let found = try loader.ask(tenant, ["do": "shapes", "reads": reads])
         // One thread: the rows of an answer have an order.
         connection = try Database(DatabaseConfiguration(threads: 1)).connect()
+        try connection.installDialect()
         relations = try RelationCatalog(attachingTo: connection, name: "leibrix")
         var changes: [RelationChange] = []
         for shape in found["shapes"]?.array ?? [] {

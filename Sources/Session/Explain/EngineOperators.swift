@@ -34,6 +34,8 @@ enum EngineOperators {
         guard values.contains(where: { !$0.isEmpty }) else { return nil }
         switch name {
         case "Estimated Cardinality", "Relation", "Projections", "Join Type", "Function": return nil
+        // Paths of the server are not a tenant's to see.
+        case "Filename(s)": return nil
         case "Filters": return .init("Filter", values)
         case "Expression": return .init("Filter", values)
         case "Order By": return .init("Sort Key", values)

@@ -61,7 +61,7 @@ import Testing
         // 20 of 40 days are inside the window.
         let wanted: [String?] = ["100000", "2024-01-21", "2024-02-09"]
         #expect(try stage.row("SELECT count(*), min(d), max(d) FROM big") == wanted)
-        #expect(try stage.row("SELECT count(*), min(b.d), max(b.d) FROM public.big AS b") == wanted)
+        #expect(try stage.row("SELECT count(DISTINCT id), min(b.d), max(b.d) FROM public.big AS b") == wanted)
         #expect(try stage.row("WITH c AS (SELECT * FROM big) SELECT count(*), min(d), max(d) FROM c") == wanted)
         #expect(try stage.row("SELECT (SELECT count(*) FROM small), count(*) FROM main.big JOIN range(1) r(i) ON true") == ["1", "100000"])
         #expect(try stage.connection.query("SELECT id FROM big ORDER BY id")[0].rows.count == 100_000)
