@@ -1,7 +1,7 @@
 # The two commands that matter: `make run` and `make test`. Each does its own set-up.
 SWIFT ?= swift
 # Tests at a time: all at once would starve each other's servers.
-WIDTH ?= 6
+WIDTH ?= 8
 # The compilers spend a tenth of their time in the C library's allocator.
 BUILD = LD_PRELOAD=libmimalloc.so.2 MIMALLOC_LARGE_OS_PAGES=1 $(SWIFT) build
 # Tests/XCTMain.swift finds them without an index.
