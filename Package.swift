@@ -40,7 +40,7 @@ struct Room {
 // swift-format-ignore
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
-    Room(0, "CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer"], units: ["CDuckDB.c", "units"]),
+    Room(0, "CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "crypto"], units: ["CDuckDB.c", "units"]),
     Room(0, "CLinux", .c),
     Room(0, "COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "CEdit", .c, links: ["edit"]),
@@ -76,7 +76,7 @@ let rooms: [Room] = [
     Room(3, "ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
     Room(3, "DatasetEngine", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
     Room(3, "TableEngine", uses: [
-        "Base", "Platform", "Columnar", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
+        "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
     ]),
     Room(3, "IcebergWriter", uses: ["Base", "Platform", "Columnar", "DuckDBKit"]),
     Room(3, "PostgresCatalog", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Analyzer"]),
@@ -189,6 +189,9 @@ let swiftSettings: [SwiftSetting] = [
 /// compiler does for every user, so only what statements pass through a million times a second is here.
 let specialized: Set = ["Base", "Platform", "Columnar", "Reactor", "Doorway", "PostgresDoor", "LearnedIndex"]
 let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
+/// Small targets that simulations run for hours of their own time. Assertions stay.
+let simulated: Set = ["Platform", "Coordination"]
+let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 /// A backtrace names lines; everything else a debugger could know of DuckDB's templates takes a fifth of the time.
 let lines = ["-Xclang", "-debug-info-kind=line-tables-only"]
 let cSettings: [CSetting] = [.unsafeFlags(headers + lines + ["-fvisibility=hidden", "-O2"])]
@@ -211,7 +214,7 @@ func target(_ room: Room) -> Target {
     case .swift:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.name)",
-            swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : []), linkerSettings: links)
+            swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : []) + (simulated.contains(room.name) ? optimized : []), linkerSettings: links)
     case .executable:
         return .executableTarget(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.name)", swiftSettings: swiftSettings,

@@ -71,7 +71,7 @@ static const string &NameOf(const string &column, const OtherNames &names) {
 }
 
 bool RelationEntry::IsNamedBy(const OtherNames &names) const {
-	for (idx_t i = 0; i < relation.columns->ColumnCount(); i++) {
+	for (idx_t i = 0, count = relation.columns->ShownCount(); i < count; i++) {
 		if (columns.GetColumn(LogicalIndex(i)).Name() != NameOf(relation.columns->names[i], names)) {
 			return false;
 		}
@@ -83,7 +83,7 @@ static shared_ptr<RelationEntry> MakeEntry(RelationCatalog &catalog, RelationSch
 	CreateTableInfo info;
 	info.schema = schema.name;
 	info.table = name;
-	for (idx_t i = 0; i < relation.columns->ColumnCount(); i++) {
+	for (idx_t i = 0, count = relation.columns->ShownCount(); i < count; i++) {
 		info.columns.AddColumn(ColumnDefinition(NameOf(relation.columns->names[i], names), relation.columns->types[i]));
 		if (relation.columns->not_null[i]) {
 			info.constraints.push_back(make_uniq<NotNullConstraint>(LogicalIndex(i)));

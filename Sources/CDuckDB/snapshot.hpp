@@ -30,6 +30,11 @@ public:
 	idx_t ColumnCount() const {
 		return types.size();
 	}
+	// Begins the names of a table's last columns that no statement sees. Behind it stands the expression whose terms the column has, or NULL.
+	static constexpr const char *HIDDEN = "lbx_terms of ";
+	idx_t ShownCount() const {
+		return std::find_if(names.begin(), names.end(), [](const string &name) { return name.rfind(HIDDEN, 0) == 0; }) - names.begin();
+	}
 	idx_t GroupCount() const {
 		return groups.size();
 	}

@@ -272,7 +272,8 @@ void AddArrays(ClientContext &context, Functions &functions) {
 	functions.Macro("array_fill(v, d) AS CASE WHEN len(d) > 1 THEN error('LBX-0002/0A000: array_fill makes arrays of one dimension') ELSE "
 	                "list_transform(generate_series(1, d[1]), lambda i: v) END");
 	functions.Macro("array_cat(a, b) AS CASE WHEN a IS NOT NULL OR b IS NOT NULL THEN list_concat(a, b) END");
-	functions.Macro("trim_array(a, n) AS a[1:len(a) - n]");
+	functions.Macro("trim_array(a, n) AS CASE WHEN n NOT BETWEEN 0 AND len(a) AND a IS NOT NULL THEN error('LBX-2001/2202E: the array has not so many elements to trim') "
+	                "ELSE a[1:len(a) - n] END");
 }
 
 } // namespace lbx

@@ -116,6 +116,14 @@ void AddBytes(Functions &functions) {
 	functions.Add(Each("overlay", {bytea, bytea, INT8, INT8}, bytea, overlaid));
 	functions.Add(Each("position", {bytea, bytea}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).find(row.Text(1)) + 1); }));
 	AddPlaces(functions, bytea);
+	functions.Replace(Each("bit_length", {bytea}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).size() * 8); }));
+	functions.Replace(Each("bit_count", {bytea}, INT8, [](const Row &row) {
+		int64_t count = 0;
+		for (uint8_t byte : row.Text(0)) {
+			count += __builtin_popcount(byte);
+		}
+		return count;
+	}));
 	functions.Add(DelimitedOf("lbx_string_agg", TEXT));
 	functions.Add(DelimitedOf("lbx_string_agg", bytea));
 	auto joined = DelimitedOf("string_agg", bytea);

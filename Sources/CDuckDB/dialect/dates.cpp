@@ -254,7 +254,7 @@ void AddDates(Functions &functions) {
 		functions.Macro(name + "(digits) AS lbx_rounded(now(), digits)::" + type);
 	}
 	functions.Macro("timeofday() AS strftime(clock_timestamp(), '%a %b %d %H:%M:%S.%f %Y') || ' UTC'");
-	functions.Macro("isfinite(x) AS CASE WHEN typeof(x) = 'INTERVAL' THEN true ELSE x::VARCHAR NOT IN ('infinity', '-infinity') END");
+	functions.Macro("isfinite(x) AS x::VARCHAR NOT IN ('infinity', '-infinity')");
 }
 
 } // namespace lbx

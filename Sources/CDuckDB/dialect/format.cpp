@@ -66,7 +66,7 @@ vector<FormatItem> ReadTemplate(std::string_view text) {
 			}
 			at++;
 		} else {
-			at += text[at] == '\\' && at + 1 < text.size();
+			at += text.substr(at, 2) == "\\\"";
 			item.text = string(1, text[at++]);
 		}
 		items.push_back(std::move(item));

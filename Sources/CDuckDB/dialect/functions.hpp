@@ -59,7 +59,11 @@ private:
 void AddOpenCasts(ClientContext &context);
 void AddOpenKeys(ClientContext &context, Functions &functions);
 void AddKeyedPlans(ClientContext &context);
-void AddMoments(Functions &functions);
+void AddTerms(Functions &functions);
+void AddTermPlans(ClientContext &context);
+void AddAngles(Functions &functions);
+void AddDigests(Functions &functions);
+void AddMoments(ClientContext &context, Functions &functions);
 void AddFields(Functions &functions);
 void AddRounding(Functions &functions);
 void AddBytes(Functions &functions);

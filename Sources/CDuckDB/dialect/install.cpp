@@ -35,6 +35,9 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddAggregates(functions);
 			AddOpenCasts(context);
 			AddOpenKeys(context, functions);
+			AddTerms(functions);
+			// Before others change the expressions that it compares.
+			AddTermPlans(context);
 			AddKeyedPlans(context);
 			AddOpenOperators(functions);
 			AddOpenFunctions(functions);
@@ -47,7 +50,9 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddPatterns(functions);
 			AddDates(functions);
 			AddFields(functions);
-			AddMoments(functions);
+			AddMoments(context, functions);
+			AddAngles(functions);
+			AddDigests(functions);
 			AddRounding(functions);
 			AddBytes(functions);
 			AddTruncation(functions);

@@ -360,7 +360,7 @@ std::optional<string> Json::ToPlain() const {
 }
 
 string Json::ToPretty(idx_t depth) const {
-	if ((kind != ARRAY && kind != OBJECT) || items.empty()) {
+	if (kind != ARRAY && kind != OBJECT) {
 		return ToText();
 	}
 	string result = kind == ARRAY ? "[" : "{";

@@ -148,10 +148,15 @@ static ScalarFunction ByPath(const char *name, const LogicalType &type, const Lo
 
 void AddJsonPaths(Functions &functions) {
 	for (auto &type : {LogicalType(LogicalType::JSON()), JsonbType()}) {
+		// A scalar of jsonb is its own first and last element.
+		auto element = [is_jsonb = type == JsonbType()](const Row &row) {
+			auto index = row.Get<int32_t>(1);
+			return is_jsonb && (index == 0 || index == -1) && !strchr("[{", row.Text(0)[0]) ? row.Text(0) : Element(row.Text(0), index);
+		};
 		functions.Add(Each("`->", {type, TEXT}, type, [](const Row &row) { return Copied(Member(row.Text(0), row.Text(1))); }));
-		functions.Add(Each("`->", {type, LogicalType::INTEGER}, type, [](const Row &row) { return Copied(Element(row.Text(0), row.Get<int32_t>(1))); }));
+		functions.Add(Each("`->", {type, LogicalType::INTEGER}, type, [element](const Row &row) { return Copied(element(row)); }));
 		functions.Add(Each("`->>", {type, TEXT}, TEXT, [](const Row &row) { return Plain(Member(row.Text(0), row.Text(1))); }));
-		functions.Add(Each("`->>", {type, LogicalType::INTEGER}, TEXT, [](const Row &row) { return Plain(Element(row.Text(0), row.Get<int32_t>(1))); }));
+		functions.Add(Each("`->>", {type, LogicalType::INTEGER}, TEXT, [element](const Row &row) { return Plain(element(row)); }));
 		functions.Add(ByPath("`~>", type, type, Copied));
 		functions.Add(ByPath("`~>>", type, TEXT, Plain));
 	}

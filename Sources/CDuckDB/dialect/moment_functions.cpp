@@ -2,6 +2,7 @@
 #include "binding.hpp"
 #include "rows.hpp"
 
+#include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/common/types/timestamp.hpp"
 
 namespace lbx {
@@ -55,7 +56,43 @@ static void AddOverlaps(Functions &functions) {
 	functions.Macro("\"overlaps\"(a, b, c, d) AS lbx_overlaps(a, lbx_period_end(a, b), c, lbx_period_end(c, d))");
 }
 
-void AddMoments(Functions &functions) {
+// Months are added first, then days, then the time. The engine has another order for negative parts, which shows at a month's end and where clocks change.
+static ScalarFunction Stepwise(ScalarFunction function) {
+	idx_t side = function.arguments[1] == LogicalType::INTERVAL;
+	function.SetFunctionCallback([side, add = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
+		DataChunk step;
+		step.InitializeEmpty(input.GetTypes());
+		step.Reference(input);
+		for (int part = 0; part < 3; part++) {
+			bool is_needed = part == 2;
+			Vector parts(LogicalType::INTERVAL, input.size()), sum(result.GetType(), input.size());
+			UnaryExecutor::Execute<interval_t, interval_t>(input.data[side], parts, input.size(), [&](interval_t whole) {
+				interval_t own{part == 0 ? whole.months : 0, part == 1 ? whole.days : 0, part == 2 ? whole.micros : 0};
+				is_needed |= own.months != 0 || own.days != 0;
+				return own;
+			});
+			if (is_needed) {
+				step.data[side].Reference(parts);
+				add(step, state, part == 2 ? result : sum);
+				step.data[1 - side].Reference(sum);
+			}
+		}
+	});
+	return function;
+}
+
+void AddMoments(ClientContext &context, Functions &functions) {
+	const vector<LogicalType> sides = {LogicalType::TIMESTAMP_TZ, LogicalType::INTERVAL};
+	for (auto name : {"+", "-"}) {
+		auto entry =
+			Catalog::GetEntry(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, EntryLookupInfo(CatalogType::SCALAR_FUNCTION_ENTRY, name), OnEntryNotFound::THROW_EXCEPTION);
+		for (auto function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
+			if (std::is_permutation(sides.begin(), sides.end(), function.arguments.begin(), function.arguments.end())) {
+				function.name = name;
+				functions.Replace(Stepwise(function));
+			}
+		}
+	}
 	AddPrecisions(functions);
 	AddOffsetZone(functions, LogicalType::TIMESTAMP_TZ, LogicalType::TIMESTAMP, true);
 	AddOffsetZone(functions, LogicalType::TIMESTAMP, LogicalType::TIMESTAMP_TZ, false);

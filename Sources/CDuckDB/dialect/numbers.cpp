@@ -56,14 +56,9 @@ void AddNumbers(Functions &functions) {
 	functions.Macro("\"|/\"(x) AS sqrt(x)");
 	functions.Macro("\"||/\"(x) AS cbrt(x)");
 	functions.Macro("\"`~\"(a, b) AS xor(a, b)");
-	for (auto name : {"sin", "cos", "tan", "cot"}) {
-		functions.Macro(string(name) + "d(x) AS round(" + name + "(radians(x)), 15) + 0");
-	}
-	for (auto name : {"asin", "acos", "atan"}) {
-		functions.Macro(string(name) + "d(x) AS degrees(" + name + "(x))");
-	}
-	functions.Macro("atan2d(y, x) AS degrees(atan2(y, x))");
-	functions.Macro("width_bucket(x, low, high, n) AS CASE WHEN n <= 0 THEN error('LBX-1009/2201G: count must be greater than zero')::INTEGER WHEN low = high THEN error('LBX-1009/2201G: lower bound cannot equal upper bound')::INTEGER "
+	functions.Macro("factorial(n) AS system.main.factorial(n::INTEGER)");
+	functions.Macro("width_bucket(x, low, high, n) AS CASE WHEN num_nulls(x, low, high) > 0 THEN NULL WHEN n <= 0 THEN error('LBX-1009/2201G: count must be greater than "
+	                "zero')::INTEGER WHEN low = high THEN error('LBX-1009/2201G: lower bound cannot equal upper bound')::INTEGER "
 	                "WHEN low < high THEN CASE WHEN x < low THEN 0 WHEN x >= high THEN n + 1 ELSE floor((x - low) * n / (high - low))::INTEGER + 1 END "
 	                "ELSE CASE WHEN x > low THEN 0 WHEN x <= high THEN n + 1 ELSE floor((low - x) * n / (low - high))::INTEGER + 1 END END, "
 	                "(x, bounds) AS len(list_filter(bounds, lambda b: b <= x))::INTEGER");

@@ -14,7 +14,9 @@ struct Search {
 		if (start < 1) {
 			Fail(failures::INVALID_OPTION, "22023", "invalid value for parameter \"start\": " + std::to_string(start));
 		}
-		matches = Pattern::Of(row.Text(1), flags).Find(text, ByteOf(text, start - 1), count_max);
+		if (start == 1 || start - 1 <= CountCharacters(text)) {
+			matches = Pattern::Of(row.Text(1), flags).Find(text, ByteOf(text, start - 1), count_max);
+		}
 	}
 	std::optional<string> Part(const Span &span) const {
 		return span.Exists() ? std::optional<string>(string(text.substr(span.begin, span.end - span.begin))) : std::nullopt;

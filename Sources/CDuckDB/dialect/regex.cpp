@@ -144,8 +144,8 @@ vector<Match> Pattern::Find(std::string_view text, idx_t from, idx_t count_max) 
 	vector<Match> matches;
 	for (idx_t i = 0; i < found.size() && matches.size() < count_max; i++) {
 		auto match = SpansOf(found[i]);
-		// Matches that begin earlier may hide others, which only the second engine can begin behind them.
-		if (!match || (*match)[0].begin < static_cast<int64_t>(from)) {
+		// Matches that begin earlier may hide others, which only the second engine can begin behind them. The first one misses an empty match at the end.
+		if (!match || (count_max > 1 && (*match)[0].begin == (*match)[0].end) || (*match)[0].begin < static_cast<int64_t>(from)) {
 			return FindSecond(text, from, count_max);
 		}
 		matches.push_back(std::move(*match));

@@ -102,6 +102,10 @@ void AppendBytes(string &result, std::string_view bytes) {
 	}
 }
 
+bool HasEra(const LogicalType &type) {
+	return type.id() == LogicalTypeId::DATE || type.id() == LogicalTypeId::TIMESTAMP || type.id() == LogicalTypeId::TIMESTAMP_TZ;
+}
+
 string Leaf(const Values &values, idx_t place) {
 	switch (values.logical_type.id()) {
 	case LogicalTypeId::BOOLEAN:
@@ -146,6 +150,11 @@ std::optional<string> WrittenText(const LogicalType &type, const Values &values,
 	auto place = values.unified.sel->get_index(row);
 	if (!values.unified.validity.RowIsValid(place)) {
 		return std::nullopt;
+	}
+	if (HasEra(type)) {
+		auto text = Leaf(values, place);
+		auto era = text.find(" (BC)");
+		return era == string::npos ? text : text.erase(era, 5) + " BC";
 	}
 	string result;
 	if (type.id() == LogicalTypeId::LIST) {
@@ -456,7 +465,7 @@ static unique_ptr<FunctionData> BindText(ClientContext &context, ScalarFunction 
 	bool is_vector = type.HasAlias() && StringUtil::EndsWith(type.GetAlias(), "vector");
 	bool is_ours = !is_vector && !IsOpen(type) &&
 	               (id == LogicalTypeId::LIST || id == LogicalTypeId::STRUCT || id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::BLOB ||
-	                id == LogicalTypeId::INTERVAL);
+	                id == LogicalTypeId::INTERVAL || HasEra(type));
 	if (is_ours) {
 		return Bind<Shown>(context, function, arguments);
 	}

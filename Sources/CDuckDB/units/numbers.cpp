@@ -1,5 +1,6 @@
 // One translation unit for the dialect: what counts: reading DuckDB's headers takes ten times as long as compiling one of these files.
 #include "../dialect/aggregates.cpp"
+#include "../dialect/angles.cpp"
 #include "../dialect/arithmetic.cpp"
 #include "../dialect/arrays.cpp"
 #include "../dialect/binding.cpp"

@@ -15,3 +15,5 @@
 #include "../dialect/search_matches.cpp"
 #include "../dialect/search_values.cpp"
 #include "../dialect/search_words.cpp"
+#include "../dialect/term_plans.cpp"
+#include "../dialect/terms.cpp"

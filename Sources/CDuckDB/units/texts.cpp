@@ -1,6 +1,7 @@
 // One translation unit for the dialect: what reads and writes texts: reading DuckDB's headers takes ten times as long as compiling one of these files.
 #include "../dialect/bytea.cpp"
 #include "../dialect/bytes.cpp"
+#include "../dialect/digests.cpp"
 #include "../dialect/format.cpp"
 #include "../dialect/format_number.cpp"
 #include "../dialect/format_parse.cpp"

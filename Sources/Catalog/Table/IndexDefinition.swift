@@ -28,7 +28,7 @@ public struct IndexDefinition: Sendable, Hashable {
     public var keys: [Key]
     public var isUnique: Bool
     public var nullsNotDistinct: Bool
-    /// What CREATE INDEX … USING said; all are held the same way.
+    /// What CREATE INDEX … USING said. All are held the same way but gin, which has no tree: its keys are terms that scans test (ADR 0029).
     public var method: String
     /// WHERE of a partial index: rows for which it is true are in it.
     public var condition: String?
@@ -60,6 +60,13 @@ public struct IndexDefinition: Sendable, Hashable {
         }
         return columns
     }
+
+    public var isOrdered: Bool { method != "gin" }
+
+    /// The key of a GIN index over an expression.
+    public static func terms(of sql: String) -> String { "lbx_terms(\(sql))" }
+    /// The other way; nil for any other key.
+    public static func expression(ofTerms sql: String) -> String? { sql.hasPrefix("lbx_terms(") ? String(sql.drop { $0 != "(" }.dropFirst().dropLast()) : nil }
 
     /// Whether no two rows of the table have the same key: unique, and not over some rows alone.
     public var isWholeKey: Bool { isUnique && condition == nil }

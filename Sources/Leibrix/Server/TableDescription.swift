@@ -1,6 +1,7 @@
 // Tables, their indexes, constraints and sequences as pg_catalog describes them. Columns are numbered by their place, from 1.
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import Doorway
 internal import PostgresCatalog
 internal import SQLSyntax
@@ -130,6 +131,10 @@ struct TableDescription {
         case .column(let number):
             return .init(column: places([number], table).first ?? 0, sql: list([number], table), options: options)
         case .expression(let sql):
+            if let inner = IndexDefinition.expression(ofTerms: sql) {
+                let column = table.columns.first { [quotedIdentifier($0.name), SQLIdentifier.shown($0.name)].contains(inner) }
+                return part(.init(column.map { .column($0.attributeNumber) } ?? .expression(inner)), table)
+            }
             let type = table.derived.first { $0.sql == sql }?.type
             return .init(column: 0, sql: SQLIdentifier.isCall(sql) ? sql : "(\(sql))", type: type ?? .varchar, options: options)
         }

@@ -30,7 +30,8 @@ extension PostgresModel {
         let hasFile = (isTable || relation.kind == "i" || relation.kind == "S") && !relation.isSystem
         return shape.row([
             "oid": oid(relation.oid), "relname": .string(relation.name), "relnamespace": oid(relation.schemaOID),
-            "reltype": oid(relation.rowTypeOID), "relowner": oid(ownerOID(relation)), "relam": oid(isTable ? SystemOID.heap : relation.kind == "i" ? SystemOID.btree : 0),
+            "reltype": oid(relation.rowTypeOID), "relowner": oid(ownerOID(relation)),
+            "relam": oid(isTable ? SystemOID.heap : relation.kind == "i" ? relation.accessMethod : 0),
             "relfilenode": oid(hasFile ? relation.oid : 0),
             "reltablespace": oid(relation.isShared ? SystemOID.globalTablespace : 0),
             "relpages": .integer(Int64(clamping: min((relation.bytes + 8_191) / 8_192, Int64(Int32.max)))),

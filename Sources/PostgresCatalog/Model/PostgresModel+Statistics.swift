@@ -18,7 +18,7 @@ extension PostgresModel {
     /// What the schema leibrix holds is the server's own, as an extension's objects are: pg_dump leaves it out. The others are PostgreSQL's
     /// whose functions are there.
     private func extensionRows(_ shape: TableShape) -> [[Value]] {
-        let all = [("leibrix", "leibrix", "1.0"), ("plpgsql", "pg_catalog", "1.0"), ("uuid-ossp", "pg_catalog", "1.1")]
+        let all = [("leibrix", "leibrix", "1.0"), ("plpgsql", "pg_catalog", "1.0"), ("uuid-ossp", "pg_catalog", "1.1"), ("pgcrypto", "pg_catalog", "1.3")]
         return all.enumerated().map { place, known in
             shape.row([
                 "oid": oid(SystemOID.ownExtension + UInt32(place)), "extname": .string(known.0), "extowner": oid(SystemOID.owner),

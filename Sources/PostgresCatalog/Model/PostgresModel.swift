@@ -178,6 +178,8 @@ struct DescribedRelation: Sendable {
     var reads: [UInt32] = []
     var division: CatalogSnapshot.Division?
     var partition: CatalogSnapshot.Partition?
+    /// Of an index: its row in pg_am.
+    var accessMethod = SystemOID.btree
     /// What an index is over, and each part of it as SQL.
     var indexed: UInt32 = 0
     var partSQL: [String] = []
@@ -260,6 +262,7 @@ struct DescribedRelation: Sendable {
         isSystem = false
         owner = relation.owner
         indexed = relation.oid ?? 0
+        accessMethod = ["hash": 405, "gin": 2742][index.method] ?? SystemOID.btree
         partSQL = index.parts.map(\.sql)
     }
 

@@ -22,7 +22,7 @@ extension PointPlanner {
     /// nil where no index helps and the table would have to be read.
     func access(_ table: TableDefinition, _ scope: ScalarScope, _ conjuncts: [Expression]) -> (PointAccess, rest: [Expression])? {
         let conditions = conjuncts.enumerated().flatMap { self.conditions($1, $0, scope, table) }
-        let indexes = table.indexes.filter { holds($0, table, conjuncts, scope) }
+        let indexes = table.indexes.filter { $0.isOrdered && holds($0, table, conjuncts, scope) }
         for index in indexes where index.isUnique {
             guard let places = self.places(index, table), let (keys, used) = self.keys(index, places, conditions, table) else { continue }
             return (.keys(keys), rest(conjuncts, used))

@@ -24,15 +24,21 @@ extension Rewriter {
         return true
     }
 
-    /// f(list, x -> …): a constant behind the arrow is a key.
+    /// list_transform(list, x -> …) and its kin; there, too, a constant behind the arrow is a key.
     private var isLambda: Bool {
         guard text.string(token(at: index)) == "->" else { return false }
-        // (x, y) -> …: only parameters of a lambda stand in such brackets.
-        if kind(index - 1) == .rightParen, token(at: index - 2).isName, kind(index - 3) == .comma { return true }
         // COLUMNS(c -> …) has its lambda first.
         if token(at: index - 1).isName, kind(index - 2) == .leftParen, isWord(index - 3, "columns") { return true }
-        guard token(at: index - 1).isName, kind(index - 2) == .comma else { return false }
-        return ![.string, .escapeString, .integer, .parameter].contains(kind(index + 1))
+        let hasSeveral = kind(index - 1) == .rightParen && token(at: index - 2).isName && kind(index - 3) == .comma
+        let hasOne = token(at: index - 1).isName && kind(index - 2) == .comma && ![.string, .escapeString, .integer, .parameter].contains(kind(index + 1))
+        guard hasOne || hasSeveral else { return false }
+        var (place, depth) = (index, 0)
+        while place > 0, depth >= 0 {
+            place -= 1
+            depth += kind(place) == .rightParen ? 1 : kind(place) == .leftParen ? -1 : 0
+        }
+        let function = text.name(token(at: place - 1)) ?? ""
+        return !isWord(place + 1, "where") && ["transform", "apply", "filter", "reduce"].contains { [$0, "list_" + $0, "array_" + $0].contains(function) }
     }
 
     /// ~ before an operand is bitwise NOT.

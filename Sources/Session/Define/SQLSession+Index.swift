@@ -26,7 +26,9 @@ extension SQLSession {
         }
         var altered = table
         var keys: [IndexDefinition.Key] = []
-        for key in create.keys { keys.append(try await indexKey(key, of: &altered, parsed)) }
+        for key in create.keys {
+            keys.append(try await create.method == "gin" ? termsKey(key, of: &altered, parsed) : indexKey(key, of: &altered, parsed))
+        }
         var condition: String?
         if let range = create.condition { condition = try await indexCondition(range, of: &altered, parsed) }
         let index = IndexDefinition(
@@ -49,7 +51,10 @@ extension SQLSession {
         func refuse(_ what: String, _ hint: String) -> LeibrixError {
             LeibrixError(.notSupported, "\(what) is not supported", hint: hint, position: create.position)
         }
-        guard ["btree", "hash", "learned"].contains(create.method) else {
+        if create.method == "gin", create.isUnique || !create.include.isEmpty || create.keys.contains(where: { $0.isDescending || $0.nullsFirst != nil }) {
+            throw refuse("a GIN index with UNIQUE, INCLUDE or an order", "Leave it out.")
+        }
+        guard ["btree", "hash", "learned", "gin"].contains(create.method) else {
             throw refuse("access method \"\(create.method)\"", "Leave USING out.")
         }
     }

@@ -26,6 +26,20 @@ extension SQLSession {
         return .init(.expression(parsed.text.string(range)), isDescending: key.isDescending, nullsFirst: key.nullsFirst)
     }
 
+    /// The same for a GIN index.
+    func termsKey(_ key: CreateIndex.Key, of table: inout TableDefinition, _ parsed: ParsedQuery) async throws(LeibrixError) -> IndexDefinition.Key {
+        var checked = table
+        let sql =
+            switch try await indexKey(key, of: &checked, parsed).part {
+            case .column(let number): IndexDefinition.terms(of: sqlIdentifier(table.columnNames([number])[0]))
+            case .expression(let sql): IndexDefinition.terms(of: sql)
+            }
+        // Refuses a type without terms.
+        _ = try await enginePlan(try server.parsed.parse("SELECT \(sql)" + Self.emptyRow(table)), [], tag: "SELECT")
+        try add(sql, .blob, to: &table)
+        return .init(.expression(sql))
+    }
+
     /// The WHERE of a partial index.
     func indexCondition(_ range: Range<Int>, of table: inout TableDefinition, _ parsed: ParsedQuery) async throws(LeibrixError) -> String {
         _ = try await derivedType(range, "CAST((", ") AS BOOLEAN)", of: table, "index predicate", parsed)

@@ -5,6 +5,7 @@ public import Catalog
 internal import Columnar
 public import DuckDBKit
 internal import Platform
+internal import SQLSyntax
 
 /// The DuckDB instance whose catalog shows the tables.
 struct AttachedRelations {
@@ -122,10 +123,12 @@ extension TableEngine {
         for table in new.catalog.tables {
             guard let store = new.stores[table.id] else { continue }
             if old.stores[table.id] === store, old.catalog.table(table.id) == table, before == after { continue }
-            changes.append(
-                .live(
-                    schema: table.schema, name: after.engineName(table.name), columns: TableRelation.columns(table, after),
-                    TableRelation(store, columnCount: table.columns.count, self)))
+            let columns = TableRelation.columns(table, after) { sql in
+                // The engine would take one of two columns whose names differ by case for the other.
+                guard table.columns.allSatisfy({ after.engineName($0.name) == $0.name }) else { return nil }
+                return (try? SQLText(sql).rewritten())?.assemble(session: { _ in "NULL" }).sql
+            }
+            changes.append(.live(schema: table.schema, name: after.engineName(table.name), columns: columns, TableRelation(store, columnCount: columns.count, self)))
         }
         return changes
     }

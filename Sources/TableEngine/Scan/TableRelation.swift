@@ -53,8 +53,12 @@ final class TableRelation: LiveRelation {
             transaction.view, columns: TableRelation.columns(table, transaction.catalog.twins), horizon: engine.snapshots.horizon(newest: engine.snapshot))
     }
 
-    static func columns(_ table: TableDefinition, _ twins: TwinNames) -> [RelationColumn] {
-        table.columns.map { RelationColumn(twins.engineName($0.name), $0.engineType, notNull: $0.isNotNull) }
+    /// Where a GIN index has terms, what is derived follows as hidden columns, named as the scan shim's `Snapshot::HIDDEN` says.
+    static func columns(_ table: TableDefinition, _ twins: TwinNames, engineText: (String) -> String? = { _ in nil }) -> [RelationColumn] {
+        let shown = table.columns.map { RelationColumn(twins.engineName($0.name), $0.engineType, notNull: $0.isNotNull) }
+        let indexed = table.derived.map { IndexDefinition.expression(ofTerms: $0.sql) }
+        guard indexed.contains(where: { $0 != nil }) else { return shown }
+        return shown + zip(table.derived, indexed).map { RelationColumn("lbx_terms of " + ((table.isWanted($0) ? $1.flatMap(engineText) : nil) ?? "NULL"), $0.type) }
     }
 }
 

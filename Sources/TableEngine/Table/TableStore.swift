@@ -35,7 +35,7 @@ final class TableStore: Sendable {
         self.generation = generation
         for type in types { _ = try type.requiredForm() }
         var indexes: [TableIndex] = []
-        for index in table.indexes { indexes.append(try TableIndex(index, of: table)) }
+        for index in table.indexes where index.isOrdered { indexes.append(try TableIndex(index, of: table)) }
         state = Lock(TableState(types: types, indexes: indexes))
     }
 

@@ -13,7 +13,7 @@ extension TableTransaction {
         let before = store.indexes
         let isRecovering = engine.isRecovering.load(ordering: .relaxed)
         var indexes: [TableIndex] = []
-        for definition in isRecovering ? [] : table.indexes {
+        for definition in isRecovering ? [] : table.indexes where definition.isOrdered {
             if let there = before.first(where: { $0.definition.id == definition.id }) {
                 indexes.append(there)
             } else {

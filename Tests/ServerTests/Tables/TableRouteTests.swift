@@ -4,6 +4,24 @@ import PostgresClient
 import Testing
 
 @Suite struct TableRouteTests {
+    @Test func aGINIndexIsUsedAlsoAfterACrash() throws {
+        let folder = TemporaryFolder("gin")
+        let server = try ServerProcess(dataDirectory: folder.path + "/data")
+        let insert = "INSERT INTO g SELECT jsonb_build_object('k', i), 'ship w' || i FROM generate_series(1, 50) i"
+        for sql in ["CREATE TABLE g (doc jsonb, body text)", "CREATE INDEX ON g USING gin (doc, to_tsvector('english'::regconfig, body))", insert, "CHECKPOINT", insert] {
+            _ = try server.connect().query(sql)
+        }
+        server.kill()
+        try server.start()
+        let connection = try server.connect()
+        for from in [#"g WHERE doc @> '{"k": 5}'"#, "(SELECT * FROM g) t, to_tsquery('w5') q WHERE to_tsvector('english', body) @@ q"] {
+            #expect(try connection.query("EXPLAIN SELECT 1 FROM \(from)")[0].textRows.description.contains("lbx_has_terms"), "\(from)")
+            #expect(try connection.query("SELECT count(*) FROM \(from)")[0].textRows == [["2"]])
+        }
+        // Terms are stored: a later release must make the same.
+        #expect(try connection.query(#"SELECT encode(lbx_terms('{"k": 5}'::jsonb), 'hex')"#)[0].textRows == [["0d873d9cea380cee"]])
+    }
+
     @Test func theIndexAnswersKeysAndTheColumnsTheRest() throws {
         let shared = try SharedServer.get()
         let connection = try shared.server.connect()

@@ -36,7 +36,7 @@ final class IndexLoading: Sendable {
         for table in version.catalog.tables {
             guard let store = version.stores[table.id] else { continue }
             var indexes: [TableIndex] = []
-            for index in table.indexes { indexes.append(try TableIndex(index, of: table)) }
+            for index in table.indexes where index.isOrdered { indexes.append(try TableIndex(index, of: table)) }
             let groups = store.locked { state in
                 state.indexes = indexes
                 return state.groups
