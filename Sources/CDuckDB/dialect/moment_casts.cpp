@@ -69,12 +69,26 @@ bool CastSpelled(Vector &source, Vector &result, idx_t count, CastParameters &pa
 	return data.inner.function(read, result, count, second);
 }
 
+// The engine passes over a BC, AM or PM at the end.
+bool HasLastWord(Vector &source, idx_t count) {
+	UnifiedVectorFormat format;
+	source.ToUnifiedFormat(count, format);
+	for (idx_t row = 0; row < count; row++) {
+		auto place = format.sel->get_index(row);
+		auto &text = UnifiedVectorFormat::GetData<string_t>(format)[place];
+		if (format.validity.RowIsValid(place) && !text.Empty() && strchr("CcMm", text.GetData()[text.GetSize() - 1])) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool CastMoment(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 	auto &data = parameters.cast_data->Cast<MomentCast>();
 	string error;
 	CastParameters first(parameters, data.inner.cast_data.get(), parameters.local_state);
 	first.error_message = &error;
-	if (data.inner.function(source, result, count, first)) {
+	if (!HasLastWord(source, count) && data.inner.function(source, result, count, first)) {
 		return true;
 	}
 	result.SetVectorType(VectorType::FLAT_VECTOR);

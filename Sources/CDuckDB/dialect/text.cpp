@@ -307,6 +307,17 @@ static unique_ptr<FunctionData> BindWritten(ClientContext &context, ScalarFuncti
 	return BindTexts(context, function, arguments);
 }
 
+// By characters: the engine keeps a letter and its combining marks together.
+static string Reversed(const Row &row) {
+	auto text = row.Text(0);
+	string reversed(text.size(), 0);
+	for (idx_t at = 0, next; at < text.size(); at = next) {
+		next = NextCharacter(text, at);
+		text.copy(&reversed[text.size() - next], next - at, at);
+	}
+	return reversed;
+}
+
 void AddText(Functions &functions) {
 	functions.Add(Each("initcap", {TEXT}, TEXT, Capitalised));
 	functions.Add(Each("to_hex", {INT4}, TEXT, [](const Row &row) { return Hexadecimal(static_cast<uint32_t>(row.Get<int32_t>(0))); }));
@@ -358,15 +369,7 @@ void AddText(Functions &functions) {
 	for (auto name : {"length", "octet_length"}) {
 		functions.Replace(Each(name, {LogicalType::BLOB}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).size()); }));
 	}
-	functions.Replace(Each("reverse", {TEXT}, TEXT, [](const Row &row) {
-		auto text = row.Text(0);
-		string reversed(text.size(), 0);
-		for (idx_t at = 0, next; at < text.size(); at = next) {
-			next = NextCharacter(text, at);
-			text.copy(&reversed[text.size() - next], next - at, at);
-		}
-		return reversed;
-	}));
+	functions.Replace(Each("reverse", {TEXT}, TEXT, Reversed));
 	functions.Add(Each("lbx_escaped", {LogicalType::BLOB}, TEXT, Escaped));
 	functions.Macro(
 		"encode(b) AS system.main.encode(b), (b, f) AS CASE lower(f) WHEN 'hex' THEN lower(hex(b)) WHEN 'base64' THEN system.main.regexp_replace(to_base64(b), "
