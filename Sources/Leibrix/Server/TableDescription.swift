@@ -1,8 +1,8 @@
 // Tables, their indexes, constraints and sequences as pg_catalog describes them. Columns are numbered by their place, from 1.
 internal import Catalog
 internal import Columnar
-internal import DuckDBKit
 internal import Doorway
+internal import DuckDBKit
 internal import PostgresCatalog
 internal import SQLSyntax
 internal import Session
