@@ -51,6 +51,17 @@ def cancelled():
     return equal(refusal(lambda: sum(1 for _ in reader)), "FlightCancelledError")
 
 
+def by_epoch_token():
+    [snapshot] = read(describe("SELECT snapshot_id FROM leibrix.datasets WHERE dataset = 'orders' LIMIT 1"))[0].to_pylist()
+
+    def count(token):
+        options = flight.FlightCallOptions(headers=[(b"x-epoch-token", token.encode())])
+        return client.do_get(flight.Ticket("SELECT count(*) FROM orders"), options).read_all()[0].to_pylist()
+
+    equal(count(f"orders={snapshot}"), [5000])
+    return equal([refusal(lambda: count(token)) for token in (f"orders={snapshot}0", "orders")], ["FlightUnavailableError", "ArrowInvalid"])
+
+
 def by_adbc():
     with dbapi.connect(driver=f"{extensions}/libadbc_driver_flightsql.so", db_kwargs={"uri": f"grpc://127.0.0.1:{port}"}, autocommit=True) as connection:
         with connection.cursor() as cursor:
@@ -76,6 +87,7 @@ check("a reading is cancelled", cancelled)
 check("an unknown relation", lambda: equal(refusal(lambda: describe("SELECT * FROM nowhere")), "ArrowKeyError"))
 check("another tenant", lambda: equal(refusal(lambda: describe("SELECT 1", (b"x-tenant-id", b"other"))), "FlightUnauthorizedError"))
 check("a stranger", lambda: equal(refusal(lambda: describe("SELECT 1", (b"authorization", b"Basic " + base64.b64encode(b"who:what")))), "FlightUnauthenticatedError"))
+check("an epoch token", by_epoch_token)
 check("Flight SQL by ADBC", by_adbc)
 check("COPY as Arrow", by_copy)
 done()

@@ -87,8 +87,11 @@ final class CallerStatements {
 
     /// The last result's rows, as texts.
     @discardableResult
-    func run(_ sql: String) throws(LeibrixError) -> [[String?]] {
-        do throws(ClientError) { return try connection.query(sql).last?.textRows ?? [] } catch { throw error.asLeibrixError }
+    func run(_ sql: String) throws(LeibrixError) -> [[String?]] { try results(of: sql).last ?? [] }
+
+    /// The rows of each statement.
+    func results(of sql: String) throws(LeibrixError) -> [[[String?]]] {
+        do throws(ClientError) { return try connection.query(sql).map(\.textRows) } catch { throw error.asLeibrixError }
     }
 
     /// A query's answer in one of COPY's formats, a message at a time. What `take` throws ends the statement.

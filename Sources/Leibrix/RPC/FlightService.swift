@@ -20,6 +20,7 @@ final class FlightService: RPCService {
         let statements = try door.open(call)
         defer { statements.close() }
         try statements.expect(tenant: call.metadata.first { $0.name == "x-tenant-id" }?.value ?? "")
+        for token in call.metadata where token.name == "x-epoch-token" { try EpochToken(token.value).pin(statements) }
         switch method {
         case "GetFlightInfo", "GetSchema": try call.send(info(request, statements))
         case "DoGet": try read(Self.bytes(request["ticket"]), statements, call)
