@@ -48,5 +48,7 @@ vector<string> Lexemes(std::string_view configuration, std::string_view text);
 bool Matches(const Document &document, const Search &search);
 // ts_rank, with the worth of the weights D to A, and its bits of normalization.
 float Rank(const Document &document, const Search &search, const std::array<float, 4> &worth, int normalization);
+// ts_rank_cd: by how close to each other the words of the search stand (Clarke, Cormack and Tudhope, 1999).
+float RankByCovers(const Document &document, const Search &search, const std::array<float, 4> &worth, int normalization);
 
 } // namespace lbx

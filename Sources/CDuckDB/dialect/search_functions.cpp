@@ -95,6 +95,7 @@ void AddReader(Functions &functions, const char *name, const LogicalType &type, 
 }
 
 // ts_rank([weights,] tsvector, tsquery [, normalization])
+template <decltype(Rank) RANK>
 void RunRank(DataChunk &input, ExpressionState &state, Vector &result) {
 	idx_t first = input.data[0].GetType().id() == LogicalTypeId::LIST;
 	auto body = [&](const Row &row) {
@@ -106,7 +107,7 @@ void RunRank(DataChunk &input, ExpressionState &state, Vector &result) {
 			}
 			worth[i] = given[i].GetValue<float>() < 0 ? worth[i] : given[i].GetValue<float>();
 		}
-		return Rank(Document::Read(row.Text(first)), Search::Read(row.Text(first + 1)), worth, row.Count() > first + 2 ? row.Get<int32_t>(first + 2) : 0);
+		return RANK(Document::Read(row.Text(first)), Search::Read(row.Text(first + 1)), worth, row.Count() > first + 2 ? row.Get<int32_t>(first + 2) : 0);
 	};
 	RunRows(input, result, body, false, &state);
 }
@@ -194,10 +195,11 @@ void AddSearch(ClientContext &context, Functions &functions) {
 	AddReader(functions, "websearch_to_tsquery", TSQUERY, TypedSearch);
 	AddDocuments(functions);
 	AddSearchOperators(functions);
-	for (auto arguments : {vector<LogicalType>{TSVECTOR, TSQUERY}, vector<LogicalType>{LogicalType::LIST(LogicalType::DOUBLE), TSVECTOR, TSQUERY}}) {
-		functions.Add(ScalarFunction("ts_rank", arguments, LogicalType::FLOAT, RunRank));
-		arguments.push_back(INT4);
-		functions.Add(ScalarFunction("ts_rank", arguments, LogicalType::FLOAT, RunRank));
+	auto weights = LogicalType::LIST(LogicalType::DOUBLE);
+	for (auto &arguments :
+	     vector<vector<LogicalType>>{{TSVECTOR, TSQUERY}, {TSVECTOR, TSQUERY, INT4}, {weights, TSVECTOR, TSQUERY}, {weights, TSVECTOR, TSQUERY, INT4}}) {
+		functions.Add(ScalarFunction("ts_rank", arguments, LogicalType::FLOAT, RunRank<Rank>));
+		functions.Add(ScalarFunction("ts_rank_cd", arguments, LogicalType::FLOAT, RunRank<RankByCovers>));
 	}
 }
 

@@ -7,13 +7,14 @@ namespace lbx {
 
 namespace {
 
+bool Means(const Search &word, const string &lexeme) {
+	return word.is_prefix ? duckdb::StringUtil::StartsWith(lexeme, word.lexeme) : lexeme == word.lexeme;
+}
+
 // The places of each lexeme that a word of a search means.
 vector<const Document::Places *> Occurrences(const Document &document, const Search &word) {
 	vector<const Document::Places *> found;
-	for (auto entry = document.lexemes.lower_bound(word.lexeme); entry != document.lexemes.end(); ++entry) {
-		if (word.is_prefix ? !duckdb::StringUtil::StartsWith(entry->first, word.lexeme) : entry->first != word.lexeme) {
-			break;
-		}
+	for (auto entry = document.lexemes.lower_bound(word.lexeme); entry != document.lexemes.end() && Means(word, entry->first); ++entry) {
 		found.push_back(&entry->second);
 	}
 	return found;
@@ -130,6 +131,58 @@ float RankByNearness(const Words &words, const std::array<float, 4> &worth) {
 	return rank.value_or(1e-20f);
 }
 
+double Length(const Document &document) {
+	double length = 0;
+	for (auto &entry : document.lexemes) {
+		length += std::max<size_t>(entry.second.size(), 1);
+	}
+	return length;
+}
+
+// The two ranks take the logarithm of the length to different bases.
+float Normalized(float rank, const Document &document, int normalization, double logarithm) {
+	rank /= normalization & 1 ? logarithm : 1;
+	rank /= normalization & 2 ? Length(document) : 1;
+	rank /= normalization & 8 ? document.lexemes.size() : 1;
+	rank /= normalization & 16 ? std::log2(document.lexemes.size() + 1) : 1;
+	return normalization & 32 ? rank / (rank + 1) : rank;
+}
+
+// A position of the document at which words of the search stand.
+struct Hit {
+	int position;
+	int weight;
+	vector<string> lexemes;
+};
+
+void GatherHits(const Document &document, const Search &search, std::map<int, Hit> &hits) {
+	for (auto &part : search.parts) {
+		GatherHits(document, part, hits);
+	}
+	for (auto entry = document.lexemes.lower_bound(search.lexeme); search.kind == Search::LEXEME && entry != document.lexemes.end() && Means(search, entry->first);
+	     ++entry) {
+		for (auto [position, weight] : entry->second) {
+			if (!search.weights || search.weights >> weight & 1) {
+				hits.try_emplace(position, Hit{position, weight, {}}).first->second.lexemes.push_back(entry->first);
+			}
+		}
+	}
+}
+
+// How far one must read, from a hit on and in a direction, until the search is answered.
+std::optional<int> Reach(const vector<Hit> &hits, const Search &search, int from, int step) {
+	Document read;
+	for (int index = from; index >= 0 && index < int(hits.size()); index += step) {
+		for (auto &lexeme : hits[index].lexemes) {
+			read.lexemes[lexeme][hits[index].position] = hits[index].weight;
+		}
+		if (Matches(read, search)) {
+			return index;
+		}
+	}
+	return std::nullopt;
+}
+
 } // namespace
 
 bool Matches(const Document &document, const Search &search) {
@@ -157,15 +210,37 @@ float Rank(const Document &document, const Search &search, const std::array<floa
 	GatherWords(document, search, words);
 	bool wants_all = words.size() > 1 && (search.kind == Search::AND || search.kind == Search::PHRASE);
 	float rank = wants_all ? RankByNearness(words, worth) : RankByFrequency(words, worth);
-	double length = 0;
-	for (auto &entry : document.lexemes) {
-		length += std::max<size_t>(entry.second.size(), 1);
+	return Normalized(rank, document, normalization, std::log2(Length(document) + 1));
+}
+
+float RankByCovers(const Document &document, const Search &search, const std::array<float, 4> &worth, int normalization) {
+	std::map<int, Hit> by_position;
+	GatherHits(document, search, by_position);
+	vector<Hit> hits;
+	for (auto &entry : by_position) {
+		hits.push_back(entry.second);
 	}
-	rank /= normalization & 1 ? std::log2(length + 1) : 1;
-	rank /= normalization & 2 ? length : 1;
-	rank /= normalization & 8 ? document.lexemes.size() : 1;
-	rank /= normalization & 16 ? std::log2(document.lexemes.size() + 1) : 1;
-	return normalization & 32 ? rank / (rank + 1) : rank;
+	double rank = 0, nearness = 0, last_middle = 0;
+	int covers = 0;
+	for (int from = 0; from < int(hits.size()); covers++) {
+		auto last = Reach(hits, search, from, 1);
+		auto first = last ? Reach(hits, search, *last, -1) : std::nullopt;
+		if (!first) {
+			break;
+		}
+		double count = *last - *first + 1, inverse = 0;
+		for (int index = *first; index <= *last; index++) {
+			inverse += 1 / worth[hits[index].weight];
+		}
+		// The harmonic mean of the weights, shared with the other words that stand between.
+		rank += count / inverse / (1 + hits[*last].position - hits[*first].position - (count - 1));
+		double middle = (hits[*last].position + hits[*first].position) / 2.0;
+		nearness += covers && middle > last_middle ? 1 / (middle - last_middle) : 0;
+		last_middle = middle;
+		from = std::max(from, *first) + 1;
+	}
+	rank /= normalization & 4 && nearness > 0 ? covers / nearness : 1;
+	return covers ? Normalized(rank, document, normalization, std::log(Length(document) + 1)) : 0;
 }
 
 } // namespace lbx
