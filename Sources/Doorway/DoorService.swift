@@ -113,6 +113,8 @@ public protocol DoorSession: AnyObject, Sendable {
     func note(portal name: String, _ statement: PreparedStatement?)
     /// The columns of a cursor made by SQL's DECLARE, which the extended protocol may describe as a portal.
     func cursorColumns(_ name: String) -> [ResultColumn]?
+    /// The number of a user's composite type that has just these fields.
+    func compositeOID(_ fields: [DataType.Field]) -> UInt32?
     /// What NOTIFY has told the session since the last call; none inside a transaction block.
     func takeNotifications() -> [Notification]
     /// Whether another session has ended this one: its client is to be told.
@@ -128,6 +130,7 @@ extension DoorSession {
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {}
     public func note(portal name: String, _ statement: PreparedStatement?) {}
     public func cursorColumns(_ name: String) -> [ResultColumn]? { nil }
+    public func compositeOID(_ fields: [DataType.Field]) -> UInt32? { nil }
     public var isTerminated: Bool { false }
     public func takeNotifications() -> [Notification] { [] }
     public func whenNotified(_ wake: @escaping @Sendable () -> Void) {}

@@ -88,6 +88,24 @@ import Testing
         #expect(whole.difference(to: whole)["tables"]?.array?.isEmpty == true)
     }
 
+    /// They were written with SETOF in the result and with what is OUT among the columns, and every row was a set.
+    @Test func functionsOfEarlierReleasesAreRead() throws {
+        func read(_ result: String, _ body: String) throws -> FunctionDefinition {
+            let json: JSON = [
+                "id": 16_390, "schema": "public", "name": "f", "result": .string(result), "body": .string(body), "macro": "", "owner": "admin", "language": "plpgsql",
+                "arguments": [["name": "n", "type": "int"]], "columns": [["name": "a", "type": "int"], ["name": "b", "type": "int"]], "set": true,
+            ]
+            return try #require(FunctionDefinition(coded: json))
+        }
+        let row = try read("record", "begin a := n; end")
+        #expect(row.parameters.map(\.mode) == [.input, .output, .output] && !row.returnsSet)
+        let rows = try read("record", "begin return next; end")
+        #expect(rows.parameters.map(\.mode) == [.input, .table, .table] && rows.returnsSet)
+        let ofTable = try read("setof t", "begin return query select * from t; end")
+        #expect(ofTable.result.type == "t" && ofTable.returnsSet && ofTable.parameters.count == 1 && ofTable.columns.count == 2)
+        #expect(FunctionDefinition(coded: rows.coded) == rows)
+    }
+
     @Test func whatIsNoDefinitionIsRefused() throws {
         for json in [["tables": [["id": 1]]], ["views": ["x"]], ["removed": ["x"]]] as [JSON] {
             var catalog = TableCatalog()

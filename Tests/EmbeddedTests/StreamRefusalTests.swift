@@ -124,7 +124,6 @@ internal import Testing
         Refusal("CREATE STREAM whole AS SELECT k FROM a", .streamDuplicate, "whole"),
         Refusal("CREATE STREAM s SELECT k FROM a", .syntax, ""),
         Refusal("CREATE STREAM s AS", .syntax, ""),
-        Refusal("CREATE MATERIALIZED VIEW s AS SELECT k FROM a WITH NO DATA", .notSupported, "WITH NO DATA"),
         Refusal("CREATE MATERIALIZED VIEW s AS SELECT k, count(*) FROM a GROUP BY k EMIT EVERY INTERVAL '1 second'", .streamEmitMode, "replace"),
         Refusal("CREATE SINK s FROM nowhere INTO TABLE t", .streamUndefined, "nowhere"),
         Refusal("CREATE SINK s FROM whole", .streamConfiguration, "target"),

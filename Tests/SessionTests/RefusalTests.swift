@@ -36,7 +36,7 @@ internal import Testing
 
     @Test(arguments: [
         "INSERT INTO numbers VALUES (1)", "UPDATE numbers SET n = 1", "DELETE FROM numbers", "TRUNCATE numbers",
-"DROP TABLE numbers", "ALTER TABLE numbers ADD COLUMN x int", "CREATE MATERIALIZED VIEW v AS SELECT 1",
+        "DROP TABLE numbers", "ALTER TABLE numbers ADD COLUMN x int",
         "WITH x AS (SELECT 1) INSERT INTO numbers SELECT * FROM x", "SELECT n FROM numbers FOR UPDATE", "VACUUM numbers", "ANALYZE numbers",
         "LOCK numbers", "MERGE INTO numbers USING words ON true WHEN MATCHED THEN DELETE", "COPY numbers FROM STDIN",
         "PREPARE TRANSACTION 'x'",

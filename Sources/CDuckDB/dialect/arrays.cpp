@@ -1,5 +1,6 @@
-// Arrays: PostgreSQL's text of them, {a,"b c",NULL}, wherever a text becomes a list, and functions that DuckDB's lists lack.
+// Arrays and rows: PostgreSQL's text of them, {a,"b c",NULL} and (a,"b c",), wherever a text becomes one, and functions that DuckDB's lists lack.
 #include "binding.hpp"
+#include "dialect.hpp"
 #include "values.hpp"
 
 #include "duckdb/planner/expression/bound_conjunction_expression.hpp"
@@ -10,6 +11,40 @@
 namespace lbx {
 
 using namespace duckdb;
+
+static string EngineItem(const string &item) {
+	string result = "\"";
+	for (auto letter : item) {
+		result += letter == '"' || letter == '\\' ? string("\\") + letter : string(1, letter);
+	}
+	return result + '"';
+}
+
+// (a,"b c",) as the engine reads structures: {"x": "a", "y": "b c", "z": NULL}.
+static string RecordText(std::string_view text, const LogicalType &type) {
+	auto &fields = StructType::GetChildTypes(type);
+	bool is_named = !StructType::IsUnnamed(type);
+	string result;
+	idx_t at = text.find('(') + 1;
+	for (idx_t place = 0; place < fields.size(); place++, at++) {
+		std::optional<string> item;
+		for (bool is_quoted = false; at < text.size() && (is_quoted || (text[at] != ',' && text[at] != ')')); at++) {
+			item = std::move(item).value_or("");
+			bool is_escaped = at + 1 < text.size() && (text[at] == '\\' || (is_quoted && text.substr(at, 2) == "\"\""));
+			if (text[at] == '"' && !is_escaped) {
+				is_quoted = !is_quoted;
+			} else {
+				*item += text[at += is_escaped];
+			}
+		}
+		bool is_last = place + 1 == fields.size();
+		if (at >= text.size() || text[at] != (is_last ? ')' : ',') || (is_last && text.find_first_not_of(" \t\n\r", at + 1) != string::npos)) {
+			Fail(failures::INVALID_VALUE, "22P02", "malformed record literal: \"" + string(text) + "\"\nWrite " + std::to_string(fields.size()) + " fields: (a,b).");
+		}
+		result += (place ? ", " : "") + (is_named ? EngineItem(fields[place].first) + ": " : "") + (item ? EngineItem(*item) : "NULL");
+	}
+	return is_named ? "{" + result + "}" : "(" + result + ")";
+}
 
 // {a,"b c",{d}} as the engine reads lists: ['a', 'b c', ['d']].
 static string ListText(std::string_view text) {
@@ -40,11 +75,7 @@ static string ListText(std::string_view text) {
 			result += "NULL";
 			continue;
 		}
-		result += '"';
-		for (auto inside : item) {
-			result += inside == '"' || inside == '\\' ? string("\\") + inside : string(1, inside);
-		}
-		result += '"';
+		result += EngineItem(item);
 	}
 	return result;
 }
@@ -69,6 +100,9 @@ static bool CastArray(Vector &source, Vector &result, idx_t count, CastParameter
 	UnaryExecutor::Execute<string_t, string_t>(source, read, count, [&](string_t value) {
 		std::string_view text(value.GetData(), value.GetSize());
 		auto first = text.find_first_not_of(" \t\n\r");
+		if (result.GetType().id() == LogicalTypeId::STRUCT) {
+			return first != std::string_view::npos && text[first] == '(' ? StringVector::AddString(read, RecordText(text, result.GetType())) : value;
+		}
 		// The inner arrays would be taken for texts.
 		if (text.substr(0, 2) == "{{" && !ListType::GetChildType(result.GetType()).IsNested()) {
 			Fail("LBX-0002", "0A000", "the array has more dimensions than its type\nDeclare them: text[][].");
@@ -86,6 +120,10 @@ static unique_ptr<FunctionLocalState> StartCast(CastLocalStateParameters &parame
 }
 
 static BoundCastInfo BindArrayCast(BindCastInput &input, const LogicalType &source, const LogicalType &target) {
+	// DuckDB has a meaning of its own for (a, b).
+	if (target.id() == LogicalTypeId::STRUCT && !(input.context && DialectState::Of(*input.context)->IsPostgres(*input.context))) {
+		return BoundCastInfo(nullptr);
+	}
 	auto inner = DefaultCasts::GetDefaultCastFunction(input, source, target);
 	return BoundCastInfo(CastArray, make_uniq<ArrayCast>(std::move(inner)), StartCast);
 }
@@ -264,6 +302,7 @@ void AddArrays(ClientContext &context, Functions &functions) {
 	AddQuantifiers(functions);
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
 	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::LIST(LogicalType::ANY), BindArrayCast, -1);
+	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::STRUCT({{"any", LogicalType::ANY}}), BindArrayCast, -1);
 	AddShapes(functions);
 	functions.Macro("array_positions(a, e) AS list_filter(generate_series(1, len(a)), lambda i: a[i] IS NOT DISTINCT FROM e)::INTEGER[]");
 	functions.Macro("array_replace(a, x, y) AS list_transform(a, lambda e: CASE WHEN e IS NOT DISTINCT FROM x THEN y ELSE e END)");

@@ -3,6 +3,7 @@
 #include "shapes.hpp"
 
 #include "duckdb/catalog/catalog_entry/view_catalog_entry.hpp"
+#include "duckdb/function/table_macro_function.hpp"
 #include "duckdb/parser/expression/cast_expression.hpp"
 #include "duckdb/parser/expression/columnref_expression.hpp"
 #include "duckdb/parser/expression/function_expression.hpp"
@@ -83,6 +84,11 @@ bool ReadsDatasets(ClientContext &context, QueryNode &node) {
 
 // 2. Calls
 
+optional_ptr<MacroCatalogEntry> FindMacro(ClientContext &context, const string &name, CatalogType type) {
+	auto entry = Catalog::GetSystemCatalog(context).GetEntry(context, DEFAULT_SCHEMA, EntryLookupInfo(type, name), OnEntryNotFound::RETURN_NULL);
+	return entry && entry->type == type ? &entry->Cast<MacroCatalogEntry>() : nullptr;
+}
+
 namespace {
 
 class Translator {
@@ -132,6 +138,10 @@ private:
 		                                            [&](unique_ptr<ParsedExpression> &child) { Visit(child); });
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			MakeJson(expression);
+			GatherRanges(expression);
+		}
+		if (context && expression->GetExpressionClass() == ExpressionClass::CAST) {
+			CheckDomain(expression);
 		}
 		if (!keeps_sets) {
 			ShapeNumericOrder(expression);
@@ -181,6 +191,15 @@ private:
 		}
 	}
 
+	// The session makes a macro of what a domain asks of its values.
+	void CheckDomain(unique_ptr<ParsedExpression> &expression) {
+		auto named = NamedType(expression->Cast<CastExpression>().cast_type);
+		auto macro = named ? "lbx_domain_" + named->GetTypeName() : string();
+		if (named && FindMacro(*context, macro, CatalogType::MACRO_ENTRY)) {
+			expression = Wrapped(macro.c_str(), std::move(expression));
+		}
+	}
+
 	static void ShapeOperator(unique_ptr<ParsedExpression> &expression) {
 		switch (expression->GetExpressionType()) {
 		case ExpressionType::OPERATOR_IS_NULL:
@@ -222,6 +241,13 @@ private:
 		expression = Wrapped(is_plain ? "to_json" : maker->second, std::move(expression));
 		if (is_jsonb) {
 			expression = Wrapped("lbx_jsonb", std::move(expression));
+		}
+	}
+
+	static void GatherRanges(unique_ptr<ParsedExpression> &expression) {
+		auto &name = expression->Cast<FunctionExpression>().function_name;
+		if (name == "range_agg" || name == "range_intersect_agg") {
+			expression = Wrapped(("lbx_" + std::exchange(name, "list")).c_str(), std::move(expression));
 		}
 	}
 
@@ -325,6 +351,9 @@ private:
 			return;
 		}
 		auto &source = ref->Cast<TableFunctionRef>();
+		if (!source.alias.empty() && source.column_name_alias.empty() && GivesValues(source)) {
+			source.column_name_alias.push_back(source.alias);
+		}
 		if (source.subquery || source.function->GetExpressionClass() != ExpressionClass::FUNCTION || !IsOfValues(source.function->Cast<FunctionExpression>())) {
 			return;
 		}
@@ -341,6 +370,15 @@ private:
 		auto made = make_uniq<SubqueryRef>(std::move(statement), name);
 		made->column_name_alias = source.column_name_alias;
 		ref = std::move(made);
+	}
+
+	// Whether a macro's rows are one column that is named after the macro: an alias of the relation is that column's, too.
+	bool GivesValues(const TableFunctionRef &source) {
+		auto call = source.function->GetExpressionClass() == ExpressionClass::FUNCTION ? &source.function->Cast<FunctionExpression>() : nullptr;
+		auto entry = call ? FindMacro(*context, call->function_name, CatalogType::TABLE_MACRO_ENTRY) : nullptr;
+		auto node = entry ? entry->macros[0]->Cast<TableMacroFunction>().query_node.get() : nullptr;
+		auto list = node && node->type == QueryNodeType::SELECT_NODE ? &node->Cast<SelectNode>().select_list : nullptr;
+		return list && list->size() == 1 && (*list)[0]->GetAlias() == call->function_name;
 	}
 
 	bool IsOfValues(const FunctionExpression &call) {
@@ -423,8 +461,8 @@ private:
 
 } // namespace
 
-void Translate(QueryNode &node, bool is_postgres) {
-	Translator(is_postgres, LBX_MONTH_FIRST, nullptr, false, {}).Visit(node);
+void Translate(QueryNode &node, bool is_postgres, optional_ptr<ClientContext> context) {
+	Translator(is_postgres, LBX_MONTH_FIRST, context, false, {}).Visit(node);
 }
 
 static optional_ptr<QueryNode> QueryOf(SQLStatement &statement) {

@@ -7,6 +7,7 @@
 #include "../engine.hpp"
 #include "lbx_dialect.h"
 
+#include "duckdb/catalog/catalog_entry/macro_catalog_entry.hpp"
 #include "duckdb/main/client_context_state.hpp"
 #include "duckdb/main/prepared_statement_data.hpp"
 #include "duckdb/parser/query_node.hpp"
@@ -74,7 +75,9 @@ bool Translate(ClientContext &context, duckdb::SQLStatement &statement, lbx_dial
 // Whether a query names a dataset, also through views. Inside a transaction of the context.
 bool ReadsDatasets(ClientContext &context, duckdb::QueryNode &node);
 // Gives every call in a query PostgreSQL's meaning, or takes our spelling of operators back to DuckDB's.
-void Translate(duckdb::QueryNode &node, bool is_postgres);
+void Translate(duckdb::QueryNode &node, bool is_postgres, optional_ptr<ClientContext> context = nullptr);
+// A macro in schema main, where sessions put theirs: of values or of rows.
+optional_ptr<duckdb::MacroCatalogEntry> FindMacro(ClientContext &context, const string &name, duckdb::CatalogType type);
 
 // Whether pg_catalog has a function of that name that stands before DuckDB's.
 bool IsPostgresFunction(const string &name);

@@ -79,6 +79,8 @@ void AddArithmetic(ClientContext &context, Functions &functions);
 void AddNumeric(Functions &functions, ScalarFunction function, bool is_alone = false);
 void AddDivision(Functions &functions);
 void AddNetworks(ClientContext &context, Functions &functions);
+void AddRangeTypes(ClientContext &context, Functions &functions);
+void AddRanges(ClientContext &context, Functions &functions);
 void AddVariance(Functions &functions);
 void AddOrders(ClientContext &context, Functions &functions);
 void AddSeries(Functions &functions);

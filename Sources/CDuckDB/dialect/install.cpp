@@ -13,7 +13,9 @@
 #include "duckdb/parser/parser.hpp"
 #include "duckdb/parser/query_node/select_node.hpp"
 #include "duckdb/parser/statement/create_statement.hpp"
+#include "duckdb/parser/statement/drop_statement.hpp"
 #include "duckdb/parser/tableref/emptytableref.hpp"
+#include "duckdb/planner/binder.hpp"
 
 using namespace lbx;
 using namespace duckdb;
@@ -45,6 +47,8 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddOpenAggregates(functions);
 			AddVariance(functions);
 			AddNetworks(context, functions);
+			AddRangeTypes(context, functions);
+			AddRanges(context, functions);
 			AddSearch(context, functions);
 			AddText(functions);
 			AddPatterns(functions);
@@ -78,33 +82,57 @@ char *lbx_dialect_install(duckdb_connection connection) {
 	}
 }
 
+// An expression is read as the list of a query.
+static void TranslateAlone(ClientContext &context, unique_ptr<ParsedExpression> &expression) {
+	SelectNode node;
+	node.select_list.push_back(std::move(expression));
+	node.from_table = make_uniq<EmptyTableRef>();
+	Translate(node, true, &context);
+	expression = std::move(node.select_list[0]);
+	expression->ClearAlias();
+}
+
+static void CreateMacro(ClientContext &context, CreateMacroInfo &info) {
+	for (auto &macro : info.macros) {
+		for (auto &type : macro->types) {
+			Binder::CreateBinder(context)->BindLogicalType(type);
+		}
+		for (auto &entry : macro->default_parameters) {
+			TranslateAlone(context, entry.second);
+		}
+		if (macro->type == MacroType::TABLE_MACRO) {
+			Translate(*macro->Cast<TableMacroFunction>().query_node, true, &context);
+		} else {
+			TranslateAlone(context, macro->Cast<ScalarMacroFunction>().expression);
+		}
+	}
+	info.catalog = SYSTEM_CATALOG;
+	info.schema = DEFAULT_SCHEMA;
+	info.temporary = true;
+	info.internal = true;
+	info.on_conflict = OnCreateConflict::REPLACE_ON_CONFLICT;
+	Catalog::GetSystemCatalog(context).CreateFunction(context, info);
+}
+
+static void DropMacro(ClientContext &context, DropInfo &info) {
+	if (FindMacro(context, info.name, info.type)) {
+		info.allow_drop_internal = true;
+		Catalog::GetSystemCatalog(context).GetSchema(context, DEFAULT_SCHEMA).DropEntry(context, info);
+	}
+}
+
 char *lbx_dialect_macro(duckdb_connection connection, const char *statement) {
 	try {
 		auto &context = *reinterpret_cast<Connection *>(connection)->context;
 		context.RunFunctionInTransaction([&]() {
 			Parser parser(context.GetParserOptions());
 			parser.ParseQuery(statement);
-			auto &info = parser.statements.at(0)->Cast<CreateStatement>().info->Cast<CreateMacroInfo>();
-			for (auto &macro : info.macros) {
-				if (macro->type == MacroType::TABLE_MACRO) {
-					Translate(*macro->Cast<TableMacroFunction>().query_node, true);
-					continue;
-				}
-				// An expression is read as the list of a query.
-				auto &expression = macro->Cast<ScalarMacroFunction>().expression;
-				SelectNode node;
-				node.select_list.push_back(std::move(expression));
-				node.from_table = make_uniq<EmptyTableRef>();
-				Translate(node, true);
-				expression = std::move(node.select_list[0]);
-				expression->ClearAlias();
+			auto &parsed = *parser.statements.at(0);
+			if (parsed.type == StatementType::DROP_STATEMENT) {
+				DropMacro(context, *parsed.Cast<DropStatement>().info);
+			} else {
+				CreateMacro(context, parsed.Cast<CreateStatement>().info->Cast<CreateMacroInfo>());
 			}
-			info.catalog = SYSTEM_CATALOG;
-			info.schema = DEFAULT_SCHEMA;
-			info.temporary = true;
-			info.internal = true;
-			info.on_conflict = OnCreateConflict::REPLACE_ON_CONFLICT;
-			Catalog::GetSystemCatalog(context).CreateFunction(context, info);
 		});
 		return nullptr;
 	} catch (const std::exception &error) {

@@ -368,12 +368,12 @@ private:
 
 } // namespace
 
-vector<Json> JsonPath::Query(const Json &target, const Json &variables, bool silent) const {
+std::optional<vector<Json>> JsonPath::Query(const Json &target, const Json &variables, bool silent) const {
 	try {
 		return Walk(target, variables, is_strict).Query(*root, target);
 	} catch (const PathError &error) {
 		if (silent) {
-			return {};
+			return std::nullopt;
 		}
 		Fail(failures::INVALID_VALUE, error.state, error.message);
 	}

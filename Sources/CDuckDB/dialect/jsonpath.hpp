@@ -4,6 +4,7 @@
 #include "regex.hpp"
 
 #include <memory>
+#include <optional>
 
 namespace lbx {
 
@@ -37,8 +38,8 @@ struct JsonPath {
 
 	// Throws 42601. The last path of a thread is kept.
 	static const JsonPath &Parse(std::string_view text);
-	// Throws what `silent` holds back: 22038, 2203A and their like.
-	vector<Json> Query(const Json &target, const Json &variables, bool silent) const;
+	// Throws 22038, 2203A and their like; with `silent` it gives nothing instead.
+	std::optional<vector<Json>> Query(const Json &target, const Json &variables, bool silent) const;
 };
 
 } // namespace lbx

@@ -7,11 +7,20 @@ using namespace duckdb;
 
 using Items = vector<Json>;
 
-static Items Queried(const Row &row, bool is_silent = false) {
+static std::optional<Items> Tried(const Row &row, bool is_silent) {
 	Json none;
 	none.kind = Json::OBJECT;
 	auto variables = row.Count() > 2 ? Json::Parse(row.Text(2)) : none;
 	return JsonPath::Parse(row.Text(1)).Query(Json::Parse(row.Text(0)), variables, is_silent || (row.Count() > 3 && row.Get<bool>(3)));
+}
+
+static Items Queried(const Row &row, bool is_silent = false) {
+	return Tried(row, is_silent).value_or(Items());
+}
+
+static std::optional<bool> Exists(const Row &row, bool is_silent) {
+	auto items = Tried(row, is_silent);
+	return items ? std::optional(!items->empty()) : std::nullopt;
 }
 
 static std::optional<bool> Matched(const Items &items, bool is_silent) {
@@ -40,7 +49,7 @@ void AddJsonPath(Functions &functions) {
 		for (idx_t count = 2; count <= 4; count++) {
 			vector<LogicalType> arguments {jsonb, TEXT, jsonb, boolean};
 			arguments.resize(count);
-			functions.Add(Each(("jsonb_path_exists" + suffix).c_str(), arguments, boolean, [](const Row &row) { return !Queried(row).empty(); }));
+			functions.Add(Each(("jsonb_path_exists" + suffix).c_str(), arguments, boolean, [](const Row &row) { return Exists(row, false); }));
 			functions.Add(Each(("jsonb_path_match" + suffix).c_str(), arguments, boolean, [](const Row &row) { return Matched(Queried(row), row.Count() > 3 && row.Get<bool>(3)); }));
 			functions.Add(Each(("lbx_path_query" + suffix).c_str(), arguments, LogicalType::LIST(jsonb), [](const Row &row) { return List(Queried(row)); }));
 			functions.Add(Each(("jsonb_path_query_first" + suffix).c_str(), arguments, jsonb, [](const Row &row) {
@@ -55,11 +64,11 @@ void AddJsonPath(Functions &functions) {
 			}));
 		}
 		auto query = "jsonb_path_query" + suffix;
-		auto rows = "unnest(lbx_path_query" + suffix + "(j, p, v, s))";
-		functions.Macro(query + "(j, p, v := '{}', s := false) AS " + rows);
-		functions.Macro(query + "(j, p, v := '{}', s := false) AS TABLE SELECT " + rows + " AS " + query);
+		auto rows = "unnest(lbx_path_query" + suffix + "(j, p, vars, silent))";
+		functions.Macro(query + "(j, p, vars := '{}', silent := false) AS " + rows);
+		functions.Macro(query + "(j, p, vars := '{}', silent := false) AS TABLE SELECT " + rows + " AS " + query);
 	}
-	functions.Add(Each("`@!", {jsonb, TEXT}, boolean, [](const Row &row) { return !Queried(row, true).empty(); }));
+	functions.Add(Each("`@!", {jsonb, TEXT}, boolean, [](const Row &row) { return Exists(row, true); }));
 	functions.Add(Each("@@", {jsonb, TEXT}, boolean, [](const Row &row) { return Matched(Queried(row, true), true); }));
 }
 

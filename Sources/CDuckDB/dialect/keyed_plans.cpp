@@ -1,6 +1,7 @@
 // Values that are compared by a key (order.cpp, open_keys.cpp), in a plan that was just bound: keys are put where the engine has left them out, and taken
 // out where a number of a fixed size can be compared as it is.
 #include "open_type.hpp"
+#include "ranges.hpp"
 
 #include "duckdb/common/type_visitor.hpp"
 #include "duckdb/execution/expression_executor.hpp"
@@ -121,7 +122,7 @@ private:
 		auto name = call.function.name;
 		if (IsOpen(call.return_type) && (name == "greatest" || name == "least")) {
 			expression = OwnCall(context, OPEN_PREFIX + name, std::move(call.children));
-		} else if (searches.count(name)) {
+		} else if (searches.count(name) && !RangeKind::Of(call.children.back()->return_type)) {
 			for (auto &child : call.children) {
 				PushOpen(context, child, LogicalType(child->return_type));
 			}

@@ -20,7 +20,7 @@ namespace lbx {
 
 using namespace duckdb;
 
-static void WriteKey(std::string_view text, string &key) {
+void WriteOpenKey(std::string_view text, string &key) {
 	bool is_negative = text[0] == '-';
 	text.remove_prefix(is_negative);
 	auto first = text.find_first_not_of("0.");
@@ -51,7 +51,7 @@ template <bool IS_RANKED>
 static bool ToKey(Vector &source, Vector &result, idx_t count, CastParameters &) {
 	string key;
 	UnaryExecutor::Execute<string_t, string_t>(source, result, count, [&](string_t text) {
-		WriteKey(View(text), key);
+		WriteOpenKey(View(text), key);
 		if (IS_RANKED) {
 			key.append(" ").append(View(text));
 		}

@@ -49,6 +49,8 @@ duckdb::unique_ptr<duckdb::FunctionData> BindOpenOperator(ClientContext &, Scala
 // The number as numeric(precision, scale) holds it. Throws 22003.
 OpenNumeric Fitted(const OpenNumeric &value, int precision, int scale);
 
+// Bytes that sort as the numbers do.
+void WriteOpenKey(std::string_view text, string &key);
 // -1, 0 or 1
 int CompareOpen(const string_t &a, const string_t &b);
 

@@ -4,6 +4,7 @@
 #include "json.hpp"
 #include "network.hpp"
 #include "open_type.hpp"
+#include "ranges.hpp"
 
 #include "duckdb/planner/collation_binding.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
@@ -139,7 +140,7 @@ void AddOrders(ClientContext &context, Functions &functions) {
 	auto distinct = Planned("lbx_distinct", 1, [](FunctionBindExpressionInput &input) {
 		auto value = std::move(input.children[0]);
 		auto type = value->return_type;
-		if (!PushJsonb(input.context, value, type, CollationType::ALL_COLLATIONS) && !PushNetwork(input.context, value, type)) {
+		if (!PushJsonb(input.context, value, type, CollationType::ALL_COLLATIONS) && !PushNetwork(input.context, value, type) && !PushRange(input.context, value, type)) {
 			PushOpen(input.context, value, type);
 		}
 		return value;

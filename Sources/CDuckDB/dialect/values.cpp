@@ -422,7 +422,7 @@ static string TypeName(const LogicalType &type) {
 	case LogicalTypeId::HUGEINT:
 		return "numeric";
 	case LogicalTypeId::VARCHAR:
-		return IsJson(type) ? StringUtil::Lower(type.GetAlias()) : "text";
+		return type.HasAlias() ? StringUtil::Lower(type.GetAlias()) : "text";
 	case LogicalTypeId::STRING_LITERAL:
 	case LogicalTypeId::SQLNULL:
 	case LogicalTypeId::UNKNOWN:

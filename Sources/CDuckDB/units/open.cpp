@@ -1,4 +1,4 @@
-// One translation unit for numeric without a precision, and for text search: reading DuckDB's headers takes ten times as long as compiling one of these files.
+// One translation unit for numeric without a precision, for ranges and for text search: reading DuckDB's headers takes ten times as long as compiling one of these files.
 #include "../dialect/fields.cpp"
 #include "../dialect/keyed_plans.cpp"
 #include "../dialect/natural.cpp"
@@ -10,6 +10,8 @@
 #include "../dialect/open_numeric.cpp"
 #include "../dialect/open_operators.cpp"
 #include "../dialect/open_type.cpp"
+#include "../dialect/range_functions.cpp"
+#include "../dialect/range_values.cpp"
 #include "../dialect/rounding.cpp"
 #include "../dialect/search_functions.cpp"
 #include "../dialect/search_matches.cpp"

@@ -67,7 +67,7 @@ extension TriggerDefinition {
         [
             "name": .string(name), "timing": .string(timing), "events": .array(events.map { .string($0) }), "columns": columns.coded,
             "row": .bool(isOfRows), "when": .optional(condition), "function": function.coded, "arguments": .array(arguments.map { .string($0) }),
-            "enabled": .bool(isEnabled),
+            "enabled": .bool(isEnabled), "old": .optional(transitions["old"]), "new": .optional(transitions["new"]),
         ]
     }
 
@@ -79,6 +79,7 @@ extension TriggerDefinition {
             name: name, timing: timing, events: events, columns: (json["columns"]?.array ?? []).compactMap { $0.integer.map { Int16(truncatingIfNeeded: $0) } },
             isOfRows: json.flag("row"), condition: json["when"]?.string, function: function, arguments: arguments)
         isEnabled = json.flag("enabled")
+        for side in ["old", "new"] { transitions[side] = json[side]?.string }
     }
 }
 
@@ -261,6 +262,7 @@ extension ViewDefinition {
             "definition": .string(definition), "columns": .array(columns.map { ["name": .string($0.name), "type": $0.type.coded] }),
             "reads": .array(reads.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "materialized": .bool(isMaterialized), "partition": partition?.coded ?? .null,
+            "checkOption": .optional(checkOption), "triggers": .array(triggers.map(\.coded)),
         ]
     }
 
@@ -275,6 +277,9 @@ extension ViewDefinition {
             comment: json["comment"]?.string)
         definition = json["definition"]?.string ?? sql
         isMaterialized = json["materialized"]?.bool ?? false
+        checkOption = json["checkOption"]?.string
+        guard let triggers = json.list("triggers", { TriggerDefinition(coded: $0) }) else { return nil }
+        self.triggers = triggers
         partition = json["partition"].flatMap { PartitionDefinition(coded: $0) }
     }
 
@@ -332,33 +337,66 @@ extension SchemaDefinition {
 extension FunctionDefinition {
     package var coded: JSON {
         [
-            "id": id.coded, "schema": .string(schema), "name": .string(name), "result": .string(result), "body": .string(body), "macro": .string(macro),
-            "arguments": .array(arguments.map(\.coded)), "owner": .string(owner), "language": .string(language), "statements": .bool(runsStatements),
+            "id": id.coded, "schema": .string(schema), "name": .string(name), "returns": result.coded, "body": .string(body), "macro": .string(macro),
+            "arguments": .array(parameters.map(\.coded)), "owner": .string(owner), "language": .string(language), "statements": .bool(runsStatements),
             "columns": .array(columns.map(\.coded)), "set": .bool(returnsSet), "strict": .bool(isStrict), "procedure": .bool(isProcedure),
+            "volatility": .string(volatility), "comment": .optional(comment),
+            "settings": .array(settings.sorted { $0.key < $1.key }.map { .array(([$0.key] + $0.value).map { .string($0) }) }),
         ]
     }
 
     package init?(coded json: JSON) {
-        guard let id = json.id("id"), let schema = json["schema"]?.string, let name = json["name"]?.string, let result = json["result"]?.string,
-            let body = json["body"]?.string, let macro = json["macro"]?.string, let owner = json["owner"]?.string,
-            let arguments = json.list("arguments", { Argument(coded: $0) }), let columns = json.list("columns", { Argument(coded: $0) })
+        guard let id = json.id("id"), let schema = json["schema"]?.string, let name = json["name"]?.string, let body = json["body"]?.string,
+            let macro = json["macro"]?.string, let owner = json["owner"]?.string, let parameters = json.list("arguments", { Parameter(coded: $0) }),
+            let columns = json.list("columns", { Parameter(coded: $0) })
         else { return nil }
-        self.init(id: id, schema: schema, name: name, arguments: arguments, result: result, body: body, macro: macro, owner: owner)
-        self.columns = columns
+        self.init(id: id, schema: schema, name: name, body: body, owner: owner)
+        (self.parameters, self.columns, self.macro) = (parameters, columns, macro)
         language = json["language"]?.string ?? "sql"
         runsStatements = json.flag("statements")
         returnsSet = json.flag("set")
         isStrict = json.flag("strict")
         isProcedure = json.flag("procedure")
+        volatility = json["volatility"]?.string ?? volatility
+        comment = json["comment"]?.string
+        for setting in (json["settings"]?.array ?? []).map({ $0.array?.compactMap(\.string) ?? [] }) where !setting.isEmpty {
+            settings[setting[0]] = Array(setting.dropFirst())
+        }
+        if let result = json["returns"].flatMap({ Parameter(coded: $0) }) {
+            self.result = result
+        } else if let result = json["result"]?.string {
+            takeEarlier(result: result)
+        } else {
+            return nil
+        }
+    }
+
+    /// Earlier releases wrote SETOF into the result, kept what is OUT among the columns alone, and called every row a set.
+    private mutating func takeEarlier(result written: String) {
+        let isSetOf = written.lowercased().hasPrefix("setof ")
+        result = Parameter(name: nil, type: isSetOf ? String(written.dropFirst(6)) : written)
+        guard !isSetOf || result.type.lowercased() == "record" else { return }
+        let words = body.lowercased().split(whereSeparator: \.isWhitespace)
+        let givesRows = zip(words, words.dropFirst()).contains { $0.hasSuffix("return") && ($1.hasPrefix("next") || $1.hasPrefix("query")) }
+        if language == "plpgsql", !givesRows { returnsSet = false }
+        for var column in columns {
+            column.mode = returnsSet ? .table : .output
+            parameters.append(column)
+        }
+        if columns.count == 1, !returnsSet, result.type != "record" { columns = [] }
     }
 }
 
-extension FunctionDefinition.Argument {
-    fileprivate var coded: JSON { ["name": .optional(name), "type": .string(type)] }
+extension FunctionDefinition.Parameter {
+    fileprivate var coded: JSON {
+        ["name": .optional(name), "type": .string(type), "engine": .string(engineType), "mode": .string(mode.rawValue), "default": .optional(defaultSQL)]
+    }
 
     fileprivate init?(coded json: JSON) {
-        guard let type = json["type"]?.string else { return nil }
-        self.init(name: json["name"]?.string, type: type)
+        guard let type = json["type"]?.string, let mode = Mode(rawValue: json["mode"]?.string ?? "i") else { return nil }
+        self.init(name: json["name"]?.string, type: type, engineType: json["engine"]?.string)
+        self.mode = mode
+        defaultSQL = json["default"]?.string
     }
 }
 
@@ -366,7 +404,7 @@ extension TypeDefinition {
     package var coded: JSON {
         [
             "id": id.coded, "schema": .string(schema), "name": .string(name), "labels": .array(labels.map { .string($0) }), "owner": .string(owner),
-            "comment": .optional(comment), "domain": domain?.coded ?? .null,
+            "comment": .optional(comment), "domain": domain?.coded ?? .null, "fields": .array(fields.map(\.coded)),
         ]
     }
 
@@ -376,6 +414,8 @@ extension TypeDefinition {
         else { return nil }
         let domain = json["domain"].flatMap { Domain(coded: $0) }
         self.init(id: id, schema: schema, name: name, labels: labels, domain: domain, owner: owner, comment: json["comment"]?.string)
+        guard let fields = json.list("fields", { TableColumn(coded: $0) }) else { return nil }
+        self.fields = fields
     }
 }
 

@@ -89,6 +89,19 @@ extension PostgresType {
 }
 
 extension DataType {
-    /// Types that are held as one text for each value, which the engine alone makes of other spellings.
-    package var isSpelledByEngine: Bool { if case .alias(let name, _) = self { ["inet", "cidr", "macaddr", "tsvector", "tsquery"].contains(name) } else { false } }
+    /// Types whose values the engine alone makes of their texts.
+    package var isSpelledByEngine: Bool {
+        switch self {
+        case .alias(let name, _): ["inet", "cidr", "macaddr", "tsvector", "tsquery"].contains(name) || Self.rangeElements[name] != nil
+        case .list(let element): element.isSpelledByEngine
+        case .structure(let fields): fields.contains(where: \.type.isSpelledByEngine)
+        default: false
+        }
+    }
+
+    /// The types of the bounds, by the names of the range and multirange types.
+    package static let rangeElements: [String: DataType] = Dictionary(
+        uniqueKeysWithValues: [("int4", DataType.integer), ("int8", .bigInt), ("num", .numeric), ("date", .date), ("ts", .timestamp), ("tstz", .timestampTZ)].flatMap {
+            [($0 + "range", $1), ($0 + "multirange", $1)]
+        })
 }

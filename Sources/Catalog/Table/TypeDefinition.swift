@@ -1,6 +1,6 @@
 public import Columnar
 
-/// A type of a user's: CREATE TYPE name AS ENUM (…), or CREATE DOMAIN.
+/// A type of a user's: an enumeration, a composite type or a domain.
 public struct TypeDefinition: Sendable, Hashable {
     /// CREATE DOMAIN: a type with rules for the columns that are declared with it. Expressions call the value VALUE.
     public struct Domain: Sendable, Hashable {
@@ -21,8 +21,9 @@ public struct TypeDefinition: Sendable, Hashable {
     public var name: String
     /// Of an enumeration, in their order; columns of it hold an enumeration of these.
     public var labels: [String]
-    /// nil for an enumeration.
     public var domain: Domain?
+    /// Of a composite type.
+    public var fields: [TableColumn] = []
     public var owner: String
     public var comment: String?
 
@@ -37,5 +38,5 @@ public struct TypeDefinition: Sendable, Hashable {
     }
 
     /// How values of it are stored.
-    public var storedType: DataType { domain?.type ?? .enumeration(labels) }
+    public var storedType: DataType { domain?.type ?? (fields.isEmpty ? .enumeration(labels) : .structure(fields.map { DataType.Field($0.name, $0.type) })) }
 }

@@ -17,6 +17,10 @@ public struct ViewDefinition: Sendable, Hashable {
     public var isMaterialized = false
     /// Of a partition, which is a view to who reads it and a table to all others.
     public var partition: PartitionDefinition?
+    /// WITH CHECK OPTION: local or cascaded.
+    public var checkOption: String?
+    /// By their names.
+    public var triggers: [TriggerDefinition] = []
 
     public init(
         id: TableID, schema: String, name: String, sql: String, columns: [ColumnDefinition], reads: [TableID] = [], owner: String,

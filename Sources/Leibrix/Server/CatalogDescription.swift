@@ -96,6 +96,7 @@ final class CatalogDescription: Sendable {
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
         snapshot.schemaAccess = described.schemaAccess
         snapshot.types = catalog.types
+        snapshot.functions = catalog.functions
         return snapshot
     }
 

@@ -12,7 +12,9 @@ struct TableDescription {
 
     init(_ catalog: TableCatalog) { self.catalog = catalog }
 
-    var relations: [CatalogSnapshot.Relation] { catalog.tables.map(relation) + catalog.sequences.map(relation) + catalog.views.map(relation) }
+    var relations: [CatalogSnapshot.Relation] {
+        catalog.tables.map(relation) + catalog.sequences.map(relation) + catalog.views.map(relation) + catalog.types.filter { !$0.fields.isEmpty }.map(relation)
+    }
 
     var schemaAccess: [String: CatalogSnapshot.Access] {
         Dictionary(catalog.schemas.map { ($0.name, .init(owner: $0.owner, privileges: $0.shownPrivileges)) }) { $1 }
@@ -20,7 +22,7 @@ struct TableDescription {
 
     private func relation(_ table: TableDefinition) -> CatalogSnapshot.Relation {
         var relation = CatalogSnapshot.Relation(
-            schema: table.schema, name: table.name, columns: table.columns.map { column($0, table) }, comment: table.comment)
+            schema: table.schema, name: table.name, columns: table.columns.map { column($0) }, comment: table.comment)
         relation.oid = table.id.rawValue
         relation.owner = table.owner
         relation.privileges = table.privileges
@@ -29,6 +31,17 @@ struct TableDescription {
         relation.constraints = constraints(table)
         relation.division = table.partitioning.map { division($0, table) }
         if relation.division != nil { relation.kind = .partitioned }
+        relation.triggers = table.triggers.map { trigger in
+            var shown = trigger
+            shown.columns = places(trigger.columns, table).map { Int16($0) }
+            return shown
+        }
+        return relation
+    }
+
+    private func relation(_ composite: TypeDefinition) -> CatalogSnapshot.Relation {
+        var relation = CatalogSnapshot.Relation(schema: composite.schema, name: composite.name, kind: .composite, columns: composite.fields.map(column))
+        relation.owner = composite.owner
         return relation
     }
 
@@ -38,7 +51,7 @@ struct TableDescription {
 
     private func relation(_ view: ViewDefinition, _ partition: PartitionDefinition, of table: TableDefinition) -> CatalogSnapshot.Relation {
         var relation = CatalogSnapshot.Relation(
-            schema: view.schema, name: view.name, kind: partition.partitioning == nil ? .table : .partitioned, columns: table.columns.map { column($0, table) },
+            schema: view.schema, name: view.name, kind: partition.partitioning == nil ? .table : .partitioned, columns: table.columns.map { column($0) },
             comment: view.comment)
         relation.oid = view.id.rawValue
         relation.owner = view.owner
@@ -59,6 +72,8 @@ struct TableDescription {
         relation.owner = view.owner
         relation.privileges = view.privileges
         relation.reads = view.reads.map(\.rawValue)
+        relation.triggers = view.triggers
+        relation.checkOption = view.checkOption
         return relation
     }
 
@@ -83,7 +98,7 @@ struct TableDescription {
         return relation
     }
 
-    private func column(_ column: TableColumn, _ table: TableDefinition) -> CatalogSnapshot.Column {
+    private func column(_ column: TableColumn) -> CatalogSnapshot.Column {
         var described = CatalogSnapshot.Column(column.name, column.type, isNotNull: column.isNotNull, comment: column.comment)
         described.declared = column.modifier?.postgres(column.type)
         if column.modifier == nil, column.type.isEarlierNumeric { described.declared = (1_700, -1) }

@@ -107,9 +107,9 @@ struct CatalogFunctions: Sendable {
     private var definitions: [ScalarFunction] {
         let none: [(String, [[DataType]])] = [
             ("pg_get_partition_constraintdef", [[.bigInt]]),
-            ("pg_get_triggerdef", [[.bigInt], [.bigInt, .boolean]]), ("pg_get_ruledef", [[.bigInt], [.bigInt, .boolean]]),
+            ("pg_get_ruledef", [[.bigInt], [.bigInt, .boolean]]),
             ("pg_get_statisticsobjdef", [[.bigInt]]), ("pg_get_statisticsobjdef_columns", [[.bigInt]]),
-            ("pg_get_functiondef", [[.bigInt]]), ("pg_get_function_sqlbody", [[.bigInt]]),
+            ("pg_get_function_sqlbody", [[.bigInt]]),
             ("pg_get_function_arg_default", [[.bigInt, .bigInt]]), ("pg_relation_filepath", [[.bigInt]]),
         ]
         var functions = none.flatMap { constant($0.0, $0.1, .varchar, .null) }
@@ -134,18 +134,32 @@ struct CatalogFunctions: Sendable {
         }
         functions += onRelation("pg_get_viewdef", [], .varchar) { _, relation in Self.definition(relation) }
         functions += onRelation("pg_get_viewdef", [.boolean], .varchar) { _, relation in Self.definition(relation) }
-        functions.append(strict("pg_get_function_result", [.bigInt], .varchar) { model, values in
-            guard let function = model.function(oid: values[0].number) else { return .null }
-            let name = TypeNames.sqlName(function.result, modifier: nil, model)
-            return .string(function.returnsSet ? "SETOF \(name)" : name)
-        })
-        for name in ["pg_get_function_arguments", "pg_get_function_identity_arguments"] {
-            functions.append(strict(name, [.bigInt], .varchar) { model, values in
+        return functions + routineDefinitions
+    }
+
+    private var routineDefinitions: [ScalarFunction] {
+        var functions = [
+            strict("pg_get_functiondef", [.bigInt], .varchar) { model, values in .optional(model.ownFunction(values[0].number).map(model.definitionSQL)) },
+            strict("pg_get_function_result", [.bigInt], .varchar) { model, values in
+                if let own = model.ownFunction(values[0].number) { return .optional(model.resultSQL(own)) }
+                guard let function = model.function(oid: values[0].number) else { return .null }
+                let name = TypeNames.sqlName(function.result, modifier: nil, model)
+                return .string(function.returnsSet ? "SETOF \(name)" : name)
+            },
+        ]
+        functions += ["pg_get_function_arguments", "pg_get_function_identity_arguments"].map { name in
+            strict(name, [.bigInt], .varchar) { model, values in
+                if let own = model.ownFunction(values[0].number) { return .string(model.argumentsSQL(own, withDefaults: name == "pg_get_function_arguments")) }
                 guard let function = model.function(oid: values[0].number) else { return .null }
                 return .string(function.arguments.map { TypeNames.sqlName($0, modifier: nil, model) }.joined(separator: ", "))
-            })
+            }
         }
         return functions
+            + [[DataType.bigInt], [.bigInt, .boolean]].map { parameters in
+                strict("pg_get_triggerdef", parameters, .varchar) { model, values in
+                    .optional(model.triggers.first { $0.oid == values[0].number }.map { model.definitionSQL($0, isPretty: values.last == true) })
+                }
+            }
     }
 
     /// NULL for what is no view; empty for a view of the server's own state.
@@ -160,6 +174,8 @@ struct CatalogFunctions: Sendable {
             strict("obj_description", [.bigInt, .varchar], .varchar) { model, values in
                 switch values[1].text {
                 case "pg_class": .optional(model.relation(oid: values[0].number)?.comment)
+                case "pg_proc": .optional(model.ownFunction(values[0].number)?.comment)
+                case "pg_type": .optional(model.snapshot.types.first { $0.id.rawValue == values[0].number }?.comment)
                 case "pg_constraint": .optional(model.constraint(values[0].number)?.comment)
                 default: .null
                 }

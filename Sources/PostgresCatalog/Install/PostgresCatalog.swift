@@ -46,7 +46,7 @@ public final class PostgresCatalog: Sendable {
         let model = { @Sendable () -> PostgresModel in
             own.model {
                 var system = snapshot()
-                (system.relations, system.types) = ([], [])
+                (system.relations, system.types, system.functions) = ([], [], [])
                 return PostgresModel(system, functions: Self.engineFunctions.withLock { $0 ?? [] })
             }
         }

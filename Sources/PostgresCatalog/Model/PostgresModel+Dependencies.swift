@@ -20,7 +20,7 @@ extension PostgresModel {
     private typealias Dependency = (object: Address, needs: Address, kind: String)
 
     func dependencyRows(_ shape: TableShape) -> [[Value]] {
-        let all = relations.filter { !$0.isSystem }.flatMap(dependencies) + typeDependencies + ownDependencies
+        let all = relations.filter { !$0.isSystem }.flatMap(dependencies) + typeDependencies + routineDependencies + ownDependencies
         return all.map { object, needs, kind in
             shape.row([
                 "classid": oid(object.kind), "objid": oid(object.oid), "objsubid": .integer(Int64(object.column)), "refclassid": oid(needs.kind),
@@ -33,6 +33,7 @@ extension PostgresModel {
         if relation.kind == "i" { return [] }
         let own = Address.relation(relation.oid)
         var found: [Dependency] = relation.schema == "leibrix" ? [] : [(own, .schema(relation.schemaOID), "n")]
+        if relation.kind == "c" { found = [(own, .type(relation.rowTypeOID), "i")] }
         // A sequence goes with its column: automatically (serial) or as a part of it (identity).
         if let sequence = relation.sequence, let owner = sequence.ownerOID {
             found.append((own, .relation(owner, sequence.ownerColumn), sequence.isInternal ? "i" : "a"))
@@ -75,6 +76,21 @@ extension PostgresModel {
             return [(own, .schema(SystemOID.schema(type.schema)), "n")] + (base.map { $0 >= SystemOID.userFirst ? [(own, .type($0), "n")] : [] } ?? [])
                 + (type.domain?.checks ?? []).map { (.constraint($0.id.rawValue), own, "a") }
         }
+    }
+
+    private var routineDependencies: [Dependency] {
+        let ofFunctions = snapshot.functions.flatMap { function -> [Dependency] in
+            let own = Address(kind: SystemOID.classes.function, oid: function.id.rawValue)
+            let types = Set((function.parameters + [function.result]).map(typeOID)).filter { $0 >= SystemOID.userFirst }.sorted()
+            // A table's row comes with the table.
+            let needed = types.map { type in relation(rowType: type).flatMap { $0.kind == "c" ? nil : Address.relation($0.oid) } ?? .type(type) }
+            return ([.schema(SystemOID.schema(function.schema))] + needed).map { (own, $0, "n") }
+        }
+        return ofFunctions
+            + triggers.flatMap { trigger -> [Dependency] in
+                let own = Address(kind: SystemOID.triggerClass, oid: trigger.oid)
+                return [(own, .relation(trigger.relation.oid), "a"), (own, Address(kind: SystemOID.classes.function, oid: trigger.definition.function.rawValue), "n")]
+            }
     }
 
     /// The schema leibrix and its relations belong to the extension of that name.

@@ -5,7 +5,7 @@ internal import Columnar
 extension PostgresModel {
     func functionRows(_ shape: TableShape) -> [[Value]]? {
         switch shape.name {
-        case "pg_proc": (SupportFunctions.all + functions).map { functionRow(shape, $0) }
+        case "pg_proc": (SupportFunctions.all + functions).map { functionRow(shape, $0) } + snapshot.functions.map { procedureRow(shape, $0) }
         case "pg_operator": operatorRows(shape)
         case "pg_opclass": operatorClassRows(shape)
         case "pg_opfamily": operatorFamilyRows(shape)

@@ -17,8 +17,9 @@ extension PostgresModel {
         case "character_sets": [characterSetRow(shape)]
         case "collations": ["default", "C", "POSIX"].map { collationRow(shape, $0) }
         case "collation_character_set_applicability": ["default", "C", "POSIX"].map { applicabilityRow(shape, $0) }
-        case "routines": (SupportFunctions.all + functions).map { routineRow(shape, $0) }
-        case "parameters": (SupportFunctions.all + functions).flatMap { parameterRows(shape, $0) }
+        case "routines": (SupportFunctions.all + functions).map { routineRow(shape, $0) } + snapshot.functions.map { routineRow(shape, own: $0) }
+        case "parameters": (SupportFunctions.all + functions).flatMap { parameterRows(shape, $0) } + snapshot.functions.flatMap { parameterRows(shape, own: $0) }
+        case "triggers": triggers.flatMap { standardRows(shape, $0) }
         case "table_constraints", "check_constraints", "constraint_column_usage": notNullRows(shape) + constraintRows(shape)
         case "key_column_usage", "referential_constraints": constraintRows(shape)
         case "sequences": relations.compactMap { sequenceRow(shape, $0) }

@@ -1,4 +1,5 @@
 internal import Base
+internal import Catalog
 internal import Columnar
 
 extension PostgresModel {
@@ -13,12 +14,16 @@ extension PostgresModel {
 
     func roleName(_ oid: UInt32) -> String { roles.first { $0.oid == oid }?.name ?? "unknown (OID=\(oid))" }
 
-    func function(oid: UInt32) -> DescribedFunction? { SupportFunctions.byOID[oid] ?? functions.first { $0.oid == oid } }
+    func function(oid: UInt32) -> DescribedFunction? { SupportFunctions.byOID[oid] ?? functions.first { $0.oid == oid } ?? ownFunction(oid).map(described) }
 
     /// By its name alone, perhaps with a schema and arguments.
     func function(named text: String) -> DescribedFunction? {
         let bare = text.split(separator: "(", maxSplits: 1).first.map(String.init) ?? text
-        guard let name = try? SQLName(bare.trimmed), name.schema == nil || name.schema == "pg_catalog" else { return nil }
+        guard let name = try? SQLName(bare.trimmed) else { return nil }
+        let types = bare == text ? nil : text.dropFirst(bare.count + 1).dropLast().split(separator: ",").map { TypeNames.oid(String($0), self) }
+        let own = snapshot.functions.filter { $0.name == name.name && (name.schema ?? $0.schema) == $0.schema }.map(described)
+        if let found = own.first(where: { types == nil || $0.arguments == types }) { return found }
+        guard name.schema == nil || name.schema == "pg_catalog" else { return nil }
         if let oid = SupportFunctions.byName[name.name] { return SupportFunctions.byOID[oid] }
         return functions.first { $0.name == name.name }
     }

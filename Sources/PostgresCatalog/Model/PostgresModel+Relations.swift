@@ -9,7 +9,8 @@ extension PostgresModel {
         case "pg_class": classRows(shape)
         case "pg_attribute": relations.flatMap { attributeRows(shape, $0) }
         case "pg_namespace": schemas.map { schemaRow(shape, $0.oid, $0.name) }
-        case "pg_description": descriptionRows(shape)
+        case "pg_description": descriptionRows(shape) + routineCommentRows(shape)
+        case "pg_trigger": triggers.map { triggerRow(shape, $0) }
         case "pg_tables": tableRows(shape)
         case "pg_views": viewRows(shape)
         case "pg_matviews": materializedViewRows(shape)
@@ -21,7 +22,7 @@ extension PostgresModel {
         // PostgreSQL keeps foreign keys by triggers on both tables: psql and pg_dump look for keys where there are some.
         let keys = relations.flatMap { relation in relation.constraints.filter { $0.kind == .foreign }.map { (relation.oid, $0.referencedOID) } }
         let bound = Set(keys.flatMap { [$0.0, $0.1] })
-        return relations.map { classRow(shape, $0, hasTriggers: bound.contains($0.oid)) }
+        return relations.map { classRow(shape, $0, hasTriggers: bound.contains($0.oid) || !$0.triggers.isEmpty) }
     }
 
     private func classRow(_ shape: TableShape, _ relation: DescribedRelation, hasTriggers: Bool) -> [Value] {
@@ -42,6 +43,7 @@ extension PostgresModel {
             "relhasindex": .boolean(!relation.indexes.isEmpty), "relhastriggers": .boolean(hasTriggers),
             "relacl": accessList(relation.owner, relation.privileges, relation.kind == "S" ? TablePrivilege.ofSequences : TablePrivilege.ofTables),
             "relispartition": .boolean(relation.partition != nil), "relpartbound": .optional(relation.partition?.bound), "relhassubclass": .boolean(!parents.isEmpty),
+            "reloptions": relation.checkOption.map { .list([.string("check_option=" + $0)]) } ?? .null,
             "relchecks": .integer(Int64(relation.constraints.count { $0.kind == .check })),
         ])
     }
@@ -97,7 +99,8 @@ extension PostgresModel {
         relations.filter(\.isTable).map { relation in
             shape.row([
                 "schemaname": .string(relation.schema), "tablename": .string(relation.name), "tableowner": .string(relation.owner ?? snapshot.owner),
-                "tablespace": relation.isShared ? "pg_global" : .null, "hasindexes": .boolean(!relation.indexes.isEmpty), "hasrules": false, "hastriggers": false,
+                "tablespace": relation.isShared ? "pg_global" : .null, "hasindexes": .boolean(!relation.indexes.isEmpty), "hasrules": false,
+                "hastriggers": .boolean(!relation.triggers.isEmpty),
                 "rowsecurity": false,
             ])
         }

@@ -28,7 +28,7 @@ extension PostgresModel {
         var found = PostgresType.all.map { row(shape, $0) }
         for domain in Domain.all { found += rows(shape, domain) }
         for relation in relations { found += rows(shape, relation) }
-        for type in snapshot.types { found += rows(shape, type) }
+        for type in snapshot.types where type.fields.isEmpty { found += rows(shape, type) }
         return found
     }
 

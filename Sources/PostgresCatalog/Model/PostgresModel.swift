@@ -44,11 +44,12 @@ public final class PostgresModel: Sendable {
         var relations = TableShape.all.map(DescribedRelation.init(shape:))
         for relation in users {
             let (schema, name) = (relation.schema, relation.name)
+            let type = relation.kind == .composite ? snapshot.types.first { $0.schema == schema && $0.name == name } : nil
             relations.append(
                 DescribedRelation(
                     relation, oid: allocator.take(relation.oid ?? SystemOID.derived("relation", schema, name)),
-                    rowTypeOID: allocator.take(SystemOID.derived("row type", schema, name)),
-                    arrayTypeOID: allocator.take(SystemOID.derived("array type", schema, name))))
+                    rowTypeOID: allocator.take(type?.id.rawValue ?? SystemOID.derived("row type", schema, name)),
+                    arrayTypeOID: allocator.take(type?.arrayOID ?? SystemOID.derived("array type", schema, name))))
             relations += relation.indexes.map { DescribedRelation($0, of: relation, oid: allocator.take($0.oid)) }
         }
         return relations
@@ -124,6 +125,7 @@ public final class PostgresModel: Sendable {
         switch "\(shape.schema).\(shape.name)" {
         case "pg_catalog.pg_attribute": relations.filter { !$0.isSystem }.flatMap { attributeRows(shape, $0) }
         case "information_schema.columns": relations.filter { !$0.isSystem && $0.isReadable }.flatMap { columnRows(shape, $0) }
+        case "pg_catalog.pg_proc": snapshot.functions.map { procedureRow(shape, $0) }
         case let name where Self.fixedRelations.contains(name): []
         default: rows(shape)
         }
@@ -178,6 +180,8 @@ struct DescribedRelation: Sendable {
     var reads: [UInt32] = []
     var division: CatalogSnapshot.Division?
     var partition: CatalogSnapshot.Partition?
+    var triggers: [TriggerDefinition] = []
+    var checkOption: String?
     /// Of an index: its row in pg_am.
     var accessMethod = SystemOID.btree
     /// What an index is over, and each part of it as SQL.
@@ -233,6 +237,8 @@ struct DescribedRelation: Sendable {
         reads = relation.reads
         division = relation.division
         partition = relation.partition
+        triggers = relation.triggers
+        checkOption = relation.checkOption
     }
 
     /// An index, whose columns are those of its key.

@@ -17,6 +17,7 @@ enum SystemOID {
     static let extensionClass: UInt32 = 3_079
     static let constraintClass: UInt32 = 2_606
     static let defaultClass: UInt32 = 2_604
+    static let triggerClass: UInt32 = 2_620
     static let ruleClass: UInt32 = 2_618
     static let classes: (type: UInt32, attribute: UInt32, function: UInt32, relation: UInt32, namespace: UInt32, database: UInt32) =
         (1247, 1249, 1255, 1259, 2615, 1262)

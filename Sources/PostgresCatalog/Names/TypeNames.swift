@@ -66,9 +66,8 @@ enum TypeNames {
         var body = text.trimmed
         if body.hasSuffix("[]") {
             guard let element = oid(String(body.dropLast(2)), model) else { return nil }
-            let array =
-                PostgresType[element]?.arrayOID ?? model.relation(rowType: element)?.arrayTypeOID
-                ?? PostgresModel.Domain.all.first { $0.oid == element }?.arrayOID ?? 0
+            let own = model.relation(rowType: element)?.arrayTypeOID ?? model.snapshot.types.first { $0.id.rawValue == element }?.arrayOID
+            let array = PostgresType[element]?.arrayOID ?? own ?? PostgresModel.Domain.all.first { $0.oid == element }?.arrayOID ?? 0
             return array == 0 ? nil : array
         }
         let plain = withoutModifier(body.lowercased())

@@ -18,6 +18,8 @@ public struct CatalogSnapshot: Sendable {
     public var schemaAccess: [String: Access] = [:]
     /// What CREATE TYPE made.
     public var types: [TypeDefinition] = []
+    /// Users' functions and procedures.
+    public var functions: [FunctionDefinition] = []
 
     public struct Access: Sendable, Hashable {
         public var owner: String
@@ -44,6 +46,8 @@ public struct CatalogSnapshot: Sendable {
             case sequence = "S"
             case materialized = "m"
             case foreign = "f"
+            /// The fields of a composite type.
+            case composite = "c"
         }
 
         public var schema: String
@@ -71,6 +75,10 @@ public struct CatalogSnapshot: Sendable {
         public var reads: [UInt32] = []
         public var division: Division?
         public var partition: Partition?
+        /// Their columns are counted from 1.
+        public var triggers: [TriggerDefinition] = []
+        /// Of a view: local or cascaded.
+        public var checkOption: String?
 
         public init(
             schema: String, name: String, kind: Kind = .table, columns: [Column], comment: String? = nil, rows: Int64 = -1,

@@ -31,6 +31,7 @@ struct ValueBinary {
         switch column.type.base {
         case .varchar:
             if column.type == .numeric { return NumericBinary.append(text: column.bytes(at: row), to: out) }
+            if let range = RangeCoding(column.type) { return try range.append(column.text(at: row), to: out) }
             if case .alias(let name, _) = column.type {
                 if name.lowercased() == "jsonb" { out.append(UInt8(1)) }
                 if name == "tsvector" || name == "tsquery" {

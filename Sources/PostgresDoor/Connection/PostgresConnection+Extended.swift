@@ -83,7 +83,7 @@ extension PostgresConnection {
         switch target {
         case .statement(let name):
             let statement = try statement(name)
-            output.parameterDescription(statement.parameterTypes, declared: statements.declared(of: name))
+            output.parameterDescription(statement.parameterTypes, declared: statements.declared(of: name)) { session?.compositeOID($0) }
             describe(statement, [WireFormat](repeating: .text, count: statement.columns.count))
         case .portal(let name):
             // A cursor of SQL's DECLARE is a portal too; its rows are fetched as text unless FETCH itself is bound otherwise.

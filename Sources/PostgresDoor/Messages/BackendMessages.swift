@@ -103,12 +103,13 @@ extension ByteBuffer {
     func commandComplete(_ tag: String) { message("C") { $0.append(cString: tag) } }
 
     /// A type that the client has declared is told as declared (varchar and text are one here), as PostgreSQL does.
-    func parameterDescription(_ types: [DataType], declared: [UInt32] = []) {
+    func parameterDescription(_ types: [DataType], declared: [UInt32] = [], composite: ([DataType.Field]) -> UInt32? = { _ in nil }) {
         message("t") { out in
             out.append(integer: Int16(truncatingIfNeeded: types.count))
             for (place, type) in types.enumerated() {
                 let said = place < declared.count ? declared[place] : 0
-                out.append(integer: PostgresType[said]?.dataType == nil ? type.postgres.oid : said)
+                let own = if case .structure(let fields) = type { composite(fields) } else { UInt32?.none }
+                out.append(integer: own ?? (PostgresType[said]?.dataType == nil ? type.postgres.oid : said))
             }
         }
     }

@@ -37,9 +37,11 @@ struct ParameterBinary {
             let number = try integer(bytes, width, type.description)
             return .unsigned(width == 4 ? UInt64(UInt32(truncatingIfNeeded: number)) : UInt64(bitPattern: number))
         }
+        if let range = RangeCoding(type) { return .string(try range.text(binary: bytes)) }
         switch type.base {
         case .list(let element), .array(let element, _): return try array(bytes, element, depth)
-        case .structure, .map, .union:
+        case .structure(let fields): return try record(bytes, fields, depth)
+        case .map, .union:
             throw LeibrixError(.notSupported, "parameters of type \(type) are not supported", hint: "Send text, and build the value in SQL.")
         default: return .string(try text(bytes))
         }
@@ -121,6 +123,18 @@ struct ParameterBinary {
         // A hugeint has 39 digits, one more than any decimal.
         if scale == 0, type.base == .hugeInt { return .hugeInt(sign == 0x4000 ? -digits : digits) }
         return try DecimalInput.value(sign == 0x4000 ? -digits : digits, scale: scale, "numeric of \(count) groups")
+    }
+
+    /// int32 count, then of each field its type's number, its length and its bytes.
+    private func record(_ bytes: [UInt8], _ fields: [DataType.Field], _ depth: Int) throws(LeibrixError) -> Value {
+        var reader = MessageReader(bytes)
+        guard try reader.unsigned32() == fields.count else { throw .invalidBinary("record", "\(fields.count) fields are wanted") }
+        return .structure(
+            try fields.map { field throws(LeibrixError) in
+                _ = try reader.unsigned32()
+                let length = Int32(bitPattern: try reader.unsigned32())
+                return .init(field.name, length < 0 ? .null : try value(try reader.bytes(Int(length)), field.type, depth: depth + 1))
+            })
     }
 
     // MARK: - Arrays

@@ -25,7 +25,7 @@ extension Cells {
         case .decimal(let width, let scale): textDecimals(index, source, from: start, width: width, DecimalPoint(scale: scale, width: width))
         case .real: unsafe fill(index, source, from: start, slot: FloatText.slot, as: Float.self) { unsafe FloatText.real($0, to: $1) }
         case .double: unsafe fill(index, source, from: start, slot: FloatText.slot, as: Double.self) { unsafe FloatText.double($0, to: $1) }
-        case .varchar: fillStrings(index, source, from: start)
+        case .varchar where RangeCoding(zoned: source.type) == nil: fillStrings(index, source, from: start)
         case .uuid: unsafe fill(index, source, from: start, slot: 36, as: UInt128.self) { unsafe Packed.uuidText(Packed.uuid($0), to: $1) }
         case .date: unsafe fill(index, source, from: start, slot: 24, as: Int32.self) { unsafe TemporalText.date($0, to: $1) }
         default: renderTextOfOthers(index, source, from: start, context)

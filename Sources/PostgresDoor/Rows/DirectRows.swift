@@ -46,7 +46,7 @@ enum DirectRows {
         case .smallInt: number(Int64(column.load(row, as: Int16.self)), to: out)
         case .integer: number(Int64(column.load(row, as: Int32.self)), to: out)
         case .bigInt: number(column.load(row, as: Int64.self), to: out)
-        case .varchar: bytes(column.bytes(at: row), to: out)
+        case .varchar where RangeCoding(zoned: column.type) == nil: bytes(column.bytes(at: row), to: out)
         case .double:
             let value = column.load(row, as: Double.self)
             unsafe sized(FloatText.slot, to: out) { unsafe FloatText.double(value, to: $0) }

@@ -10,7 +10,9 @@ struct ValueText {
     /// Appends a value that is not NULL.
     func append(_ column: Column, _ row: Int, to out: ByteBuffer) {
         switch column.type.base {
-        case .varchar: out.append(bytes: column.bytes(at: row))
+        case .varchar:
+            guard let range = RangeCoding(zoned: column.type) else { return out.append(bytes: column.bytes(at: row)) }
+            out.append(range.shown(column.text(at: row), in: context.zone))
         case .blob: appendBlob(column.bytes(at: row), to: out)
         case .bit: appendBits(column.bytes(at: row), to: out)
         case .enumeration(let labels): out.append(labels[column.code(row)])

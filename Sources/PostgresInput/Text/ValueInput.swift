@@ -36,7 +36,8 @@ package struct ValueInput {
         case .bit: return .string(try bits(text))
         case .uuid: return .uuid(try uuid(text))
         case .list(let element), .array(let element, _): return try array(text, element, type, depth)
-        case .structure, .map, .union:
+        case .structure(let fields): return try record(text, fields, depth)
+        case .map, .union:
             throw LeibrixError(.notSupported, "parameters of type \(type) are not supported", hint: "Send text, and build the value in SQL.")
         default: return try TemporalInput(zone: zone).value(text, type.base)
         }
@@ -161,6 +162,29 @@ package struct ValueInput {
         }
         guard count == 32 else { throw .invalidText("uuid", text) }
         return bits
+    }
+
+    /// (a,"b c",): a field without any character is NULL.
+    private func record(_ text: String, _ fields: [DataType.Field], _ depth: Int) throws(LeibrixError) -> Value {
+        var rest = trimmed(text).unicodeScalars[...]
+        let malformed = LeibrixError(.invalidValue, "malformed record literal: \"\(text.prefix(200))\"", hint: "Write \(fields.count) fields: (a,b).")
+        guard rest.popFirst() == "(", rest.popLast() == ")" else { throw malformed }
+        var (items, isQuoted) = ([String?.none], false)
+        while let letter = rest.popFirst() {
+            if letter == ",", !isQuoted {
+                items.append(nil)
+                continue
+            }
+            let isEscape = letter == "\\" || letter == "\"" && isQuoted && rest.first == "\""
+            if letter == "\"", !isEscape { isQuoted.toggle() }
+            let meant = isEscape ? rest.popFirst() : letter == "\"" ? nil : letter
+            items[items.count - 1] = (items[items.count - 1].take() ?? "") + (meant.map(String.init) ?? "")
+        }
+        guard !isQuoted, items.count == fields.count else { throw malformed }
+        return .structure(
+            try zip(fields, items).map { (field, item) throws(LeibrixError) in
+                .init(field.name, try item.map { text throws(LeibrixError) in try value(text, field.type, depth: depth + 1) } ?? .null)
+            })
     }
 
     // MARK: - Arrays

@@ -13,6 +13,8 @@ extension PointPlanner {
         var columns: [(place: Int, isDescending: Bool)] = []
         for key in keys {
             guard let place = column(key.expression, list, bound.scope), table.columns[place].isNotNull else { return false }
+            // Addresses, ranges and jsonb are texts to an index, and have orders of their own.
+            if case .alias = table.columns[place].type, table.columns[place].type != .numeric { return false }
             columns.append((place, key.direction == .descending))
         }
         if case .range(var range) = bound.source.access, let isReverse = direction(range, columns, table) {

@@ -85,11 +85,13 @@ extension Parser {
         }
         if accept("source") { return .stream(try inStreams { (parser) throws(LeibrixError) in try parser.alterSource() }) }
         if accept("table") { return .table(try alterTable()) }
+        if let word = functionWord() { return .table(try alterFunction(word)) }
+        if accept("trigger") { return .table(try renameTrigger()) }
         if accept("sequence") { return .table(try alterSequence()) }
         if accept("view") { return .table(try alterNamed(.view)) }
         if accept("index") { return .table(try alterNamed(.index)) }
         if accept("type") { return .table(try alterType()) }
-        if isAt("domain"), let action = try alterDomain() { return .table(action) }
+        if accept("domain") { return .table(try alterDomain()) }
         if accept("schema") { return .table(try alterNamed(.schema)) }
         if isAt("user") || isAt("role") {
             let isRole = isAt("role")

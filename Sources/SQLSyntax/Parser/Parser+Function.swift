@@ -1,125 +1,147 @@
 internal import Base
 
-/// CREATE FUNCTION and PROCEDURE, in SQL and PL/pgSQL, and DROP.
+/// CREATE, ALTER and DROP of functions and procedures, in SQL and PL/pgSQL.
 extension Parser {
     /// After CREATE [OR REPLACE] FUNCTION.
     mutating func createFunction(orReplace: Bool, isProcedure: Bool = false) throws(LeibrixError) -> CreateFunction {
-        let name = try objectName("a function")
-        var function = CreateFunction(name: name, orReplace: orReplace)
-        function.isProcedure = isProcedure
-        try expect(.leftParen, "(")
-        if !accept(.rightParen) {
-            repeat { try functionArgument(&function) } while accept(.comma)
-            guard accept(.rightParen) else { throw unexpected(wanted: "\",\" or \")\"") }
+        var function = CreateFunction(name: try objectName("a function"), orReplace: orReplace, isProcedure: isProcedure)
+        function.parameters = try functionParameters()
+        if !isAt("returns", "null"), accept("returns") { try functionResult(&function) }
+        while !isAtEnd, token.kind != .semicolon {
+            if try !functionBody(&function) { try functionOption(&function.options) }
         }
-        if accept("returns") { try functionResult(&function) }
-        while !isAtEnd, token.kind != .semicolon { try functionOption(&function) }
         guard function.body != nil else { throw unexpected(wanted: "AS and the function's body") }
         try expectEnd()
         return function
     }
 
-    private mutating func functionArgument(_ function: inout CreateFunction) throws(LeibrixError) {
-        if isAt("inout") || isAt("variadic") {
-            throw refusal(of: "an argument that is \(text.string(token).uppercased())", "Use RETURNS.", at: position)
-        }
-        let isResult = accept("out")
-        _ = accept("in")
+    private mutating func functionParameters() throws(LeibrixError) -> [CreateFunction.Parameter] {
+        try expect(.leftParen, "(")
+        var parameters: [CreateFunction.Parameter] = []
+        if accept(.rightParen) { return parameters }
+        repeat { parameters.append(try functionParameter()) } while accept(.comma)
+        guard accept(.rightParen) else { throw unexpected(wanted: "\",\" or \")\"") }
+        return parameters
+    }
+
+    /// [mode] [name] [mode] type [DEFAULT value]
+    private mutating func functionParameter() throws(LeibrixError) -> CreateFunction.Parameter {
+        var mode = parameterMode()
         // A type may have several words, so a name is one only where a type follows.
         var reader = self
-        let type = try reader.typeName()
+        _ = try reader.variableType()
         let isAlone = reader.token.kind == .comma || reader.token.kind == .rightParen || reader.isAt("default") || text.isSymbol(reader.token, "=")
-        var argument = CreateFunction.Argument(name: nil, type: type)
-        if isAlone {
-            self = reader
-        } else {
-            argument.name = try identifier("an argument")
-            argument.type = try typeName()
-        }
-        if accept("default") || acceptSymbol("=") { argument.defaultValue = try expression(until: []) }
-        if isResult { function.columns.append(argument) } else { function.arguments.append(argument) }
+        let name = isAlone ? nil : try identifier("a parameter")
+        mode = mode ?? parameterMode()
+        let type = try variableType()
+        return .init(mode: mode ?? "i", name: name, type: type, defaultValue: accept("default") || acceptSymbol("=") ? try expression() : nil)
+    }
+
+    private mutating func parameterMode() -> String? {
+        accept("inout") || accept("in", "out") ? "b" : accept("in") ? "i" : accept("out") ? "o" : accept("variadic") ? "v" : nil
     }
 
     private mutating func functionResult(_ function: inout CreateFunction) throws(LeibrixError) {
         if accept("table") {
-            try expect(.leftParen, "(")
-            repeat {
-                let name = try identifier("a column")
-                function.columns.append(CreateFunction.Argument(name: name, type: try typeName()))
-            } while accept(.comma)
-            guard accept(.rightParen) else { throw unexpected(wanted: "\",\" or \")\"") }
+            function.parameters += try functionParameters().map { .init(mode: "t", name: $0.name, type: $0.type) }
             function.returnsSet = true
-            return
+        } else {
+            function.returnsSet = accept("setof")
+            function.result = try variableType()
         }
-        function.returnsSet = isAt("setof")
-        function.result = try typeName()
     }
 
-    private mutating func functionOption(_ function: inout CreateFunction) throws(LeibrixError) {
+    /// LANGUAGE, or the body in one of its three forms. False where something else stands here.
+    private mutating func functionBody(_ function: inout CreateFunction) throws(LeibrixError) -> Bool {
         let start = position
-        let words = [
-            "language", "as", "return", "immutable", "stable", "volatile", "strict", "called", "returns", "parallel", "security", "external", "cost", "rows",
-            "leakproof", "not",
-        ]
-        switch try expectOne(of: words) {
-        case "language":
+        if accept("language") {
             let language = token.isString ? text.stringValue(token)?.lowercased() : text.name(token)
             guard let language, ["sql", "plpgsql"].contains(language) else {
                 throw refusal(of: "a function in \(language ?? "this language")", "LANGUAGE sql or plpgsql.", at: start)
             }
             function.language = language
             advance()
-        case "as":
+        } else if accept("as") {
             guard token.isString, let body = text.stringValue(token) else { throw unexpected(wanted: "the function's body in quotes") }
             function.body = body
             advance()
-        case "return":
-            let range = try expression(crossingCommas: true)
-            function.body = "SELECT " + text.string(range)
-        case "strict": function.isStrict = true
-        case "returns":
-            try expect("null")
-            try onNullInput()
-            function.isStrict = true
-        case "called": try onNullInput()
+        } else if accept("return") {
+            function.body = "SELECT " + text.string(try expression(crossingCommas: true))
+        } else if accept("begin", "atomic") {
+            var body = ""
+            while !accept("end") {
+                if accept(.semicolon) { continue }
+                body += (accept("return") ? "SELECT " : "") + text.string(try expression(crossingCommas: true, "a statement, or END")) + ";\n"
+                try expect(.semicolon, ";")
+            }
+            function.body = body
+        } else {
+            return false
+        }
+        return true
+    }
+
+    private mutating func functionOption(_ options: inout FunctionOptions) throws(LeibrixError) {
+        let start = position
+        let words = [
+            "immutable", "stable", "volatile", "strict", "called", "returns", "parallel", "security", "external", "cost", "rows", "leakproof", "not", "set", "reset",
+        ]
+        let word = try expectOne(of: words)
+        switch word {
+        case "immutable", "stable", "volatile": options.volatility = word.uppercased()
+        case "strict": options.isStrict = true
+        case "returns", "called":
+            if word == "returns" { try expect("null") }
+            for word in ["on", "null", "input"] { try expect(word) }
+            options.isStrict = word == "returns"
         case "parallel", "cost", "rows": advance()
-        case "external": try expect("security")
-        case "security":
+        case "security", "external":
+            if word == "external" { try expect("security") }
             guard try expectOne(of: ["invoker", "definer"]) == "invoker" else { throw refusal(of: "SECURITY DEFINER", "Functions have the rights of who calls them.", at: start) }
         case "not": try expect("leakproof")
+        case "reset": options.settings[try settingName().name] = []
+        case "set":
+            let name = try settingName().name
+            guard acceptSymbol("=") || accept("to") else { throw unexpected(wanted: "TO or \"=\"") }
+            options.settings[name] = []
+            repeat { options.settings[name]?.append(try settingElement()) } while accept(.comma)
         default: break
         }
     }
 
-    private mutating func onNullInput() throws(LeibrixError) {
-        try expect("on")
-        try expect("null")
-        try expect("input")
+    /// FUNCTION, PROCEDURE or ROUTINE, which it moves past.
+    mutating func functionWord() -> String? { ["function", "procedure", "routine"].first { accept($0) }?.uppercased() }
+
+    mutating func functionName(_ word: String) throws(LeibrixError) -> FunctionName {
+        let name = try objectName("a function")
+        guard token.kind == .leftParen else { return FunctionName(name: name) }
+        return FunctionName(name: name, types: try functionParameters().filter { $0.mode != "o" || word == "PROCEDURE" }.map(\.type))
     }
 
-    /// After DROP FUNCTION. A name has one function, so its arguments need not be known.
-    mutating func dropFunctions() throws(LeibrixError) -> TableStatement {
+    mutating func dropFunctions(_ word: String) throws(LeibrixError) -> TableStatement {
         let exists = try ifExists()
-        var names: [ObjectName] = []
-        var counts: [Int?] = []
-        repeat {
-            names.append(try objectName("a function"))
-            guard token.kind == .leftParen else {
-                counts.append(nil)
-                continue
-            }
-            let arguments = text.tokens(in: try balanced())
-            var depth = 0
-            var commas = 0
-            for token in arguments {
-                if token.kind == .leftParen { depth += 1 } else if token.kind == .rightParen { depth -= 1 } else if token.kind == .comma, depth == 0 { commas += 1 }
-            }
-            counts.append(arguments.isEmpty ? 0 : commas + 1)
-        } while accept(.comma)
+        var names: [FunctionName] = []
+        repeat { names.append(try functionName(word)) } while accept(.comma)
         let cascade = cascade()
         try expectEnd()
-        var drop = DropRelations(kind: .function, names: names, ifExists: exists, cascade: cascade)
-        drop.argumentCounts = counts
-        return .drop(drop)
+        return .dropFunctions(names, word: word, ifExists: exists, cascade: cascade)
+    }
+
+    mutating func alterFunction(_ word: String) throws(LeibrixError) -> TableStatement {
+        let name = try functionName(word)
+        let action: AlterFunctionAction
+        if accept("rename", "to") {
+            action = .rename(to: try identifier("the function"))
+        } else if accept("owner", "to") {
+            action = .owner(try identifier("a user"))
+        } else if accept("set", "schema") {
+            action = .setSchema(try identifier("a schema"))
+        } else {
+            var options = FunctionOptions()
+            repeat { try functionOption(&options) } while !isAtEnd && token.kind != .semicolon
+            action = .options(options)
+        }
+        try expectEnd()
+        return .alterFunction(name, word: word, action)
     }
 }

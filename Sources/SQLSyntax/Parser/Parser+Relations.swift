@@ -37,13 +37,25 @@ extension Parser {
     private mutating func createView(orReplace: Bool, isTemporary: Bool) throws(LeibrixError) -> CreateView {
         let name = try objectName("a view")
         let columns = token.kind == .leftParen ? try nameList("a column") : []
-        if isAt("with"), token(after: 1).kind == .leftParen {
-            throw refusal(of: "CREATE VIEW … WITH (…)", "Leave the options out.", at: position)
+        var view = CreateView(name: name, columns: columns, orReplace: orReplace, isTemporary: isTemporary, query: 0..<0)
+        if accept("with") {
+            let start = position
+            let words = text.tokens(in: try balanced()).map { text.stringValue($0) ?? text.lowered($0) }
+            guard words.count == 3, words[0] == "check_option", ["local", "cascaded"].contains(words[2]) else {
+                throw refusal(of: "this option of a view", "The only one is check_option = local or cascaded.", at: start)
+            }
+            view.checkOption = words[2]
         }
         try expect("as")
         guard !isAtEnd else { throw unexpected(wanted: "a query") }
-        let query = rest()
-        return CreateView(name: name, columns: columns, orReplace: orReplace, isTemporary: isTemporary, query: query)
+        view.query = rest()
+        // WITH [LOCAL | CASCADED] CHECK OPTION
+        let last = Array(text.tokens(in: view.query).suffix(5))
+        if let with = last.lastIndex(where: { text.isWord($0, "with") }), with > 0, last.suffix(2).map(text.lowered) == ["check", "option"] {
+            view.checkOption = text.isWord(last[with + 1], "local") ? "local" : "cascaded"
+            view.query = view.query.lowerBound..<last[with - 1].end
+        }
+        return view
     }
 
     private mutating func createSchema() throws(LeibrixError) -> TableStatement {
@@ -124,7 +136,7 @@ extension Parser {
 
     /// DROP TABLE, INDEX, SEQUENCE, VIEW, SCHEMA; nil where it is something else. After DROP.
     mutating func dropRelation() throws(LeibrixError) -> TableStatement? {
-        if accept("function") || accept("procedure") || accept("routine") { return try dropFunctions() }
+        if let word = functionWord() { return try dropFunctions(word) }
         if accept("trigger") { return try dropTrigger() }
         let kinds: [(String, RelationKind)] = [
             ("table", .table), ("index", .index), ("sequence", .sequence), ("view", .view), ("schema", .schema), ("type", .type),
@@ -161,6 +173,7 @@ extension Parser {
     mutating func comment() throws(LeibrixError) -> TableStatement {
         advance()
         try expect("on")
+        if let word = functionWord() { return .alterFunction(try functionName(word), word: word, .comment(try commentText())) }
         let words: [(String, RelationKind)] = [
             ("table", .table), ("column", .column), ("index", .index), ("sequence", .sequence), ("view", .view), ("schema", .schema),
             ("constraint", .constraint), ("type", .type), ("domain", .domain),
@@ -173,6 +186,11 @@ extension Parser {
             try expect("on")
             table = try objectName("a table")
         }
+        return .comment(CommentOn(kind: kind, name: name, table: table, text: try commentText()))
+    }
+
+    /// IS 'text' or IS NULL, to the end.
+    private mutating func commentText() throws(LeibrixError) -> String? {
         try expect("is")
         var comment: String?
         if !accept("null") {
@@ -181,7 +199,7 @@ extension Parser {
             advance()
         }
         try expectEnd()
-        return .comment(CommentOn(kind: kind, name: name, table: table, text: comment))
+        return comment
     }
 
     /// VACUUM, ANALYZE, REINDEX, CLUSTER, CHECKPOINT.

@@ -89,7 +89,7 @@ extension Parser {
     }
 
     /// A setting's name, which may have dots; folded to lower case even in quotes, as settings are.
-    private mutating func settingName() throws(LeibrixError) -> Identifier {
+    mutating func settingName() throws(LeibrixError) -> Identifier {
         let name = try objectName("a setting")
         return Identifier(name.text.lowercased(), position: name.position)
     }
@@ -120,7 +120,7 @@ extension Parser {
     }
 
     /// A string, number, word or quoted name, as text.
-    private mutating func settingElement() throws(LeibrixError) -> String {
+    mutating func settingElement() throws(LeibrixError) -> String {
         let token = token
         if token.isString, let value = text.stringValue(token) {
             advance()

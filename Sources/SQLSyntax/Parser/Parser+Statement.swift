@@ -34,11 +34,10 @@ extension Parser {
         case "do": return .procedure(try doStatement())
         case "call":
             advance()
-            _ = try objectName("a procedure")
-            let start = text.tokens[1].start
-            _ = try balanced()
+            let name = try objectName("a procedure")
+            let arguments = try balanced()
             try expectEnd()
-            return .call(start..<(text.tokens.last { $0.kind == .rightParen }?.end ?? start))
+            return .call(name, arguments: arguments)
         case "update", "delete":
             if let current = try changeCurrent() { return .cursor(current) }
             return .change(try change())

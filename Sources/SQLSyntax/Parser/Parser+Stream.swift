@@ -111,17 +111,14 @@ extension Parser {
     private mutating func createStream(_ orReplace: Bool, isView: Bool) throws(LeibrixError) -> CreateStream {
         let exists = try ifNotExists()
         let name = try objectName(isView ? "a materialized view" : "a stream")
+        let columns = isView && token.kind == .leftParen ? try nameList("a column") : []
         try expect("as")
         let query = try streamQuery()
         let emission = try emissionClauses()
-        if isAt("with"), text.isWord(token(after: 1), "no") || text.isWord(token(after: 1), "data") {
-            let isEmpty = text.isWord(token(after: 1), "no")
-            if isEmpty { throw refusal(of: "WITH NO DATA", "Leave it out: a view is kept up to date from the start.", at: position) }
-            advance()
-            advance()
-        }
+        // A view is always up to date, so WITH NO DATA and the REFRESH behind it, which is how pg_dump writes one, come to the same.
+        if accept("with", "no") { try expect("data") } else { _ = accept("with", "data") }
         try expectEnd()
-        return CreateStream(name: name, isView: isView, orReplace: orReplace, ifNotExists: exists, query: query, emission: emission)
+        return CreateStream(name: name, isView: isView, orReplace: orReplace, ifNotExists: exists, query: query, emission: emission, columns: columns)
     }
 
     /// The bytes of a query up to the clauses that only streams have, or a sink.

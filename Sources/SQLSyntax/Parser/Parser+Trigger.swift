@@ -1,22 +1,28 @@
 internal import Base
 
-/// CREATE TRIGGER and DROP TRIGGER.
+/// CREATE, ALTER and DROP TRIGGER.
 extension Parser {
     /// After CREATE [OR REPLACE] TRIGGER.
     mutating func createTrigger(orReplace: Bool) throws(LeibrixError) -> CreateTrigger {
         let name = try identifier("a trigger")
-        if isAt("instead") { throw refusal(of: "INSTEAD OF", "Write to the tables that the view reads.", at: position) }
-        let timing = CreateTrigger.Timing(rawValue: try expectOne(of: ["before", "after"]).uppercased()) ?? .before
-        var events: [CreateTrigger.Event] = []
+        let timing = accept("instead", "of") ? "INSTEAD OF" : try expectOne(of: ["before", "after"]).uppercased()
+        var events: [String] = []
         var columns: [Identifier] = []
         repeat {
-            guard let event = CreateTrigger.Event(rawValue: try expectOne(of: ["insert", "update", "delete", "truncate"]).uppercased()) else { continue }
-            events.append(event)
-            if event == .update, accept("of") { repeat { columns.append(try identifier("a column")) } while accept(.comma) }
+            events.append(try expectOne(of: ["insert", "update", "delete", "truncate"]).uppercased())
+            if events.last == "UPDATE", accept("of") { repeat { columns.append(try identifier("a column")) } while accept(.comma) }
         } while accept("or")
         try expect("on")
         let table = try objectName("a table")
-        if isAt("referencing") { throw refusal(of: "REFERENCING", "A trigger FOR EACH ROW has OLD and NEW.", at: position) }
+        var transitions: [String: String] = [:]
+        if accept("referencing") {
+            repeat {
+                let side = try expectOne(of: ["old", "new"])
+                try expect("table")
+                _ = accept("as")
+                transitions[side] = try identifier("a table").name
+            } while isAt("old") || isAt("new")
+        }
         var isOfRows = false
         if accept("for") {
             _ = accept("each")
@@ -37,8 +43,20 @@ extension Parser {
         advance()
         try expectEnd()
         return CreateTrigger(
-            name: name, orReplace: orReplace, timing: timing, events: events, columns: columns, table: table, isOfRows: isOfRows, condition: condition,
-            function: function, arguments: arguments)
+            name: name, orReplace: orReplace, timing: timing, events: events, columns: columns, table: table, transitions: transitions, isOfRows: isOfRows,
+            condition: condition, function: function, arguments: arguments)
+    }
+
+    /// After ALTER TRIGGER.
+    mutating func renameTrigger() throws(LeibrixError) -> TableStatement {
+        let name = try identifier("a trigger")
+        try expect("on")
+        let table = try objectName("a table")
+        try expect("rename")
+        try expect("to")
+        let new = try identifier("the trigger")
+        try expectEnd()
+        return .renameTrigger(name, on: table, to: new)
     }
 
     /// After DROP TRIGGER.

@@ -6,8 +6,9 @@ extension Parser {
         let start = position
         advance()
         let name = try objectName("a type")
+        if isAt("as"), token(after: 1).kind == .leftParen { return .createComposite(name, fields: try compositeFields()) }
         guard accept("as"), accept("enum") else {
-            throw refusal(of: "CREATE TYPE of another kind than ENUM", "CREATE TYPE name AS ENUM ('a', 'b').", at: start)
+            throw refusal(of: "CREATE TYPE of this kind", "CREATE TYPE name AS ENUM ('a', 'b'), or AS (x integer, y text).", at: start)
         }
         try expect(.leftParen, "(")
         var labels: [String] = []
@@ -19,6 +20,19 @@ extension Parser {
         guard accept(.rightParen) else { throw unexpected(wanted: "a label in single quotes, \",\" or \")\"") }
         try expectEnd()
         return .createEnum(name, labels: labels)
+    }
+
+    /// AS (name type, …)
+    private mutating func compositeFields() throws(LeibrixError) -> [ColumnSyntax] {
+        advance()
+        advance()
+        var fields: [ColumnSyntax] = []
+        repeat {
+            fields.append(ColumnSyntax(name: try identifier("a field"), type: try typeName(), identityOptions: SequenceOptions(), constraints: []))
+        } while accept(.comma)
+        guard accept(.rightParen) else { throw unexpected(wanted: "\",\" or \")\"") }
+        try expectEnd()
+        return fields
     }
 
     /// After CREATE DOMAIN.
@@ -63,23 +77,41 @@ extension Parser {
         return .alterType(name, action)
     }
 
-    /// ALTER DOMAIN … RENAME TO and OWNER TO; nil, with nothing taken, for its other forms.
-    mutating func alterDomain() throws(LeibrixError) -> TableStatement? {
-        let start = self
-        advance()
+    /// After ALTER DOMAIN.
+    mutating func alterDomain() throws(LeibrixError) -> TableStatement {
         let name = try objectName("a domain")
-        if accept("rename", "to") {
-            let new = try identifier("the domain")
-            try expectEnd()
-            return .alterDomain(name, .rename(to: new))
+        let statement: TableStatement =
+            if accept("rename", "to") {
+                .alterDomain(name, .rename(to: try identifier("the domain")))
+            } else if accept("owner", "to") {
+                .alterDomain(name, .owner(try identifier("a user")))
+            } else {
+                .constrainDomain(name, try domainAction(Identifier("value", position: name.position)))
+            }
+        try expectEnd()
+        return statement
+    }
+
+    private mutating func domainAction(_ value: Identifier) throws(LeibrixError) -> AlterTableAction {
+        let start = position
+        if accept("set", "default") { return .setDefault(value, try expression()) }
+        if accept("drop", "default") { return .dropDefault(value) }
+        if accept("validate", "constraint") { return .validateConstraint(try identifier("a constraint")) }
+        if accept("drop", "constraint") {
+            let exists = try ifExists()
+            return .dropConstraint(try identifier("a constraint"), ifExists: exists, cascade: cascade())
         }
-        if accept("owner", "to") {
-            let owner = try identifier("a user")
-            try expectEnd()
-            return .alterDomain(name, .owner(owner))
+        let word = try expectOne(of: ["add", "set", "drop"])
+        guard word == "add" else {
+            try expect("not")
+            try expect("null")
+            return .setNotNull(value, word == "set")
         }
-        self = start
-        return nil
+        let name = accept("constraint") ? try identifier("a constraint") : nil
+        try expect("check")
+        var constraint = ConstraintSyntax(name: name, kind: .check(try balanced()), position: start)
+        constraint.isNotValid = accept("not", "valid")
+        return .addConstraint(constraint)
     }
 
     private mutating func label() throws(LeibrixError) -> String {

@@ -11,7 +11,9 @@ extension ProcedureBlock {
     /// The text of a block of PL/pgSQL, as it stands in the quotes of DO and CREATE FUNCTION.
     public init(_ body: String) throws(LeibrixError) {
         var parser = Parser(try SQLText(body))
+        let prefersColumns = try parser.procedureOptions()
         self = try parser.procedure()
+        self.prefersColumns = prefersColumns
         _ = parser.accept(.semicolon)
         guard parser.isAtEnd else { throw parser.unexpected(wanted: "the end of the block") }
     }
@@ -29,7 +31,7 @@ extension ProcedureBlock {
                 first = token.start
             }
         }
-        let steps = ranges.enumerated().map { place, range in place == ranges.count - 1 ? ProcedureStep.returnRows(range) : .sql(range, nil) }
+        let steps = ranges.enumerated().map { place, range in place == ranges.count - 1 ? ProcedureStep.returnRows(.query(range)) : .sql(range, nil) }
         self.init(label: nil, variables: [], steps: steps, handlers: [])
     }
 }
@@ -55,12 +57,30 @@ extension Parser {
         advance()
     }
 
+    /// #variable_conflict, before the first block. Whether columns come before variables.
+    fileprivate mutating func procedureOptions() throws(LeibrixError) -> Bool {
+        guard acceptSymbol("#") else { return false }
+        try expect("variable_conflict")
+        return try expectOne(of: ["error", "use_variable", "use_column"]) == "use_column"
+    }
+
     /// [<<label>>] [DECLARE …] BEGIN … [EXCEPTION …] END [label]
     fileprivate mutating func procedure(_ label: String? = nil) throws(LeibrixError) -> ProcedureBlock {
         var label = label
         if label == nil { label = try self.label() }
         var variables: [ProcedureBlock.Variable] = []
-        if accept("declare") { while !isAt("begin") { variables.append(try variable()) } }
+        if isAt("declare") {
+            while !isAt("begin") {
+                if accept("declare") { continue }
+                let variable = try variable()
+                guard !variables.contains(where: { $0.name.name == variable.name.name }) else {
+                    throw LeibrixError(
+                        .syntax, "duplicate declaration at or near \"\(variable.name.name)\"", hint: "Choose another name.", position: variable.name.position)
+                }
+                variables.append(variable)
+                try expect(.semicolon, ";")
+            }
+        }
         try expect("begin")
         var block = ProcedureBlock(label: label, variables: variables, steps: try steps(until: ["exception", "end"]), handlers: [])
         if accept("exception") {
@@ -87,24 +107,50 @@ extension Parser {
         return name
     }
 
-    /// name [CONSTANT] type [NOT NULL] [:= value];
+    /// name [CONSTANT] type [NOT NULL] [:= value], an alias or a cursor.
     private mutating func variable() throws(LeibrixError) -> ProcedureBlock.Variable {
         let name = try identifier("a variable")
+        if accept("alias", "for") { return .init(name: name, kind: .alias(try target())) }
+        if isAt("cursor") || isAt("scroll") || isAt("no", "scroll") { return .init(name: name, kind: .cursor(try boundCursor())) }
         let isConstant = accept("constant")
-        let start = token
-        var end = start.end
-        var depth = 0
-        while !isAtEnd, depth > 0 || token.kind != .semicolon && token.kind != .assign && !text.isSymbol(token, "=") && !isAt("default") && !isAt("not") {
-            if token.kind == .leftParen { depth += 1 } else if token.kind == .rightParen { depth -= 1 }
-            end = token.end
-            advance()
+        let type = try variableType()
+        if accept("collate") { _ = try objectName("a collation") }
+        let isNotNull = accept("not", "null")
+        let hasValue = acceptAssignment() || accept("default")
+        guard hasValue || !isNotNull else {
+            throw LeibrixError(
+                .syntax, "variable \"\(name.name)\" must have a default value, since it's declared NOT NULL", hint: "Add := and a value.", position: name.position,
+                sqlState: "22004")
         }
-        guard end > start.start, start.kind != .semicolon else { throw unexpected(wanted: "the type of the variable") }
-        if accept("not") { try expect("null") }
-        let hasValue = accept(.assign) || acceptSymbol("=") || accept("default")
-        let value = hasValue ? try expression(crossingCommas: true) : nil
-        try expect(.semicolon, ";")
-        return .init(name: name, type: text.string(start.start..<end), isConstant: isConstant, value: value)
+        return .init(name: name, kind: .value(type: type, initial: hasValue ? try expression(crossingCommas: true) : nil), isConstant: isConstant, isNotNull: isNotNull)
+    }
+
+    /// A type, or a name with %TYPE or %ROWTYPE behind it.
+    mutating func variableType() throws(LeibrixError) -> String {
+        let start = token.start
+        if !accept(.parameter) { _ = try typeName() }
+        if acceptSymbol("%") { _ = try expectOne(of: ["type", "rowtype"]) }
+        return text.string(start..<text.tokens[index - 1].end)
+    }
+
+    mutating func acceptAssignment() -> Bool { accept(.assign) || acceptSymbol("=") }
+
+    /// name.field[subscript]
+    mutating func target() throws(LeibrixError) -> ProcedureTarget {
+        var target = ProcedureTarget([token.kind == .parameter ? text.string(token) : try identifier("a variable").name])
+        if target.names[0] == text.string(token), token.kind == .parameter { advance() }
+        while accept(.dot) { target.names.append(try identifier("a field").name) }
+        while accept(.leftBracket) {
+            target.subscripts.append(try expression())
+            try expect(.rightBracket, "]")
+        }
+        return target
+    }
+
+    mutating func targets() throws(LeibrixError) -> [ProcedureTarget] {
+        var targets: [ProcedureTarget] = []
+        repeat { targets.append(try target()) } while accept(.comma)
+        return targets
     }
 
     private mutating func steps(until stops: [String]) throws(LeibrixError) -> [ProcedureStep] {
@@ -122,18 +168,13 @@ extension Parser {
         if ["loop", "while", "for", "foreach"].contains(where: { isAt($0) }) { return try closed(try loop(label)) }
         if accept("if") { return try closed(try branches()) }
         if accept("case") { return try closed(try cases()) }
-        if token.isName, token(after: 1).kind == .assign || text.isSymbol(token(after: 1), "=") {
-            let name = try identifier("a variable")
-            advance()
-            return try closed(.assign(name, try expression(crossingCommas: true)))
+        var reader = self
+        let isKeyword = ["return", "perform", "select", "assert", "execute"].contains { isAt($0) } && token(after: 1).kind != .assign
+        if !isKeyword, let target = try? reader.target(), reader.acceptAssignment() {
+            self = reader
+            return try closed(.assign(target, try expression(crossingCommas: true)))
         }
-        if token.isName, token(after: 1).kind == .dot, token(after: 2).isName, token(after: 3).kind == .assign || text.isSymbol(token(after: 3), "=") {
-            let name = try identifier("a record")
-            advance()
-            let field = try identifier("a field").name
-            advance()
-            return try closed(.assignField(name, field: field, try expression(crossingCommas: true)))
-        }
+        if let step = try cursorStep() { return try closed(step) }
         return try closed(try simpleStep())
     }
 
@@ -152,15 +193,13 @@ extension Parser {
             var target = try into()
             let values = accept("using") ? try list() : []
             if target == nil { target = try into() }
-            return .execute(text: command, target, using: values)
+            return .execute(.executed(text: command, using: values), target)
         }
-        if accept("get") {
-            _ = accept("current")
-            try expect("diagnostics")
-            let name = try identifier("a variable")
-            guard accept(.assign) || acceptSymbol("=") else { throw unexpected(wanted: "\"=\"") }
-            try expect("row_count")
-            return .rowCount(name)
+        if accept("get") { return try diagnostics() }
+        if isAt("commit") || isAt("rollback"), token(after: 1).kind == .semicolon || text.isWord(token(after: 1), "and") {
+            let commits = isAt("commit")
+            while !isAtEnd, token.kind != .semicolon { advance() }
+            return .endTransaction(commits: commits)
         }
         if accept("assert") {
             let condition = try expression("a condition")
@@ -178,9 +217,30 @@ extension Parser {
     private mutating func returned() throws(LeibrixError) -> ProcedureStep {
         if accept("next") { return .returnNext(token.kind == .semicolon ? nil : try expression(crossingCommas: true)) }
         guard accept("query") else { return token.kind == .semicolon ? .end : .returns(try expression(crossingCommas: true)) }
-        guard accept("execute") else { return .returnRows(try expression(crossingCommas: true, "a query")) }
-        let command = try expression(until: ["using"], "the text of a query")
-        return .returnExecuted(text: command, using: accept("using") ? try list() : [])
+        return .returnRows(try procedureRows())
+    }
+
+    /// A query, or EXECUTE text USING values.
+    mutating func procedureRows() throws(LeibrixError) -> ProcedureRows {
+        guard accept("execute") else { return .query(try expression(until: ["loop"], crossingCommas: true, "a query")) }
+        let command = try expression(until: ["using", "loop"], "the text of a query")
+        return .executed(text: command, using: accept("using") ? try list() : [])
+    }
+
+    private mutating func diagnostics() throws(LeibrixError) -> ProcedureStep {
+        let isStacked = !accept("current") && accept("stacked")
+        try expect("diagnostics")
+        let stacked = [
+            "returned_sqlstate", "message_text", "pg_exception_detail", "pg_exception_hint", "pg_exception_context", "column_name", "constraint_name", "table_name",
+            "schema_name",
+        ]
+        var all: [ProcedureStep.Diagnostic] = []
+        repeat {
+            let target = try target()
+            guard acceptAssignment() else { throw unexpected(wanted: "\"=\"") }
+            all.append(.init(target: target, item: try expectOne(of: isStacked ? stacked : ["row_count", "pg_context"])))
+        } while accept(.comma)
+        return .diagnostics(all, isStacked: isStacked)
     }
 
     /// Any other statement; INTO in it names variables.
@@ -208,9 +268,7 @@ extension Parser {
         let start = token.start
         guard accept("into") else { return nil }
         let isStrict = accept("strict")
-        var names: [Identifier] = []
-        repeat { names.append(try identifier("a variable")) } while accept(.comma)
-        return .init(names: names, isStrict: isStrict, range: start..<text.tokens[index - 1].end)
+        return .init(targets: try targets(), isStrict: isStrict, range: start..<text.tokens[index - 1].end)
     }
 
     private mutating func list() throws(LeibrixError) -> [Range<Int>] {
@@ -251,10 +309,11 @@ extension Parser {
         if accept("while") {
             kind = .whileTrue(try expression(until: ["loop"], crossingCommas: true, "a condition"))
         } else if accept("foreach") {
-            let name = try identifier("a variable")
+            let targets = try targets()
+            let slice = accept("slice") ? try signedNumber() : 0
             try expect("in")
             try expect("array")
-            kind = .items(name, of: try expression(until: ["loop"], crossingCommas: true, "an array"))
+            kind = .items(targets, slice: slice, of: try expression(until: ["loop"], crossingCommas: true, "an array"))
         } else if accept("for") {
             kind = try forLoop()
         }
@@ -268,22 +327,24 @@ extension Parser {
 
     /// What stands between FOR and LOOP: numbers have two dots between them.
     private mutating func forLoop() throws(LeibrixError) -> ProcedureStep.Loop {
-        var names: [Identifier] = []
-        repeat { names.append(try identifier("a variable")) } while accept(.comma)
+        let name = Identifier(text.name(token) ?? "", position: position)
+        let targets = try targets()
         try expect("in")
-        if accept("execute") {
-            let command = try expression(until: ["using", "loop"], "the text of a query")
-            return .executed(names, text: command, using: accept("using") ? try list() : [])
+        if isAt("execute") { return .rows(targets, of: try procedureRows()) }
+        var reader = self
+        if !isAt("select"), !isAt("values"), let cursor = try? reader.identifier("a cursor"), let arguments = try? reader.cursorArguments(), reader.isAt("loop") {
+            self = reader
+            return .cursor(name, of: cursor, arguments)
         }
         let isReverse = accept("reverse")
         let whole = try expression(until: ["loop", "by"], crossingCommas: true, "a query, or two numbers")
         guard let dots = dots(in: whole) else {
             // ORDER BY and GROUP BY are the query's.
             let end = isAt("by") ? try expression(until: ["loop"], crossingCommas: true).upperBound : whole.upperBound
-            return .rows(names, of: whole.lowerBound..<end)
+            return .rows(targets, of: .query(whole.lowerBound..<end))
         }
         let step = accept("by") ? try expression(until: ["loop"], crossingCommas: true, "a number") : nil
-        return .numbers(names[0], from: whole.lowerBound..<dots, to: dots + 2..<whole.upperBound, by: step, isReverse: isReverse)
+        return .numbers(name, from: whole.lowerBound..<dots, to: dots + 2..<whole.upperBound, by: step, isReverse: isReverse)
     }
 
     private func dots(in range: Range<Int>) -> Int? {
@@ -312,9 +373,9 @@ extension Parser {
         }
         if accept("using") {
             repeat {
-                let name = try identifier("an option")
-                guard accept(.assign) || acceptSymbol("=") else { throw unexpected(wanted: "\"=\"") }
-                raise.options[name.name] = try expression()
+                let name = try expectOne(of: ["errcode", "message", "detail", "hint", "column", "constraint", "datatype", "table", "schema"])
+                guard acceptAssignment() else { throw unexpected(wanted: "\"=\"") }
+                raise.options[name] = try expression()
             } while accept(.comma)
         }
         return raise

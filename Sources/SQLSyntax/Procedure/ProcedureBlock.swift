@@ -1,11 +1,18 @@
 /// A block of PL/pgSQL, as DO, functions and triggers run it: DECLARE … BEGIN … EXCEPTION … END. Ranges are bytes of the text between the dollars.
 public struct ProcedureBlock: Sendable, Hashable {
     public struct Variable: Sendable, Hashable {
+        public enum Kind: Sendable, Hashable {
+            /// The type as it was written; "record" is a row of any shape.
+            case value(type: String, initial: Range<Int>?)
+            /// ALIAS FOR
+            case alias(ProcedureTarget)
+            case cursor(ProcedureCursor)
+        }
+
         public var name: Identifier
-        /// As it was written; "record" is a row of any shape.
-        public var type: String
-        public var isConstant: Bool
-        public var value: Range<Int>?
+        public var kind: Kind
+        public var isConstant = false
+        public var isNotNull = false
     }
 
     /// WHEN name OR name THEN …
@@ -19,13 +26,43 @@ public struct ProcedureBlock: Sendable, Hashable {
     public var variables: [Variable]
     public var steps: [ProcedureStep]
     public var handlers: [Handler]
+    /// #variable_conflict use_column
+    public var prefersColumns = false
+}
+
+/// What is assigned to: a variable, perhaps behind its block's label, then fields, then subscripts.
+public struct ProcedureTarget: Sendable, Hashable {
+    public var names: [String]
+    public var subscripts: [Range<Int>] = []
+
+    public init(_ names: [String]) { self.names = names }
+}
+
+/// name [SCROLL] CURSOR (arguments) FOR query
+public struct ProcedureCursor: Sendable, Hashable {
+    /// What OPEN and FOR give it.
+    public struct Argument: Sendable, Hashable {
+        public var name: String?
+        public var value: Range<Int>
+    }
+
+    public var arguments: [ProcedureBlock.Variable]
+    public var isScroll: Bool
+    public var query: Range<Int>
+}
+
+/// Where rows come from.
+public enum ProcedureRows: Sendable, Hashable {
+    case query(Range<Int>)
+    /// EXECUTE text USING values
+    case executed(text: Range<Int>, using: [Range<Int>])
 }
 
 /// One statement of a block.
 public indirect enum ProcedureStep: Sendable, Hashable {
     /// Where the row of a query goes. Without STRICT any number of rows is right: the first is taken.
     public struct Into: Sendable, Hashable {
-        public var names: [Identifier]
+        public var targets: [ProcedureTarget]
         public var isStrict: Bool
         /// INTO and what belongs to it, which is no part of the query.
         public var range: Range<Int>
@@ -38,7 +75,7 @@ public indirect enum ProcedureStep: Sendable, Hashable {
         public var message: String?
         public var condition: String?
         public var arguments: [Range<Int>] = []
-        /// errcode, message, detail, hint by their names in lower case.
+        /// What stands behind USING, by names in lower case.
         public var options: [String: Range<Int>] = [:]
     }
 
@@ -53,21 +90,35 @@ public indirect enum ProcedureStep: Sendable, Hashable {
         case forever
         case whileTrue(Range<Int>)
         case numbers(Identifier, from: Range<Int>, to: Range<Int>, by: Range<Int>?, isReverse: Bool)
-        case rows([Identifier], of: Range<Int>)
-        case executed([Identifier], text: Range<Int>, using: [Range<Int>])
-        case items(Identifier, of: Range<Int>)
+        case rows([ProcedureTarget], of: ProcedureRows)
+        case cursor(Identifier, of: Identifier, [ProcedureCursor.Argument])
+        /// FOREACH: elements, or arrays of `slice` dimensions.
+        case items([ProcedureTarget], slice: Int, of: Range<Int>)
+    }
+
+    /// One assignment of GET DIAGNOSTICS.
+    public struct Diagnostic: Sendable, Hashable {
+        public var target: ProcedureTarget
+        /// In lower case.
+        public var item: String
     }
 
     case nothing
     case sql(Range<Int>, Into?)
     /// PERFORM: a SELECT without this word.
     case perform(Range<Int>)
-    case execute(text: Range<Int>, Into?, using: [Range<Int>])
-    case assign(Identifier, Range<Int>)
-    /// record.field := value
-    case assignField(Identifier, field: String, Range<Int>)
-    /// GET DIAGNOSTICS name = ROW_COUNT
-    case rowCount(Identifier)
+    case execute(ProcedureRows, Into?)
+    case assign(ProcedureTarget, Range<Int>)
+    case diagnostics([Diagnostic], isStacked: Bool)
+    /// OPEN name FOR …
+    case open(Identifier, ProcedureRows, isScroll: Bool)
+    /// OPEN of a cursor that was declared with its query.
+    case openBound(Identifier, [ProcedureCursor.Argument])
+    /// FETCH, or MOVE where there are no targets. The direction is SQL's words, and a count behind them.
+    case fetch(Identifier, direction: String, count: Range<Int>?, into: [ProcedureTarget]?)
+    case close(Identifier)
+    /// COMMIT or ROLLBACK
+    case endTransaction(commits: Bool)
     /// IF, or CASE: the first whose condition is true. Without any, `otherwise`; nil is an error, as of a CASE without ELSE.
     case branches([Branch], otherwise: [ProcedureStep]?)
     case loop(Loop, label: String?, [ProcedureStep])
@@ -82,6 +133,5 @@ public indirect enum ProcedureStep: Sendable, Hashable {
     /// RETURN NEXT: a value, or the variables that are the function's columns.
     case returnNext(Range<Int>?)
     /// RETURN QUERY
-    case returnRows(Range<Int>)
-    case returnExecuted(text: Range<Int>, using: [Range<Int>])
+    case returnRows(ProcedureRows)
 }

@@ -11,7 +11,7 @@ extension Rewriter {
         "current_database": .currentDatabase, "current_schema": .currentSchema, "version": .version,
         "pg_backend_pid": .backendPID, "txid_current": .transactionID, "pg_current_xact_id": .transactionID,
         "pg_postmaster_start_time": .postmasterStart, "pg_conf_load_time": .postmasterStart,
-        "pg_my_temp_schema": .temporarySchema,
+        "pg_my_temp_schema": .temporarySchema, "pg_trigger_depth": .triggerDepth,
     ]
     private static let withArguments: Set<String> = ["current_schemas", "current_setting", "set_config"]
     private static let namesLongest = 33

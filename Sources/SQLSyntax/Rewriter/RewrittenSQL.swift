@@ -102,7 +102,7 @@ public enum SessionReference: Sendable, Hashable {
     case currentUser, sessionUser, currentDatabase, currentSchema
     /// current_schemas(include implicit ones)
     case currentSchemas(Bool)
-    case version, backendPID, transactionID
+    case version, backendPID, transactionID, triggerDepth
     case postmasterStart
     /// pg_my_temp_schema()
     case temporarySchema

@@ -24,6 +24,7 @@ public struct SplitText: Sendable {
         var ranges: [Range<Int>] = []
         var first = 0
         for (index, token) in text.tokens.enumerated() where token.kind == .semicolon || token.kind == .end {
+            if token.kind == .semicolon, text.isInAtomicBody(first..<index) { continue }
             defer { first = index + 1 }
             guard first < index else { continue }
             guard statements.count < SyntaxLimits.statementsMax else {
@@ -42,3 +43,13 @@ public struct SplitText: Sendable {
 
 /// Cuts a query text at its semicolons, as `SplitText` does.
 public func splitStatements(_ sql: String) throws(LeibrixError) -> [SplitStatement] { try SplitText(sql).statements }
+
+extension SQLText {
+    /// Whether these tokens are a CREATE whose BEGIN ATOMIC has not come to its END.
+    fileprivate func isInAtomicBody(_ range: Range<Int>) -> Bool {
+        guard range.count > 2, isWord(tokens[range.lowerBound], "create") else { return false }
+        let before = tokens[range.upperBound - 2]
+        if isWord(tokens[range.upperBound - 1], "end"), before.kind == .semicolon || isWord(before, "atomic") { return false }
+        return range.dropLast().contains { isWord(tokens[$0], "begin") && isWord(tokens[$0 + 1], "atomic") }
+    }
+}

@@ -86,7 +86,7 @@ public indirect enum Statement: Sendable, Hashable {
     /// DO
     case procedure(DoStatement)
     /// CALL: the function and its arguments.
-    case call(Range<Int>)
+    case call(ObjectName, arguments: Range<Int>)
     case createExtension(Identifier, ifNotExists: Bool)
     /// Known, and refused: what it is, and what to do instead.
     case refused(RefusedStatement)

@@ -81,6 +81,8 @@ public struct CreateStream: Sendable, Hashable {
     public var ifNotExists: Bool
     public var query: Range<Int>
     public var emission: EmissionClauses
+    /// Of a view, where it names them.
+    public var columns: [Identifier] = []
 }
 
 /// What may stand behind a stream's query.

@@ -19,6 +19,12 @@ public struct TypeName: Sendable, Hashable {
         self.range = range
         self.position = position
     }
+
+    /// nil for a text that is no type.
+    public init?(parsing sql: String) {
+        guard var parser = (try? SQLText(sql)).map(Parser.init), let name = try? parser.typeName(), parser.isAtEnd else { return nil }
+        self = name
+    }
 }
 
 public struct ColumnSyntax: Sendable, Hashable {
@@ -150,7 +156,6 @@ public enum RelationKind: String, Sendable, Hashable {
     case schema = "SCHEMA"
     case column = "COLUMN"
     case constraint = "CONSTRAINT"
-    case function = "FUNCTION"
     case type = "TYPE"
     case domain = "DOMAIN"
 }
@@ -168,11 +173,9 @@ public struct DropRelations: Sendable, Hashable {
     public var names: [ObjectName]
     public var ifExists: Bool
     public var cascade: Bool
-    /// Of functions, one a name; nil where none are written.
-    public var argumentCounts: [Int?] = []
 
-    public init(kind: RelationKind, names: [ObjectName], ifExists: Bool, cascade: Bool, argumentCounts: [Int?] = []) {
-        (self.kind, self.names, self.ifExists, self.cascade, self.argumentCounts) = (kind, names, ifExists, cascade, argumentCounts)
+    public init(kind: RelationKind, names: [ObjectName], ifExists: Bool, cascade: Bool) {
+        (self.kind, self.names, self.ifExists, self.cascade) = (kind, names, ifExists, cascade)
     }
 }
 
@@ -228,64 +231,12 @@ public struct CreateView: Sendable, Hashable {
     public var query: Range<Int>
     /// A materialized view that no stream can keep.
     public var isMaterialized = false
+    /// WITH CHECK OPTION: local or cascaded.
+    public var checkOption: String?
 
     public init(name: ObjectName, columns: [Identifier] = [], orReplace: Bool = false, isTemporary: Bool = false, query: Range<Int>) {
         (self.name, self.columns, self.orReplace, self.isTemporary, self.query) = (name, columns, orReplace, isTemporary, query)
     }
-}
-
-public struct CreateFunction: Sendable, Hashable {
-    public struct Argument: Sendable, Hashable {
-        public var name: Identifier?
-        public var type: TypeName
-        /// DEFAULT, for calls that leave it out.
-        public var defaultValue: Range<Int>?
-    }
-    public var name: ObjectName
-    public var orReplace: Bool
-    /// CREATE PROCEDURE, which CALL runs.
-    public var isProcedure = false
-    /// sql or plpgsql
-    public var language = "sql"
-    public var arguments: [Argument] = []
-    /// nil where it returns columns.
-    public var result: TypeName?
-    /// RETURNS TABLE (…)
-    public var columns: [Argument] = []
-    public var returnsSet = false
-    /// NULL among its arguments gives NULL.
-    public var isStrict = false
-    public var body: String?
-
-    public init(name: ObjectName, orReplace: Bool) {
-        self.name = name
-        self.orReplace = orReplace
-    }
-}
-
-public struct CreateTrigger: Sendable, Hashable {
-    public enum Timing: String, Sendable, Hashable {
-        case before = "BEFORE"
-        case after = "AFTER"
-    }
-    public enum Event: String, Sendable, Hashable {
-        case insert = "INSERT"
-        case update = "UPDATE"
-        case delete = "DELETE"
-        case truncate = "TRUNCATE"
-    }
-    public var name: Identifier
-    public var orReplace: Bool
-    public var timing: Timing
-    public var events: [Event]
-    /// UPDATE OF: empty is any.
-    public var columns: [Identifier]
-    public var table: ObjectName
-    /// FOR EACH ROW
-    public var isOfRows: Bool
-    public var condition: Range<Int>?
-    public var function: ObjectName
-    public var arguments: [String]
 }
 
 public struct CommentOn: Sendable, Hashable {
@@ -332,14 +283,22 @@ public indirect enum TableStatement: Sendable, Hashable {
     case createView(CreateView)
     case createSchema(Identifier, ifNotExists: Bool)
     case createFunction(CreateFunction)
+    /// `word` is FUNCTION, PROCEDURE or ROUTINE.
+    case dropFunctions([FunctionName], word: String, ifExists: Bool, cascade: Bool)
+    case alterFunction(FunctionName, word: String, AlterFunctionAction)
     case createTrigger(CreateTrigger)
+    case renameTrigger(Identifier, on: ObjectName, to: Identifier)
     case dropTrigger(Identifier, on: ObjectName, ifExists: Bool)
     /// CREATE TYPE … AS ENUM
     case createEnum(ObjectName, labels: [String])
+    /// CREATE TYPE … AS (fields)
+    case createComposite(ObjectName, fields: [ColumnSyntax])
     /// CREATE DOMAIN: the type, default and constraints of a column, which its expressions call VALUE.
     case createDomain(ObjectName, ColumnSyntax)
     case alterType(ObjectName, AlterTypeAction)
     case alterDomain(ObjectName, AlterTypeAction)
+    /// What ALTER DOMAIN has in common with ALTER TABLE, of a column that is called VALUE.
+    case constrainDomain(ObjectName, AlterTableAction)
     case comment(CommentOn)
     case maintenance(Maintenance)
     case lock(LockTables)
@@ -358,12 +317,16 @@ public indirect enum TableStatement: Sendable, Hashable {
         case .createView: "CREATE VIEW"
         case .createSchema: "CREATE SCHEMA"
         case .createFunction(let create): create.isProcedure ? "CREATE PROCEDURE" : "CREATE FUNCTION"
+        case .dropFunctions(_, let word, _, _): "DROP " + word
+        case .alterFunction(_, _, .comment): "COMMENT"
+        case .alterFunction(_, let word, _): "ALTER " + word
         case .createTrigger: "CREATE TRIGGER"
+        case .renameTrigger: "ALTER TRIGGER"
         case .dropTrigger: "DROP TRIGGER"
-        case .createEnum: "CREATE TYPE"
+        case .createEnum, .createComposite: "CREATE TYPE"
         case .createDomain: "CREATE DOMAIN"
         case .alterType: "ALTER TYPE"
-        case .alterDomain: "ALTER DOMAIN"
+        case .alterDomain, .constrainDomain: "ALTER DOMAIN"
         case .comment: "COMMENT"
         case .maintenance(let maintenance): maintenance.command.rawValue
         case .lock: "LOCK TABLE"

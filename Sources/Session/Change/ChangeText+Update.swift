@@ -134,7 +134,7 @@ extension ChangeText {
         let assigned = try assigned(assignments)
         let whole = needsWholeRow(returning) || splitsKey(assigned)
         let columns = whole ? Array(table.columns.indices) : assigned.keys.sorted()
-        var parts: [TextPart] = [.text("SELECT \(alias).rowid AS \(Self.rowID)")]
+        var parts: [TextPart] = [.text("SELECT \(identity) AS \(Self.rowID)")]
         for place in columns {
             let name = quoted(table.columns[place].name)
             parts.append(.text(", "))
@@ -152,7 +152,7 @@ extension ChangeText {
     func delete(
         with: Range<Int>?, from: [TextPart], condition: [TextPart], returning: Returning?
     ) throws(LeibrixError) -> [TextPart] {
-        var parts: [TextPart] = [.text("SELECT \(alias).rowid AS \(Self.rowID)")]
+        var parts: [TextPart] = [.text("SELECT \(identity) AS \(Self.rowID)")]
         if let returning { parts += [.text(", ")] + (try items(returning)) }
         return withClause(with) + parts + [.text(" FROM ")] + from + condition
     }

@@ -15,8 +15,14 @@ struct ChangeText {
     let defaultSQL: (TableColumn) throws(LeibrixError) -> String
     /// Relations beside the table that RETURNING names, by their names in the statement. Behind the changed rows each is a column of structures.
     var others: [String] = []
+    var isOfView = false
 
     static let rowID = "lbx_rowid"
+
+    /// What tells a row: its id, or all of it where a view has none.
+    var identity: String {
+        isOfView ? "struct_pack(\(table.columns.map { "\(quoted($0.name)) := \(alias).\(quoted($0.name))" }.joined(separator: ", ")))" : "\(alias).rowid"
+    }
 
     /// "schema"."table" AS "alias"; without an alias expressions may write the schema, too.
     var relation: String { "\(quoted(table.schema)).\(quoted(table.name))" + (target.alias == nil && target.name.last.name == table.name ? "" : " AS \(alias)") }

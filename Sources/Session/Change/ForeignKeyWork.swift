@@ -50,7 +50,7 @@ extension SQLSession {
         }
         // What the statement has done is to be seen here.
         tables.beginStatement()
-        for key in table.foreignKeys {
+        for key in table.foreignKeys where !isReplica {
             guard let values = work.written[key.id], !values.isEmpty else { continue }
             if isDeferred(key) {
                 deferred.values[key.id, default: []].formUnion(values)
@@ -68,7 +68,7 @@ extension SQLSession {
             let outcome = try requireAlone(values, key, table, tables)
             if outcome != .done { return outcome }
         }
-        guard !work.gone.isEmpty else { return .done }
+        guard !work.gone.isEmpty, !isReplica else { return .done }
         for (child, key) in tables.catalog.foreignKeys(referencing: table.id) {
             let outcome = try await settle(work.gone, key, child: child, parent: table, tables, control, depth)
             if outcome != .done { return outcome }

@@ -18,13 +18,13 @@ extension SQLSession {
                 try await attempt(try await current(plan), parameters, tables, control)
             }
         }
-        return SQLExecution(columns: plan.returned ?? [], batches: result.returned, tag: Self.tag(plan.statement, result.rows))
+        return SQLExecution(columns: plan.returned ?? [], batches: result.returned, tag: Self.tag(plan.statement, result.rows), notices: takeFunctionNotices())
     }
 
     /// The plan, made again if definitions have changed since.
     private func current(_ plan: ChangePlan) async throws(LeibrixError) -> ChangePlan {
         guard plan.version != planVersion else { return plan }
-        let made = try await makeChangePlan(plan.parsed, plan.text, plan.clientTypes, plan.statement)
+        let made = try await makeChangePlan(plan.parsed, plan.text, plan.clientTypes, plan.statement, viewChecks: plan.table.checks.filter(\.isOfView))
         guard made.returned == plan.returned, made.parameterTypes == plan.parameterTypes else {
             throw LeibrixError(
                 .notSupported, "cached plan must not change result type", hint: "A table has changed its columns: prepare the statement again.")
@@ -69,6 +69,12 @@ extension SQLSession {
         _ plan: ChangePlan, _ parameters: [Value], _ tables: TableTransaction, _ control: StatementControl, settles: Bool = true
     ) async throws(LeibrixError) -> Attempt<ChangeResult> {
         try await fireStatement("BEFORE", plan, control)
+        if plan.table.isInstead(plan.statement.command) {
+            var result = try await fireInstead(plan.steps[0], try await rows(of: plan.steps[0].plan, parameters, control), plan, control)
+            if let returning = plan.returningPlan { result.returned = try await returned(result, returning, plan, parameters, control) }
+            try await fireStatement("AFTER", plan, control)
+            return .done(result)
+        }
         var batches: [[Batch]] = []
         var steps: [ChangeStep] = []
         for step in plan.steps {
@@ -82,8 +88,7 @@ extension SQLSession {
             }
         }
         let run = ChangeRun(
-            table: plan.table, tables: tables, isReferenced: !tables.catalog.foreignKeys(referencing: plan.table.id).isEmpty,
-            hasTriggers: plan.table.triggers.contains { $0.isEnabled && $0.isOfRows && $0.timing == "AFTER" })
+            table: plan.table, tables: tables, isReferenced: !tables.catalog.foreignKeys(referencing: plan.table.id).isEmpty, hasTriggers: plan.table.watchesRows)
         var result = ChangeResult()
         var skipped: [[Value]] = []
         let queried = batches

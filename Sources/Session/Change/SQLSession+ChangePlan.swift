@@ -6,37 +6,46 @@ internal import SQLSyntax
 extension SQLSession {
     /// Plans INSERT, UPDATE, DELETE and MERGE.
     func changePlan(
-        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement
+        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement, viewChecks: [CheckConstraint] = []
     ) async throws(LeibrixError) -> PreparedStatement {
-        let plan = try await makeChangePlan(parsed, text, types, change)
-        let point = plan.table.isSource || !plan.table.triggers.isEmpty || plan.steps.first?.constants != nil ? nil : await pointChange(parsed, text, types, plan)
+        let plan = try await makeChangePlan(parsed, text, types, change, viewChecks: viewChecks)
+        let isGeneral = plan.table.isSource || !plan.table.triggers.isEmpty || plan.steps.first?.constants != nil || !viewChecks.isEmpty
+        let point = isGeneral ? nil : await pointChange(parsed, text, types, plan)
         return PreparedStatement(
             text: text, parameterTypes: plan.parameterTypes, outcome: plan.returned.map { .rows($0) } ?? .command,
             plan: point.map { StatementPlan.point($0) } ?? .change(plan))
     }
 
     func makeChangePlan(
-        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement
+        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement, viewChecks: [CheckConstraint] = []
     ) async throws(LeibrixError) -> ChangePlan {
         let version = planVersion
         let source = try changedSource(change.target.name, change.command)
         if source != nil { try checkSourceInsert(change) }
-        let table = if let source { source } else { try writtenTable(change.target.name, change.command) }
-        let writer = changeText(table, change.target, parsed)
+        let view = try insteadOf(change)
+        var table = if let own = source ?? view { own } else { try writtenTable(change.target.name, change.command) }
+        table.checks += viewChecks
+        let isInstead = table.isInstead(change.command)
+        var writer = changeText(table, change.target, parsed)
+        writer.isOfView = isInstead
         let planner = ChangePlanner(session: self, parsed: parsed, types: types, writer: writer)
         var steps: [ChangeStep] = []
         var conflict: ConflictPlan?
+        if case .insert(let insert) = change { conflict = try await planner.conflict(insert) }
+        // Of DO UPDATE and INSTEAD OF the rows are known only when they are applied.
+        let isLate = conflict?.update != nil || isInstead
         switch change {
-        case .insert(let insert):
-            conflict = try await planner.conflict(insert)
-            // Of DO UPDATE the rows are known only when they are applied.
-            steps = [try await planner.insert(insert, returning: conflict?.update == nil ? insert.returning : nil)]
-        case .update(let update): steps = [try await planner.update(update)]
-        case .delete(let delete): steps = [try await planner.delete(delete)]
+        case .insert(let insert): steps = [try await planner.insert(insert, returning: isLate ? nil : insert.returning)]
+        case .update(var update):
+            if isLate { update.returning = nil }
+            steps = [try await planner.update(update)]
+        case .delete(var delete):
+            if isLate { delete.returning = nil }
+            steps = [try await planner.delete(delete)]
         case .merge(let merge): steps = try await planner.merge(merge)
         }
         var returningPlan: ReturningPlan?
-        if let returning = change.returning, conflict?.update != nil { returningPlan = try await planner.returning(returning) }
+        if let returning = change.returning, isLate { returningPlan = try await planner.returning(returning) }
         var refits: [ChangeStep.Kind: RefitPlan] = [:]
         if !table.triggers.isEmpty {
             for kind in Set(steps.map(\.kind) + (conflict?.update == nil ? [] : [.update])) {

@@ -35,6 +35,27 @@ extension TableDefinition {
     func triggers(_ timing: String, _ event: String, isOfRows: Bool) -> [TriggerDefinition] {
         triggers.filter { $0.isEnabled && $0.timing == timing && $0.isOfRows == isOfRows && $0.events.contains(event) }
     }
+
+    /// Of a view seen as a table: triggers do what this command asks for.
+    func isInstead(_ command: String) -> Bool { !triggers("INSTEAD OF", command, isOfRows: true).isEmpty }
+
+    /// Whether triggers want to know the rows that a change has written.
+    var watchesRows: Bool { triggers.contains { $0.isEnabled && $0.timing == "AFTER" && ($0.isOfRows || !$0.transitions.isEmpty) } }
+}
+
+extension TriggerDefinition {
+    /// WHEN, as a query over one row.
+    func conditionQuery(_ row: ChangedRow, _ table: TableDefinition) throws(LeibrixError) -> String? {
+        guard let condition else { return nil }
+        var known = ProcedureVariables()
+        known.open()
+        if isOfRows {
+            known.declare("old", .row(table.fields, row.old))
+            known.declare("new", .row(table.fields, row.new))
+        }
+        let text = try SQLText(condition)
+        return "SELECT CAST((\(try ProcedureText(text, 0..<text.bytes.count, known).filled())) AS BOOLEAN)"
+    }
 }
 
 extension ChangePlanner {
@@ -57,6 +78,9 @@ extension ChangePlanner {
 }
 
 extension SQLSession {
+    /// Its rows were checked, and have had their effects, where they come from.
+    var isReplica: Bool { settings.value("session_replication_role") == "replica" }
+
     // MARK: BEFORE
 
     /// The rows of a step as the triggers before it leave them.
@@ -118,20 +142,43 @@ extension SQLSession {
     ) async throws(LeibrixError) -> [Value]? {
         var changed = changed
         for trigger in triggers where concerns(trigger, plan) {
-            guard let record = try await fire(trigger, changed, changed.event, table, control) else { continue }
-            guard case .row(let row) = record else { return nil }
+            guard let result = try await fire(trigger, changed, changed.event, table, control) else { continue }
+            guard let row = result.record else { return nil }
+            guard row.count == table.columns.count else {
+                throw LeibrixError(.typeMismatch, "returned row structure does not match the structure of the triggering table", hint: "RETURN NEW, OLD or NULL.")
+            }
             if changed.new != nil { changed.new = row }
         }
         return changed.new ?? changed.old
     }
 
+    // MARK: INSTEAD OF
+
+    /// A change of a view: its rows have the whole old row where a table's have their id.
+    func fireInstead(_ step: ChangeStep, _ batches: [Batch], _ plan: ChangePlan, _ control: StatementControl) async throws(LeibrixError) -> ChangeResult {
+        let table = plan.table
+        var result = ChangeResult()
+        for row in batches.flatMap({ batch in (0..<batch.rowCount).map { batch.row($0) } }) {
+            try control.check()
+            var changed = ChangedRow()
+            if step.hasRowID, case .structure(let old) = row[0] { changed.old = old.map(\.value) }
+            if step.kind != .delete { changed.new = Array(row[step.firstValue..<step.firstCheck]) }
+            guard let left = try await fire(table.triggers("INSTEAD OF", changed.event, isOfRows: true), changed, table, plan, control) else { continue }
+            result.rows += 1
+            result.finalRows.append(left)
+        }
+        return result
+    }
+
     // MARK: AFTER, and once a statement
 
-    func fireStatement(_ timing: String, _ plan: ChangePlan, _ control: StatementControl) async throws(LeibrixError) {
+    func fireStatement(_ timing: String, _ plan: ChangePlan, _ control: StatementControl, rows: [ChangedRow] = []) async throws(LeibrixError) {
         guard !plan.table.triggers.isEmpty else { return }
-        for event in Set(plan.steps.map(\.kind.event)).sorted() {
+        let events = Set(plan.steps.map(\.kind.event) + (plan.conflict?.update == nil ? [] : ["UPDATE"]))
+        let order = ["INSERT", "UPDATE", "DELETE"]
+        for event in timing == "BEFORE" ? order : order.reversed() where events.contains(event) {
             for trigger in plan.table.triggers(timing, event, isOfRows: false) where concerns(trigger, plan) {
-                _ = try await fire(trigger, ChangedRow(), event, plan.table, control)
+                _ = try await fire(trigger, ChangedRow(), event, plan.table, control, all: rows)
             }
         }
     }
@@ -140,10 +187,16 @@ extension SQLSession {
         for row in rows {
             for trigger in plan.table.triggers("AFTER", row.event, isOfRows: true) where concerns(trigger, plan) {
                 try control.check()
-                _ = try await fire(trigger, row, row.event, plan.table, control)
+                _ = try await fire(trigger, row, row.event, plan.table, control, all: rows)
             }
         }
-        try await fireStatement("AFTER", plan, control)
+        try await fireStatement("AFTER", plan, control, rows: rows)
+    }
+
+    func fireTruncate(_ timing: String, _ tables: [TableDefinition], _ control: StatementControl) async throws(LeibrixError) {
+        for table in tables {
+            for trigger in table.triggers(timing, "TRUNCATE", isOfRows: false) { _ = try await fire(trigger, ChangedRow(), "TRUNCATE", table, control) }
+        }
     }
 
     /// UPDATE OF: whether one of its columns is assigned.
@@ -155,46 +208,28 @@ extension SQLSession {
 
     // MARK: One trigger
 
-    private enum Fired {
-        case row([Value])
-        case nothing
-    }
-
-    /// nil where WHEN does not hold.
+    /// nil where WHEN does not hold. `all` are the statement's rows, for transition tables.
     private func fire(
-        _ trigger: TriggerDefinition, _ row: ChangedRow, _ event: String, _ table: TableDefinition, _ control: StatementControl
-    ) async throws(LeibrixError) -> Fired? {
+        _ trigger: TriggerDefinition, _ row: ChangedRow, _ event: String, _ table: TableDefinition, _ control: StatementControl, all: [ChangedRow] = []
+    ) async throws(LeibrixError) -> ProcedureResult? {
+        guard !isReplica else { return nil }
         guard let function = tableCatalog.function(trigger.function) else {
             throw LeibrixError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" does not exist", hint: "DROP TRIGGER, or create it again.")
         }
-        var known = ProcedureVariables()
-        known.open()
-        known.declare("old", whole(row.old, table))
-        known.declare("new", whole(row.new, table))
-        if let condition = trigger.condition {
-            let text = try SQLText("SELECT (\(condition))")
-            guard try await answer(to: try known.filled(0..<text.bytes.count, of: text)).rows.first?.first == .boolean(true) else { return nil }
-        }
+        if let query = try trigger.conditionQuery(row, table), try await answer(to: query).rows.first?.first != true { return nil }
         let texts = [
             "tg_name": trigger.name, "tg_when": trigger.timing, "tg_level": trigger.isOfRows ? "ROW" : "STATEMENT", "tg_op": event, "tg_table_name": table.name,
             "tg_relname": table.name, "tg_table_schema": table.schema,
         ]
-        let ended = try await run(function, control) { run in
-            run.resultType = nil
-            run.variables.declare("old", whole(row.old, table))
-            run.variables.declare("new", whole(row.new, table))
-            for (name, value) in texts { run.variables.declare(name, .plain(name, "text", .string(value))) }
-            run.variables.declare("tg_nargs", .plain("tg_nargs", "integer", .integer(Int64(trigger.arguments.count))))
-            run.variables.declare("tg_argv", .plain("tg_argv", "text[]", .list(trigger.arguments.map { .string($0) })))
+        return try await run(function, control) { run in
+            for (side, values) in [("old", row.old), ("new", row.new)] { run.variables.declare(side, .row(table.fields, values)) }
+            for (side, name) in trigger.transitions {
+                run.variables.declare(name, .relation(table.fields, all.filter { $0.event == event }.compactMap { side == "old" ? $0.old : $0.new }))
+            }
+            for (name, value) in texts { run.variables.declare(name, .plain("text", .string(value))) }
+            run.variables.declare("tg_relid", .plain("oid", .integer(Int64(table.id.rawValue))))
+            run.variables.declare("tg_nargs", .plain("integer", .integer(Int64(trigger.arguments.count))))
+            run.variables.declare("tg_argv", .plain("text[]", trigger.arguments.isEmpty ? .null : .list(trigger.arguments.map { .string($0) })))
         }
-        guard let record = ended.record, !record.isAbsent else { return .nothing }
-        return .row(table.columns.map { column in record.fields.first { $0.name == column.name }?.value ?? .null })
-    }
-
-    private func whole(_ row: [Value]?, _ table: TableDefinition) -> ProcedureVariable {
-        var record = ProcedureVariable(
-            isRecord: true, fields: table.columns.enumerated().map { place, column in .init(name: column.name, type: "\(column.type)", value: row?[place] ?? .null) })
-        record.isAbsent = row == nil
-        return record
     }
 }

@@ -5,21 +5,38 @@ internal import Catalog
 internal import SQLSyntax
 
 extension SQLSession {
-    /// The statement over the relation behind the view that it names; nil where it names no such view.
-    func throughView(_ parsed: ParsedQuery, _ change: ChangeStatement) throws(LeibrixError) -> ParsedQuery? {
-        guard case .view(let id)? = try lookup(change.target.name), let view = tableCatalog.view(id), view.reads.count == 1, view.partition == nil,
-            let shown = SimpleView(view)
-        else {
-            return nil
+    /// The view that a statement names, seen as a table, where its triggers do the work.
+    func insteadOf(_ change: ChangeStatement) throws(LeibrixError) -> TableDefinition? {
+        try lookup(change.target.name).flatMap { tableCatalog.view($0.id) }.map { TriggerOwner($0).table }.flatMap { $0.isInstead(change.command) ? $0 : nil }
+    }
+
+    /// The statement over the table behind the views that it goes through, and what their CHECK OPTION asks of rows.
+    func throughViews(_ parsed: ParsedQuery, _ change: ChangeStatement) throws(LeibrixError) -> (parsed: ParsedQuery, change: ChangeStatement, checks: [CheckConstraint])
+    {
+        var (parsed, change, checks, isCascaded) = (parsed, change, [CheckConstraint](), false)
+        while let view = try lookup(change.target.name).flatMap({ tableCatalog.view($0.id) }), let shown = updatable(view), try insteadOf(change) == nil,
+            let inner = try through(view, shown, parsed, change), case .change(let next) = inner.statement
+        {
+            if let condition = shown.condition, isCascaded || view.checkOption != nil { checks.insert(.view(view.name, condition), at: 0) }
+            (parsed, change, isCascaded) = (inner, next, isCascaded || view.checkOption == "cascaded")
         }
+        return (parsed, change, checks)
+    }
+
+    func updatable(_ view: ViewDefinition) -> SimpleView? {
         let catalog = tableCatalog
-        let base = view.reads[0]
-        guard let (schema, name) = catalog.table(base).map({ ($0.schema, $0.name) }) ?? catalog.view(base).map({ ($0.schema, $0.name) }) else { return nil }
-        let known = Set(catalog.table(base)?.columns.map(\.name) ?? catalog.view(base)?.columns.map(\.name) ?? [])
-        guard view.columns.allSatisfy({ known.contains($0.name) }) else { return nil }
+        guard view.reads.count == 1, view.partition == nil, var shown = SimpleView(view),
+            let base = catalog.table(view.reads[0]) ?? catalog.view(view.reads[0]).map({ TriggerOwner($0).table }),
+            view.columns.allSatisfy({ base.position(ofColumn: $0.name) != nil })
+        else { return nil }
+        shown.relation = "\(sqlIdentifier(base.schema)).\(sqlIdentifier(base.name))"
+        return shown
+    }
+
+    private func through(_ view: ViewDefinition, _ shown: SimpleView, _ parsed: ParsedQuery, _ change: ChangeStatement) throws(LeibrixError) -> ParsedQuery? {
         var edits = Edits(parsed.text)
         let alias = change.target.alias == nil ? " AS \(sqlIdentifier(view.name))" : ""
-        edits.replace(change.target.range, "\(sqlIdentifier(schema)).\(sqlIdentifier(name))\(alias)")
+        edits.replace(change.target.range, shown.relation + alias)
         var written: [Identifier] = []
         switch change {
         case .insert(let insert):
@@ -49,8 +66,16 @@ extension SQLSession {
     }
 }
 
+extension CheckConstraint {
+    /// WITH CHECK OPTION, which takes no row that the view would not show. No constraint that anybody has made.
+    fileprivate static func view(_ name: String, _ condition: String) -> CheckConstraint { CheckConstraint(id: TableID(1), name: name, sql: "(\(condition)) IS TRUE") }
+
+    var isOfView: Bool { id == TableID(1) }
+}
+
 /// SELECT columns FROM relation [WHERE condition]
-private struct SimpleView {
+struct SimpleView {
+    var relation = ""
     var condition: String?
 
     init?(_ view: ViewDefinition) {

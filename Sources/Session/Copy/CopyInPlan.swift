@@ -27,7 +27,9 @@ final class CopyInPlan: Sendable {
 
     /// Whether rows can be stored as they come: every column is given, and nothing is computed from them.
     var isPlain: Bool {
-        places.count == table.columns.count && zip(places, given).allSatisfy { table.columns[$0].type == $1 } && table.checks.isEmpty && table.derived.isEmpty && !table.columns.contains { $0.generatedSQL != nil }
+        places.count == table.columns.count && zip(places, given).allSatisfy { table.columns[$0].type == $1 && !$1.isSpelledByEngine } && table.checks.isEmpty
+            && table.derived.isEmpty
+            && table.triggers.isEmpty && !table.columns.contains { $0.generatedSQL != nil }
     }
 
     /// Whether a batch can be stored as it comes: no column would change or refuse one of its values.
@@ -46,10 +48,6 @@ extension SQLSession {
         }
         let source = try changedSource(copy.name, "INSERT")
         let table = if let source { source } else { try writtenTable(copy.name, "INSERT") }
-        guard table.triggers.isEmpty else {
-            throw LeibrixError(
-                .notSupported, "COPY into a table with triggers is not supported", hint: "Copy into a table without, then INSERT … SELECT.", position: copy.name.position)
-        }
         let target = ChangeTarget(name: copy.name, range: 0..<0)
         let writer = changeText(table, target, parsed)
         let places = copy.columns.isEmpty ? table.columns.indices.filter { table.columns[$0].generatedSQL == nil } : try writer.places(copy.columns)
@@ -67,7 +65,8 @@ extension SQLSession {
         let readsDates = format.kind != .binary && derived.profile.dayOrder != .monthFirst && !table.isSource
         let given = places.map { place in
             let type = table.columns[place].type
-            return type.isSpelledByEngine || readsDates && [.date, .timestamp, .timestampTZ].contains(type) ? DataType.varchar : type
+            // The binary form of an address or a range needs its type; what the door makes of it is a text all the same.
+            return type.isSpelledByEngine && format.kind != .binary || readsDates && [.date, .timestamp, .timestampTZ].contains(type) ? DataType.varchar : type
         }
         let plan = CopyInPlan(parsed: parsed, table: table, places: places, format: format, given: given)
         let columns = zip(places, given).map { ResultColumn(table.columns[$0].name, $1) }
@@ -97,7 +96,9 @@ final class CopyIn: @unchecked Sendable {
     private let finish: @Sendable (SQLExecution.End) -> Void
     private var rows = 0
     private var keys = ForeignKeyWork()
-    private var step: ChangeStep?
+    private var change: ChangePlan?
+    /// For triggers that come after all rows.
+    private var changed: [ChangedRow] = []
     private var hasEnded = false
     /// The piece that is being stored while the door reads the next.
     private var pending: Task<LeibrixError?, Never>?
@@ -175,7 +176,8 @@ final class CopyIn: @unchecked Sendable {
                 try await self.session.placed(rows: fitted.count) { () throws(LeibrixError) in try tables.insert(table.id, rows: fitted) }
             }
         } else {
-            try await storeComputed(values)
+            rows += try await storeComputed(values)
+            return
         }
         rows += values.count
     }
@@ -215,17 +217,16 @@ final class CopyIn: @unchecked Sendable {
         return ordered
     }
 
-    /// Defaults, generated columns and checks are the engine's: the rows go to it as one parameter.
-    private func storeComputed(_ values: [[Value]]) async throws(LeibrixError) {
-        let table = plan.table
-        let fields = plan.places.indices.map { DataType.Field("c\($0)", plan.given[$0]) }
-        let step = try await computing(fields)
+    /// Defaults, generated columns and checks are the engine's: the rows go to it as one parameter. Says how many triggers have left.
+    private func storeComputed(_ values: [[Value]]) async throws(LeibrixError) -> Int {
+        let (table, fields, change) = (plan.table, fields, try await computing())
         let fitted = try values.map { (row) throws(LeibrixError) in
             try zip(plan.places, row).map { (place, value) throws(LeibrixError) in try table.columns[place].fitted(value) }
         }
         let parameter = Value.list(fitted.map { row in .structure(zip(fields, row).map { .init($0.name, $1) }) })
-        let batches = try await session.rows(of: step.plan, [parameter], control)
-        let run = ChangeRun(table: table, tables: tables, isReferenced: false)
+        let computed = try await session.rows(of: change.steps[0].plan, [parameter], control)
+        let (step, batches) = try await session.firingBefore(change.steps[0], computed, change, [], tables, control)
+        let run = ChangeRun(table: table, tables: tables, isReferenced: false, hasTriggers: table.watchesRows)
         try await again { (result) throws(LeibrixError) in
             var skipped: [[Value]] = []
             switch try run.insert(step, batches, .fail, &result, skipped: &skipped) {
@@ -234,18 +235,28 @@ final class CopyIn: @unchecked Sendable {
             case .changed: return .changed
             }
         }
+        return batches.reduce(0) { $0 + $1.rowCount }
     }
 
-    private func computing(_ fields: [DataType.Field]) async throws(LeibrixError) -> ChangeStep {
-        if let step { return step }
-        let table = plan.table
+    private var fields: [DataType.Field] { plan.given.enumerated().map { DataType.Field("c\($0)", $1.isSpelledByEngine && $1.base == .varchar ? .varchar : $1) } }
+
+    /// The COPY as an INSERT. Triggers that come before the statement run when this is first asked for.
+    private func computing() async throws(LeibrixError) -> ChangePlan {
+        if let change { return change }
+        let (table, parsed) = (plan.table, plan.parsed)
         let type = DataType.list(.structure(fields))
-        let writer = session.changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), plan.parsed)
+        let writer = session.changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
         let source: [TextPart] = [.text("SELECT * FROM ")] + ChangeText.rows(1, type)
         let parts = try writer.withChecks(writer.withGenerated(writer.select(from: source, plan.places, nil), hasRowID: false))
-        let engine = try await session.enginePlan(plan.parsed, [type], composed: try plan.parsed.text.composed(parts), tag: "COPY")
-        let made = ChangeStep(kind: .insert, plan: engine, columns: Array(table.storedTypes.indices), checks: table.checks, returning: 0)
-        step = made
+        let engine = try await session.enginePlan(parsed, [type], composed: try parsed.text.composed(parts), tag: "COPY")
+        let step = ChangeStep(kind: .insert, plan: engine, columns: Array(table.storedTypes.indices), checks: table.checks, returning: 0)
+        let refit = try await ChangePlanner(session: session, parsed: parsed, types: [], writer: writer).refit(.insert, returning: nil)
+        let made = ChangePlan(
+            parsed: parsed, text: StatementText(sql: parsed.sql), clientTypes: [], statement: .insert(InsertStatement(target: writer.target, source: .defaults)),
+            table: table,
+            version: session.planVersion, steps: [step], refits: refit.map { [.insert: $0] } ?? [:], returned: nil)
+        change = made
+        try await session.fireStatement("BEFORE", made, control)
         return made
     }
 
@@ -256,6 +267,10 @@ final class CopyIn: @unchecked Sendable {
             switch try await body(&result) {
             case .done:
                 for (key, values) in result.keys.written { keys.written[key, default: []].formUnion(values) }
+                changed += result.changed
+                guard changed.count <= ProcedureAnswer.rowsMax else {
+                    throw LeibrixError(.limitExceeded, "triggers wait for more than \(ProcedureAnswer.rowsMax) rows of a COPY", hint: "Copy them in several statements.")
+                }
                 return
             case .blocked(let other): try await session.wait(for: other, tables, control)
             case .changed: throw .cannotSerialize
@@ -272,6 +287,7 @@ final class CopyIn: @unchecked Sendable {
             while true {
                 switch try await session.settle(keys, plan.table, tables, control) {
                 case .done:
+                    if !plan.table.triggers.isEmpty { try await session.fireAfter(changed, try await computing(), control) }
                     hasEnded = true
                     return finish(SQLExecution.End(rows: 0, bytes: 0, error: nil, isPartial: false))
                 case .blocked(let other): try await session.wait(for: other, tables, control)

@@ -168,6 +168,7 @@ extension SQLSession {
         try await retype(&alteration, parsed)
         let ready = alteration
         try await defining(control) { (tables) async throws(LeibrixError) in try await carryOut(ready, parsed, tables, control) }
+        try await renewFunctions(over: table, control)
         return Defined(notices: ready.notices)
     }
 

@@ -22,7 +22,7 @@ extension SQLSession {
         case .owner(let owner): altered.owner = try existingUser(owner)
         case .rename(let new): return try await renameType(type, new, control)
         case .addValue, .renameValue:
-            guard type.domain == nil else {
+            guard !type.labels.isEmpty else {
                 throw LeibrixError(.readOnlyRelation, "\"\(type.name)\" is not an enum", hint: "Name an enumeration.", position: name.position, sqlState: "42809")
             }
             if let notice = try relabel(&altered, action, name.position) { return Defined(notices: [notice]) }

@@ -86,10 +86,15 @@ extension SQLSession {
         case .createView(let create):
             return try await correcting(parsed) { (parsed) async throws(LeibrixError) in try await createView(create, parsed, control) }
         case .createEnum(let name, let labels): return try await createEnum(name, labels, control)
+        case .createComposite(let name, let fields): return try await createComposite(name, fields, parsed, control)
+        case .constrainDomain(let name, let action): return try await constrainDomain(name, action, parsed, control)
         case .createDomain(let name, let column): return try await createDomain(name, column, parsed, control)
         case .alterType(let name, let action): return try await alterType(name, action, parsed, control)
         case .alterDomain(let name, let action): return try await alterType(name, action, isDomain: true, parsed, control)
         case .createFunction(let create): return try await createFunction(create, parsed, control)
+        case .alterFunction(let name, let word, let action): return try await alterFunction(name, word, action, control)
+        case .dropFunctions(let names, let word, let ifExists, let cascade): return try await dropFunctions(names, word, ifExists: ifExists, cascade: cascade, control)
+        case .renameTrigger(let name, let table, let new): return try await renameTrigger(name, table, new, control)
         case .createTrigger(let create): return try await createTrigger(create, parsed, control)
         case .dropTrigger(let name, let table, let ifExists): return try await dropTrigger(name, table, ifExists, control)
         case .createSchema(let name, let ifNotExists): return try await createSchema(name, ifNotExists, control)

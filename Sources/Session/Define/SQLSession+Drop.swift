@@ -7,7 +7,6 @@ internal import TableEngine
 extension SQLSession {
     func dropRelations(_ drop: DropRelations, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         if drop.kind == .schema { return try await dropSchemas(drop, control) }
-        if drop.kind == .function { return try await dropFunctions(drop, control) }
         if drop.kind == .type || drop.kind == .domain { return try await dropTypes(drop, control) }
         var notices: [LeibrixError] = []
         var found: [(NamedRelation, SQLSyntax.ObjectName)] = []
@@ -212,16 +211,16 @@ extension SQLSession {
                     let outcome = try tables.drop(type.id)
                     if outcome != .done { return outcome }
                 }
-                for function in tables.catalog.functions where function.schema == schema.name {
-                    if !drop.cascade { throw Self.depended("schema \(schema.name)", "function \(function.name)") }
-                    let outcome = try tables.drop(function.id)
-                    if outcome != .done { return outcome }
-                }
+                let functions = tables.catalog.functions.filter { $0.schema == schema.name }
+                if let function = functions.first, !drop.cascade { throw Self.depended("schema \(schema.name)", "function \(function.name)") }
+                let gone = try Self.drop(functions, cascade: true, tables)
+                if gone != .done { return gone }
                 let outcome = try tables.dropSchema(schema.name)
                 if outcome != .done { return outcome }
             }
             return .done
         }
+        for function in catalog.functions where tableCatalog.function(function.id) == nil { try await announce(function: function.name, control) }
         return Defined(notices: notices)
     }
 

@@ -105,6 +105,7 @@ extension SQLSession {
             }
         }
         let all = wanted
+        try await fireTruncate("BEFORE", all, control)
         try await defining(control) { (tables) async throws(LeibrixError) in
             for table in all {
                 let outcome = try tables.truncate(table.id)
@@ -116,7 +117,8 @@ extension SQLSession {
             }
             return .done
         }
-        return Defined()
+        try await fireTruncate("AFTER", all, control)
+        return Defined(notices: takeFunctionNotices())
     }
 
     func lockTables(_ lock: LockTables, _ control: StatementControl) async throws(LeibrixError) -> Defined {

@@ -1,67 +1,124 @@
+// CREATE, ALTER and DROP TRIGGER.
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import SQLSyntax
 internal import TableEngine
 
+/// A table, or a view seen as one.
+struct TriggerOwner {
+    var table: TableDefinition
+    let view: ViewDefinition?
+
+    init(_ table: TableDefinition) { (self.table, view) = (table, nil) }
+
+    init(_ view: ViewDefinition) {
+        let columns = view.columns.enumerated().map { TableColumn(attributeNumber: Int16($0 + 1), name: $1.name, type: $1.type) }
+        table = TableDefinition(id: view.id, schema: view.schema, name: view.name, columns: columns, owner: view.owner, privileges: view.privileges)
+        table.triggers = view.triggers
+        self.view = view
+    }
+
+    static func all(_ catalog: TableCatalog) -> [TriggerOwner] { catalog.tables.map { TriggerOwner($0) } + catalog.views.map { TriggerOwner($0) } }
+
+    /// By their names, which is the order they run in.
+    var triggers: [TriggerDefinition] {
+        get { table.triggers }
+        set { table.triggers = newValue.sorted { $0.name < $1.name } }
+    }
+
+    func write(_ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
+        guard var view else { return try tables.alterTable(table) }
+        view.triggers = triggers
+        return try tables.put(view)
+    }
+}
+
 extension SQLSession {
     func createTrigger(_ create: CreateTrigger, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        var table = try table(create.table)
-        try requireOwner(table.owner, "table", table.name)
-        guard !create.events.contains(.truncate) else {
-            throw LeibrixError(.notSupported, "triggers on TRUNCATE are not supported", hint: "DELETE runs triggers.", position: create.name.position)
-        }
-        let (schema, last) = try split(create.function)
-        guard let function = tableCatalog.functions.first(where: { $0.name == last.name && (schema == nil || schema == $0.schema) && $0.arguments.isEmpty }) else {
+        var owner = try triggerOwner(create.table)
+        let table = owner.table
+        try Self.check(create, isOfView: owner.view != nil)
+        guard let function = try functions(named: create.function).first(where: \.arguments.isEmpty) else {
             throw LeibrixError(
                 .undefinedFunction, "function \(create.function.text)() does not exist", hint: "CREATE FUNCTION … RETURNS trigger.", position: create.function.position)
         }
-        guard function.result.lowercased() == "trigger" else {
+        guard function.returnsTrigger else {
             throw LeibrixError(
                 .typeMismatch, "function \(function.name) must return type trigger", hint: "CREATE FUNCTION … RETURNS trigger.", position: create.function.position,
                 sqlState: "42P17")
         }
-        var columns: [Int16] = []
-        for column in create.columns {
-            guard let place = table.position(ofColumn: column.name) else {
-                throw LeibrixError(
-                    .undefinedColumn, "column \"\(column.name)\" of relation \"\(table.name)\" does not exist", hint: "UPDATE OF names columns of the table.",
-                    position: column.position)
-            }
-            columns.append(table.columns[place].attributeNumber)
+        let places = try changeText(table, ChangeTarget(name: create.table, range: 0..<0), parsed).places(create.columns)
+        var trigger = TriggerDefinition(
+            name: create.name.name, timing: create.timing, events: create.events, columns: places.map { table.columns[$0].attributeNumber }, isOfRows: create.isOfRows,
+            condition: create.condition.map { parsed.text.string($0) }, function: function.id, arguments: create.arguments)
+        trigger.transitions = create.transitions
+        let blank = table.columns.map { _ in Value.null }
+        if let query = try trigger.conditionQuery(ChangedRow(old: blank, new: blank), table) { _ = try await enginePlan(try ParsedQuery(query), [], tag: "SELECT") }
+        if !create.orReplace { try requireFree(create.name, owner) }
+        owner.triggers = owner.triggers.filter { $0.name != trigger.name } + [trigger]
+        return try await write(owner, control)
+    }
+
+    private static func check(_ create: CreateTrigger, isOfView: Bool) throws(LeibrixError) {
+        func require(_ holds: Bool, _ message: String, _ state: String) throws(LeibrixError) {
+            if !holds { throw LeibrixError(.syntax, message, hint: "Choose another kind of trigger.", position: create.name.position, sqlState: state) }
         }
-        if let known = table.triggers.firstIndex(where: { $0.name == create.name.name }) {
-            guard create.orReplace else {
-                throw LeibrixError(
-                    .duplicateObject, "trigger \"\(create.name.name)\" for relation \"\(table.name)\" already exists", hint: "DROP TRIGGER, or CREATE OR REPLACE.",
-                    position: create.name.position)
-            }
-            table.triggers.remove(at: known)
-        }
-        table.triggers.append(
-            TriggerDefinition(
-                name: create.name.name, timing: create.timing.rawValue, events: create.events.map(\.rawValue), columns: columns, isOfRows: create.isOfRows,
-                condition: create.condition.map { parsed.text.string($0) }, function: function.id, arguments: create.arguments))
-        table.triggers.sort { $0.name < $1.name }
-        let altered = table
-        try await defining(control) { (tables) async throws(LeibrixError) in try tables.alterTable(altered) }
+        let (isInstead, events) = (create.timing == "INSTEAD OF", create.events)
+        try require(Set(events).count == events.count, "duplicate trigger events specified", "42601")
+        try require(isOfView || !isInstead, "tables cannot have INSTEAD OF triggers", "42809")
+        try require(
+            !isOfView || isInstead == create.isOfRows && !events.contains("TRUNCATE"), "a view's triggers are INSTEAD OF for each row, or for each statement", "42809")
+        try require(!isInstead || create.condition == nil && create.columns.isEmpty, "INSTEAD OF triggers cannot have WHEN conditions or column lists", "0A000")
+        try require(!create.isOfRows || !events.contains("TRUNCATE"), "TRUNCATE FOR EACH ROW triggers are not supported", "0A000")
+        guard !create.transitions.isEmpty else { return }
+        try require(
+            create.timing == "AFTER" && !isOfView && events.count == 1 && create.columns.isEmpty, "transition tables are for AFTER triggers of one event on a table",
+            "42P17")
+        try require(
+            create.transitions.keys.allSatisfy { events == ["UPDATE"] || events == [$0 == "old" ? "DELETE" : "INSERT"] }, "the event has no such transition table",
+            "42P17")
+    }
+
+    private func triggerOwner(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> TriggerOwner {
+        let view = try lookup(name).flatMap { tableCatalog.view($0.id) }
+        let owner = if let view, view.partition == nil, !view.isMaterialized { TriggerOwner(view) } else { TriggerOwner(try table(name)) }
+        try requireOwner(owner.table.owner, "table", owner.table.name)
+        return owner
+    }
+
+    private func requireFree(_ name: Identifier, _ owner: TriggerOwner) throws(LeibrixError) {
+        guard owner.triggers.contains(where: { $0.name == name.name }) else { return }
+        throw LeibrixError(
+            .duplicateObject, "trigger \"\(name.name)\" for relation \"\(owner.table.name)\" already exists", hint: "DROP TRIGGER, or CREATE OR REPLACE.",
+            position: name.position)
+    }
+
+    private func write(_ owner: TriggerOwner, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        try await defining(control) { (tables) async throws(LeibrixError) in try owner.write(tables) }
         return Defined()
+    }
+
+    func renameTrigger(_ name: Identifier, _ relation: SQLSyntax.ObjectName, _ new: Identifier, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        var owner = try triggerOwner(relation)
+        guard let place = owner.triggers.firstIndex(where: { $0.name == name.name }) else { throw noTrigger(name, owner.table.name) }
+        try requireFree(new, owner)
+        owner.triggers[place].name = new.name
+        return try await write(owner, control)
     }
 
     func dropTrigger(_ name: Identifier, _ relation: SQLSyntax.ObjectName, _ ifExists: Bool, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         if ifExists, try lookup(relation) == nil {
             return Defined(notices: [LeibrixError(.undefinedRelation, "relation \"\(relation.text)\" does not exist, skipping", sqlState: "00000")])
         }
-        var table = try table(relation)
-        try requireOwner(table.owner, "table", table.name)
-        guard let place = table.triggers.firstIndex(where: { $0.name == name.name }) else {
-            let error = noTrigger(name, table.name)
+        var owner = try triggerOwner(relation)
+        guard let place = owner.triggers.firstIndex(where: { $0.name == name.name }) else {
+            let error = noTrigger(name, owner.table.name)
             guard ifExists else { throw error }
             return Defined(notices: [LeibrixError(.undefinedObject, error.message + ", skipping", sqlState: "00000")])
         }
-        table.triggers.remove(at: place)
-        let altered = table
-        try await defining(control) { (tables) async throws(LeibrixError) in try tables.alterTable(altered) }
-        return Defined()
+        owner.triggers.remove(at: place)
+        return try await write(owner, control)
     }
 
     func noTrigger(_ name: Identifier, _ table: String) -> LeibrixError {

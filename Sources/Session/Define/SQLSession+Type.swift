@@ -1,4 +1,4 @@
-// CREATE TYPE … AS ENUM, CREATE DOMAIN, and DROP of both. Columns hold the labels themselves; the type's name is made known to the engine, so that
+// CREATE TYPE, CREATE DOMAIN, and DROP of both. Columns hold the labels or fields themselves; the type's name is made known to the engine, so that
 // casts to it work anywhere in an expression. The engine has one name space of types: a name is one type in all schemas.
 internal import Base
 internal import Catalog
@@ -18,6 +18,17 @@ extension SQLSession {
         }
         for label in labels { try checkLabel(label, name.position) }
         return try await create(TypeDefinition(id: try requireTables().makeID(), schema: schema, name: last, labels: labels, owner: user.name), control)
+    }
+
+    func createComposite(_ name: SQLSyntax.ObjectName, _ fields: [ColumnSyntax], _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined
+    {
+        let (schema, last) = try freeTypeName(name)
+        _ = try taken(name, false)
+        var builder = try await builder(of: TableDefinition(id: TableID(0), schema: schema, name: last, columns: [], owner: user.name), fields, parsed)
+        for field in fields { try builder.add(field) }
+        var type = TypeDefinition(id: try requireTables().makeID(), schema: schema, name: last, owner: user.name)
+        type.fields = builder.table.columns
+        return try await create(type, control)
     }
 
     func checkLabel(_ label: String, _ position: Int) throws(LeibrixError) {
@@ -40,7 +51,7 @@ extension SQLSession {
         return (schema, last)
     }
 
-    private func create(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+    func create(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         try await defining(control) { (tables) async throws(LeibrixError) in try tables.put(type) }
         try await announce(type, control)
         return Defined()
@@ -51,6 +62,7 @@ extension SQLSession {
     func announce(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {
         try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in
             try executor.connection.makeSystemType(type.name, type.storedType)
+            try executor.connection.makeDialectMacro(type.castMacro)
         }
         announcedTypes.insert(type.name.lowercased())
     }
@@ -102,7 +114,7 @@ extension SQLSession {
         return table
     }
 
-    /// A cast would not look at a domain's constraints, so it is refused.
+    /// A cast in a view would not look at a domain's constraints, so it is refused.
     func refuseDomainCasts(_ text: SQLText) throws(LeibrixError) {
         let names = Set(tableCatalog.types.filter { $0.domain.map { !$0.checks.isEmpty || $0.isNotNull } ?? false }.map(\.name))
         guard !names.isEmpty else { return }
@@ -111,7 +123,7 @@ extension SQLSession {
             let (before, next) = (text.tokens[place - 1], text.tokens[min(place + 1, text.tokens.count - 1)])
             guard before.kind == .cast || text.isWord(before, "as") && next.kind == .rightParen else { continue }
             throw LeibrixError(
-                .notSupported, "a cast to domain \"\(name)\" is not supported", detail: "It has constraints, which hold for columns.",
+                .notSupported, "a view cannot cast to domain \"\(name)\"", detail: "It has constraints.",
                 hint: "Cast to the domain's type.", position: text.position(token))
         }
     }

@@ -12,6 +12,13 @@ extension SQLSession {
         let (schema, name) = try newName(create.name, isTemporary: create.isTemporary)
         let old = try replaced(create, schema, name)
         let made = try await viewDefinition(create, schema, name, old, parsed)
+        // A view of what is temporary is temporary itself.
+        if schema != temporarySchema, readsTemporary(made), create.name.parts.count == 1, old == nil, !create.isMaterialized {
+            var temporary = create
+            temporary.isTemporary = true
+            _ = try await createView(temporary, parsed, control)
+            return Defined(notices: [LeibrixError(.notSupported, "view \"\(name)\" will be a temporary view", sqlState: "00000")])
+        }
         try requirePermanentReads(made, create)
         try await defining(control) { (tables) async throws(LeibrixError) in
             let outcome = made.schema == temporarySchema ? try makeTemporarySchema(tables) : .done
@@ -39,6 +46,7 @@ extension SQLSession {
         _ create: CreateView, _ schema: String, _ name: String, _ old: ViewDefinition?, _ parsed: ParsedQuery
     ) async throws(LeibrixError) -> ViewDefinition {
         try refuseChange(in: create.query, parsed)
+        try refuseDomainCasts(parsed.text)
         let plan = try await enginePlan(parsed, [], range: create.query, tag: "SELECT")
         try refuseState(plan, create)
         try requireReadable(plan)
@@ -50,6 +58,13 @@ extension SQLSession {
             privileges: old?.privileges ?? [], comment: old?.comment)
         view.definition = parsed.text.string(create.query)
         view.isMaterialized = create.isMaterialized
+        view.triggers = old?.triggers ?? []
+        view.checkOption = create.checkOption
+        guard view.checkOption == nil || updatable(view) != nil else {
+            throw LeibrixError(
+                .notSupported, "WITH CHECK OPTION is supported only on automatically updatable views", hint: "Select columns of one relation by their own names.",
+                position: create.name.position)
+        }
         if let old {
             guard !reaches(old.id, from: reads) else {
                 throw LeibrixError(
@@ -73,10 +88,13 @@ extension SQLSession {
         return false
     }
 
-    private func requirePermanentReads(_ view: ViewDefinition, _ create: CreateView) throws(LeibrixError) {
+    private func readsTemporary(_ view: ViewDefinition) -> Bool {
         let catalog = tableCatalog
-        func isTemporary(_ id: TableID) -> Bool { (catalog.table(id)?.schema ?? catalog.view(id)?.schema ?? "").hasPrefix(Self.temporaryPrefix) }
-        guard view.schema != temporarySchema, view.reads.contains(where: isTemporary) else { return }
+        return view.reads.contains { (catalog.table($0)?.schema ?? catalog.view($0)?.schema ?? "").hasPrefix(Self.temporaryPrefix) }
+    }
+
+    private func requirePermanentReads(_ view: ViewDefinition, _ create: CreateView) throws(LeibrixError) {
+        guard view.schema != temporarySchema, readsTemporary(view) else { return }
         throw LeibrixError(
             .notSupported, "view \"\(view.name)\" reads a temporary relation", hint: "Write CREATE TEMPORARY VIEW.", position: create.name.position)
     }

@@ -4,6 +4,7 @@
 // client's type if it named one, or else to the first of a few types with which the statement can be planned, text first,
 // as PostgreSQL takes unknown parameters for text.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
@@ -156,7 +157,7 @@ struct Describer {
     private func guess(
         _ executor: Executor, open: [Int]
     ) throws(LeibrixError) -> (CachedPlan, [Int: DataType], [DataType.Field]?) {
-        let choices = open.map { number in clientType(number).map { [$0] } ?? (writtenType(number, executor).map { [$0] } ?? []) + Self.guesses }
+        let choices = open.map { number in clientType(number).map { [$0] } ?? (writtenType(number, executor).map { [$0] } ?? []) + guesses(number) }
         var indexes = [Int](repeating: 0, count: open.count)
         var first: LeibrixError?
         for _ in 0..<Self.attemptsMax {
@@ -171,6 +172,16 @@ struct Describer {
         }
         throw first ?? LeibrixError(
             .syntax, "the types of the parameters cannot be determined", hint: "Cast them: $1::integer.", sqlState: "42P18")
+    }
+
+    /// Beside an operator of ranges a parameter is rather a range than one of its elements.
+    private func guesses(_ number: Int) -> [DataType] {
+        let text = parsed.text
+        let isBeside = zip(text.tokens, text.tokens.dropFirst()).contains { left, right in
+            [(left, right), (right, left)].contains { text.parameterNumber($0) == number && ["&&", "@>", "<@", "-|-", "<<", ">>", "&<", "&>"].contains(text.string($1)) }
+        }
+        let ranges = isBeside ? DataType.rangeElements.keys.filter { !$0.contains("multi") }.sorted().map { DataType.alias($0, .varchar) } : []
+        return Self.guesses.prefix(1) + ranges + Self.guesses.dropFirst()
     }
 
     /// What the text casts a parameter to, `$1::integer`: the engine forgets it where the result is cast again.

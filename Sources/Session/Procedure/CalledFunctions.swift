@@ -104,79 +104,56 @@ extension SQLSession {
         guard let function = tableCatalog.function(call.function) else {
             throw LeibrixError(.undefinedFunction, "a function was dropped while it was called", hint: "Run the statement again.")
         }
-        if function.isStrict, call.arguments.contains(nil) { return function.returnsSet ? [] : [[.null]] }
-        let run = try await run(function, control) { run in
-            for (place, value) in call.arguments.enumerated() where place < function.arguments.count {
-                let argument = function.arguments[place]
-                let variable = ProcedureVariable.plain(argument.name ?? "", argument.type, value.map { .string($0) } ?? .null)
-                run.variables.declare("$\(place + 1)", variable)
-                if let name = argument.name { run.variables.declare(name, variable) }
+        let arguments = function.arguments
+        if function.isStrict, call.arguments.prefix(arguments.count).contains(nil) { return function.returnsSet ? [] : [[.null]] }
+        let result = try await run(function, control) { (run) async throws(LeibrixError) in
+            run.result.polymorphic = PolymorphicTypes.resolved(arguments, call.arguments.dropFirst(arguments.count).compactMap { $0 })
+            var values = call.arguments[...]
+            for (place, parameter) in function.parameters.enumerated() {
+                let isGiven = parameter.mode != .table && (parameter.mode != .output || function.isProcedure)
+                guard isGiven || function.language == "plpgsql" else { continue }
+                let name = "$\(function.language == "sql" ? call.arguments.count - values.count + 1 : place + 1)"
+                let value = (isGiven ? values.popFirst() ?? nil : nil).flatMap { parameter.mode == .output ? nil : $0 }
+                var variable = try run.blank(parameter.type)
+                if !variable.isRow { variable.fields[0].value = .optional(value) }
+                let row = value.map { "CAST(\(sqlString($0)) AS \(run.result.polymorphic[parameter.engineType] ?? parameter.engineType))" }
+                try await run.declare(name, variable, as: variable.isRow ? row : nil)
+                if let own = parameter.name, let found = run.variables.find([name]) { run.variables.declare(own, at: found.place) }
             }
         }
-        if function.returnsSet { return run.rows }
-        if let result = run.result { return [[result.map { .string($0) } ?? .null]] }
-        if function.result.lowercased() == "void" || function.isProcedure { return [[.string("")]] }
+        if function.returnsSet { return result.rows }
         // A function in SQL gives the first row of its last query.
-        guard function.language == "plpgsql" else { return [[run.rows.first?.first ?? .null]] }
-        throw LeibrixError(.invalidValue, "control reached end of function without RETURN", hint: "Every way through it needs a RETURN.", sqlState: "2F005")
+        return [function.returnsVoid ? [function.language == "sql" ? .null : .string("")] : result.rows.first ?? [.null]]
     }
 
     /// Runs a function's block; `prepare` declares what it is given.
     func run(
-        _ function: FunctionDefinition, _ control: StatementControl, _ prepare: (inout ProcedureRun) -> Void
-    ) async throws(LeibrixError) -> ProcedureRun {
-        guard functionDepth < Self.depthMax else {
+        _ function: FunctionDefinition, _ control: StatementControl, _ prepare: (ProcedureRun) async throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> ProcedureResult {
+        guard nesting.depth < Self.depthMax else {
             throw LeibrixError(.limitExceeded, "functions call each other more than \(Self.depthMax) levels deep", hint: "Use a loop.", sqlState: "54001")
         }
-        functionDepth += 1
-        defer { functionDepth -= 1 }
+        let (outer, layers) = (nesting, settings.layers)
+        nesting = RoutineNesting(
+            depth: outer.depth + 1, triggers: outer.triggers + (function.returnsTrigger ? 1 : 0),
+            ownsTransaction: outer.ownsTransaction && function.isProcedure && function.settings.isEmpty)
+        defer {
+            nesting = outer
+            settings.restore(function.settings.keys, of: layers)
+        }
         let block = function.language == "plpgsql" ? try ProcedureBlock(function.body) : try ProcedureBlock(statements: function.body)
-        var run = ProcedureRun(session: self, text: try SQLText(function.body), control: control)
-        run.resultType = function.result.lowercased() == "void" ? nil : function.returnsSet ? function.columns.first?.type ?? function.rowType : function.result
-        for column in function.columns {
-            guard let name = column.name else { continue }
-            run.columns.append(name)
-            run.variables.declare(name, .plain(name, column.type, .null))
-        }
-        prepare(&run)
-        let prepared = run
-        let ended = try await asBlock { () async throws(LeibrixError) in
-            var run = prepared
+        let run = ProcedureRun(session: self, text: try SQLText(function.body), control: control, function: function)
+        try await asBlock { () async throws(LeibrixError) in
+            for (name, values) in function.settings { try settings.set(name, values, .local) }
+            try await prepare(run)
             _ = try await run.run(block)
-            if function.language == "plpgsql" { try await run.endWithColumns() }
-            return run
+            guard function.language == "plpgsql", !function.returnsSet, !function.returnsVoid, !run.result.hasReturned else { return }
+            guard function.parameters.contains(where: \.isResult) else {
+                throw LeibrixError(.invalidValue, "control reached end of function without RETURN", hint: "Every way through it needs a RETURN.", sqlState: "2F005")
+            }
+            try await run.returnNext(nil)
         }
-        calls.withLock { $0.notices += ended.notices }
-        return ended
-    }
-
-    /// CALL
-    func call(_ range: Range<Int>, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
-        let answer = try await answer(to: "SELECT " + parsed.text.string(range))
-        return SQLExecution(tag: .fixed("CALL"), notices: answer.notices)
-    }
-}
-
-extension FunctionDefinition {
-    /// Of SETOF type.
-    var rowType: String { result.lowercased().hasPrefix("setof ") ? String(result.dropFirst(6)) : result }
-
-    /// What the engine is told of a function whose statements the session runs. Arguments and answers pass as texts.
-    func callingMacro(_ head: String) -> String {
-        let names = arguments.indices.map { "lbx_\($0 + 1)" }
-        let values = zip(names, arguments).map { "CAST(CAST(\($0) AS \($1.type)) AS VARCHAR)" }
-        let call = "(lbx_session(), \(id.rawValue), CAST([\(values.joined(separator: ", "))] AS VARCHAR[]))"
-        let opening = "\(head)\(names.joined(separator: ", "))) AS "
-        if result.lowercased() == "trigger" {
-            return opening + "error(\(sqlString("\(ErrorCode.notSupported.rawValue)/0A000: trigger functions can only be called as triggers")))"
-        }
-        guard returnsSet else {
-            let type = isProcedure || result.lowercased() == "void" ? "VARCHAR" : result
-            return opening + "CAST(lbx_called\(call) AS \(type))"
-        }
-        let outputs = columns.isEmpty ? [Argument(name: name, type: rowType)] : columns
-        let list = outputs.enumerated().map { "CAST(lbx_row[\($0 + 1)] AS \($1.type)) AS \(sqlIdentifier($1.name ?? name))" }
-        return opening + "TABLE SELECT \(list.joined(separator: ", ")) FROM (SELECT unnest(lbx_called_rows\(call)) AS lbx_row)"
+        return run.result
     }
 }
 

@@ -63,6 +63,9 @@ extension SQLSession {
         case .copy(let plan):
             try enterTransaction(plan.parsed)
             return try await query(plan, parameters, tag: .rows("COPY"))
+        case .call(let plan, let hasRow):
+            try enterTransaction(plan.parsed)
+            return try await call(plan, parameters, hasRow: hasRow)
         case .explain(let plan, let statement, let options):
             try enterTransaction(plan.parsed)
             if let statement, let answer = try explainPoint(statement, parameters, options) { return answer }
@@ -164,10 +167,7 @@ extension SQLSession {
             if !started.isOfSource { lastExecutor = started.stream.executorNumber }
             // A cursor's time is that of each FETCH, not of its life.
             if isCursor { deadline.map(server.deadlines.disarm) }
-            let notices = calls.withLock { calls in
-                defer { calls.notices = [] }
-                return calls.notices
-            }
+            let notices = takeFunctionNotices()
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
             if let key, started.isFinished, !started.isOfSource { keep(key, plan, started) }

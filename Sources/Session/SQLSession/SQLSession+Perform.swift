@@ -16,7 +16,6 @@ extension SQLSession {
         case .cursor(let statement): return try await perform(statement, parsed)
         case .notification(let statement): return try perform(statement)
         case .procedure(let statement): return try await run(statement, parsed)
-        case .call(let range): return try await call(range, parsed)
         case .createExtension(let name, let ifNotExists): return try await createExtension(name, ifNotExists: ifNotExists)
         case .administration(.grant(let grant)) where !grant.isOfRole: return try await changePrivileges(grant, revokes: false, parsed)
         case .administration(.revoke(let grant)) where !grant.isOfRole: return try await changePrivileges(grant, revokes: true, parsed)

@@ -94,9 +94,10 @@ extension SQLSession {
                 text: text, parameterTypes: plan.description.parameterTypes, outcome: .command, plan: StatementPlan.engine(plan))
         case .refused(let refused): throw Self.error(refused)
         case .change(let change):
-            if let inner = try throughView(parsed, change) { return try await plannedOnce(inner, text, types) }
-            if let written = try written(parsed, text, change) { return written.prepared }
-            return try await changePlan(parsed, text, types, change)
+            let base = try throughViews(parsed, change)
+            if base.checks.isEmpty, let written = try written(base.parsed, text, base.change) { return written.prepared }
+            return try await changePlan(base.parsed, text, types, base.change, viewChecks: base.checks)
+        case .call(let name, let arguments): return try await callPlan(name, arguments, parsed, text, types)
         case .combined(let combined): return try await combinedPlan(parsed, text, types, combined)
         case .copyFrom(let copy): return try await copyInPlan(parsed, text, copy)
         case .locking(let query): return try await lockingPlan(parsed, text, types, query)
@@ -145,7 +146,6 @@ extension SQLSession {
         _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String = "",
         suffix: String = "", tag: String, isWrapped: Bool = false
     ) async throws(LeibrixError) -> EnginePlan {
-        try refuseDomainCasts(parsed.text)
         let rewritten = if let composed { composed } else { try parsed.text.rewritten(range, database: server.configuration.database) }
         let session = describing()
         let names = server.datasets?.datasetNames ?? []

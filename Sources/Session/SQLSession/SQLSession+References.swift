@@ -74,6 +74,7 @@ private struct SessionFacts: Sendable {
     let version: String
     let process: Int32
     let transaction: UInt64
+    let triggerDepth: Int
     let startedMicros: Int64
     let statements: [String: StatementNote]
     let cursors: [String: StatementNote.Cursor]
@@ -91,6 +92,7 @@ private struct SessionFacts: Sendable {
         version = session.server.versionText
         process = session.cancelKey.processID
         transaction = session.transaction.number
+        triggerDepth = session.nesting.triggers
         startedMicros = session.server.startedMicros
         statements = session.statementNotes
         cursors = session.portalNotes.mapValues { StatementNote.Cursor($0) }.merging(
@@ -105,6 +107,7 @@ private struct SessionFacts: Sendable {
         case .currentSchemas(let implicit): schemas(implicit)
         case .version: sqlString(version)
         case .backendPID: "CAST(\(process) AS INTEGER)"
+        case .triggerDepth: "CAST(\(triggerDepth) AS INTEGER)"
         case .transactionID: "CAST(\(transaction) AS BIGINT)"
         case .postmasterStart: "(make_timestamp(\(startedMicros)) AT TIME ZONE 'UTC')"
         case .temporarySchema: "coalesce((SELECT oid FROM pg_namespace WHERE nspname = \(sqlString(temporarySchema))), 0)"

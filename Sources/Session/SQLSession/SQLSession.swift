@@ -53,7 +53,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     var droppedUsers: [String] = []
     /// Functions that the running query calls.
     let calls = Lock(CalledFunctions())
-    var functionDepth = 0
+    var nesting = RoutineNesting()
     /// What the transaction says with NOTIFY and LISTEN, the channels it hears, and what its client has not taken yet.
     var notifications = PendingNotifications()
     var listensTo: Set<String> = []

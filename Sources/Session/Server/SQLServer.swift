@@ -85,7 +85,7 @@ public final class SQLServer: DoorService {
         }
         try database.connect().installDialect()
         let functions = tables?.catalog.functions ?? []
-        for macro in FunctionDefinition.macros(functions) { try database.connect().makeDialectMacro(macro) }
+        for macro in (tables?.catalog.types ?? []).map(\.castMacro) + FunctionMacros.statements(functions) { try database.connect().makeDialectMacro(macro) }
         ownFunctions = Lock(Set(functions.map { $0.name.lowercased() }))
         let facts = try EngineFacts(database)
         volatileNames = facts.volatileNames

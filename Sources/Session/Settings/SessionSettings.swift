@@ -85,6 +85,9 @@ struct SessionSettings: Sendable {
             guard name.contains("."), !name.hasPrefix("leibrix.") else { throw unknown(name, position) }
             return values.joined(separator: ", ")
         }
+        if name == "session_replication_role", value("is_superuser") != "on" {
+            throw LeibrixError(.permissionDenied, "permission denied to set parameter \"\(name)\"", hint: "Only administrators load rows unchecked.", position: position)
+        }
         do throws(LeibrixError) {
             // PostgreSQL compares encodings by their letters and digits alone; asyncpg sends the name with its quotes.
             let isEncoding = name == "client_encoding"
@@ -138,6 +141,14 @@ struct SessionSettings: Sendable {
         layers = older
         touched.formUnion(layers.session.keys)
         touched.formUnion(layers.local.keys)
+    }
+
+    /// Puts back what some of them were: a function with SET has ended.
+    mutating func restore(_ names: some Sequence<String>, of older: Layers) {
+        for name in names {
+            layers.local[name] = older.local[name]
+            touched.insert(name)
+        }
     }
 
     mutating func beginTransaction() { atBegin = layers }

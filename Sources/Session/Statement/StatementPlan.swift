@@ -15,6 +15,7 @@ enum StatementPlan: Sendable {
     case copy(EnginePlan)
     /// EXECUTE: the named statement, and the expressions of its arguments.
     case named(PreparedStatement, arguments: [EnginePlan])
+    case call(EnginePlan, hasRow: Bool)
     /// What the session does itself.
     case local(ParsedQuery)
     /// What an index answers.
@@ -73,18 +74,18 @@ final class EnginePlan: Sendable {
             let known = output?[index]
             return ResultColumn(
                 known?.name ?? TwinNames.shown(field.name), field.type, tableOID: known?.origin?.table ?? 0,
-                attributeNumber: known?.origin?.attribute ?? 0, declared: known?.origin?.declared ?? Self.enumeration(field.type, types))
+                attributeNumber: known?.origin?.attribute ?? 0, declared: known?.origin?.declared ?? Self.declared(field.type, types))
         }
         plainText = rewritten.references.isEmpty ? Self.text(parsed, rewritten, prefix, suffix, description.casts) { _ in "NULL" } : nil
     }
 
-    /// The engine knows an enumeration by its labels alone.
-    private static func enumeration(_ type: DataType, _ types: [TypeDefinition]) -> DeclaredType? {
-        switch type {
-        case .enumeration(let labels): types.first { $0.labels == labels }.map { DeclaredType(oid: $0.id.rawValue, modifier: -1) }
-        case .list(.enumeration(let labels)): types.first { $0.labels == labels }.map { DeclaredType(oid: $0.arrayOID, modifier: -1) }
-        default: nil
+    /// The engine knows an enumeration by its labels alone, and a composite type by its fields.
+    private static func declared(_ type: DataType, _ types: [TypeDefinition]) -> DeclaredType? {
+        for own in types where own.domain == nil {
+            if type == own.storedType { return DeclaredType(oid: own.id.rawValue, modifier: -1) }
+            if type == .list(own.storedType) { return DeclaredType(oid: own.arrayOID, modifier: -1) }
         }
+        return nil
     }
 
     /// Whether the text asks nothing of the session, so that it is the same for all.

@@ -5,11 +5,43 @@ internal import Catalog
 internal import Platform
 internal import SQLSyntax
 internal import StreamHost
+internal import TableEngine
 
 extension SQLSession {
     func computedView(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> ViewDefinition? {
         guard case .view(let id)? = try lookup(name), let view = tableCatalog.view(id), view.isMaterialized else { return nil }
         return view
+    }
+
+    /// CREATE, REFRESH and DROP of a materialized view where there are no streams to ask: in other databases and schemas, and in transactions, which streams
+    /// take no part in. nil leaves the statement to them.
+    func performComputed(_ statement: StreamStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> [LeibrixError]? {
+        let isInTransaction = transaction.isBlock || tables?.hasDefined == true
+        func hasNoStream(_ name: SQLSyntax.ObjectName) -> Bool { (server.streams == nil || isInTransaction || plainName(name) == nil) && streamObject(name) == nil }
+        switch statement {
+        case .createStream(let create)
+        where create.isView && create.emission == EmissionClauses() && (hasNoStream(create.name) || !create.columns.isEmpty && streamObject(create.name) == nil):
+            // Rows that only pass are no query's.
+            let names = parsed.text.tokens(in: create.query).compactMap { parsed.text.name($0) }
+            guard !names.contains(where: { server.streams?.object($0).map { $0.kind != .view } ?? false }) else { return nil }
+            if let notice = try await replacedComputed(create, parsed) { return [notice] }
+            try await defineComputed(create, parsed)
+            return [
+                LeibrixError(
+                    .streamNotSupported, "materialized view \"\(create.name.last.name)\" is computed whenever it is read",
+                    hint: "Streams keep views of the schema public in the first database that are made outside a transaction.", sqlState: "00000")
+            ]
+        case .refreshView(let name) where hasNoStream(name):
+            guard let view = try computedView(name) else { throw try missing(name, wanted: "materialized view") }
+            try requireOwner(view.owner, "materialized view", view.name)
+            return []
+        case .drop(let drop) where drop.kind == .view && drop.names.allSatisfy(hasNoStream):
+            for name in drop.names where try lookup(name) != nil {
+                guard try computedView(name) != nil else { throw try missing(name, wanted: "materialized view") }
+            }
+            return try await defined(.drop(DropRelations(kind: .view, names: drop.names, ifExists: drop.ifExists, cascade: drop.cascade)), parsed).notices
+        default: return nil
+        }
     }
 
     /// Makes such a view of what streams refused; throws their refusal where the rows are only passing, or where it is not about the query.
@@ -37,7 +69,7 @@ extension SQLSession {
 
     private func defineComputed(_ create: CreateStream, _ parsed: ParsedQuery) async throws(LeibrixError) {
         var view = CreateView(name: create.name, orReplace: create.orReplace, query: create.query)
-        view.isMaterialized = true
+        (view.isMaterialized, view.columns) = (true, create.columns)
         _ = try await defined(.createView(view), parsed)
     }
 

@@ -16,6 +16,7 @@ extension SQLSession {
 
     func performStream(_ statement: StreamStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         try refuseReadOnly(statement.tag)
+        if let notices = try await performComputed(statement, parsed) { return SQLExecution(tag: .fixed(statement.tag), notices: notices) }
         guard !transaction.isBlock || statement.mayBeInBlock else {
             throw LeibrixError(
                 .failedTransaction, "\(statement.tag) cannot run inside a transaction block",
@@ -89,7 +90,7 @@ extension SQLSession {
     }
 
     /// nil for a name in another schema.
-    private func plainName(_ name: SQLSyntax.ObjectName) -> Identifier? {
+    func plainName(_ name: SQLSyntax.ObjectName) -> Identifier? {
         var parts = name.parts
         if parts.count == 3, parts[0].name == server.configuration.database { parts.removeFirst() }
         return parts.count == 1 || (parts.count == 2 && ["public", "main"].contains(parts[0].name)) ? parts[parts.count - 1] : nil
@@ -155,6 +156,10 @@ extension SQLSession {
     }
 
     func stream(_ create: CreateStream, _ name: Identifier, _ parsed: ParsedQuery) throws(LeibrixError) -> (StreamObject, StreamText) {
+        guard create.columns.isEmpty else {
+            throw LeibrixError(
+                .streamNotSupported, "a view that a stream keeps takes no list of columns", hint: "Name them in its query, with AS.", position: name.position)
+        }
         var object = newObject(create.isView ? .view : .stream, name, parsed)
         let query = try StreamText(parsed.text, [.source(create.query)], server.streams, session: describing())
         take(query, into: &object)

@@ -39,13 +39,12 @@ extension ColumnType {
         "serial": .integer, "serial4": .integer, "bigserial": .bigInt, "serial8": .bigInt, "smallserial": .smallInt, "serial2": .smallInt,
     ]
     private static let refused: Set<String> = [
-        "money", "macaddr8", "xml", "point", "line", "lseg", "box", "path", "polygon", "circle",
-        "int4range", "int8range", "numrange", "tsrange", "tstzrange", "daterange", "pg_lsn", "hstore", "citext",
+        "money", "macaddr8", "xml", "point", "line", "lseg", "box", "path", "polygon", "circle", "pg_lsn", "hstore", "citext",
     ]
 
     private static func element(_ name: TypeName) throws(LeibrixError) -> ColumnType? {
         if let type = serials[name.name] { return ColumnType(type: type, modifier: nil, isSerial: true) }
-        if let type = plain[name.name] {
+        if let type = plain[name.name] ?? DataType.rangeElements[name.name].map({ _ in .alias(name.name, .varchar) }) {
             guard name.modifiers.isEmpty else { throw noModifier(name) }
             return ColumnType(type: type, modifier: nil)
         }

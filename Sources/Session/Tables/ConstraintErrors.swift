@@ -12,6 +12,11 @@ extension LeibrixError {
     }
 
     static func checkViolated(_ check: CheckConstraint, _ table: TableDefinition, row: [Value]) -> LeibrixError {
+        if check.isOfView {
+            return LeibrixError(
+                .constraint, "new row violates check option for view \"\(check.name)\"", detail: "Failing row contains \(rowText(row)).",
+                hint: "Write rows that the view shows.", sqlState: "44000")
+        }
         if check.isOfPartition {
             let isWhole = check.name == table.name
             return LeibrixError(

@@ -79,7 +79,7 @@ final class CatalogFixture: Sendable {
             case .currentSchemas(let implicit): implicit ? "['pg_catalog', 'public']" : "['public']"
             case .version: "'PostgreSQL 15.0'"
             case .backendPID, .transactionID: "1"
-            case .temporarySchema: "0"
+            case .temporarySchema, .triggerDepth: "0"
             case .relation(let name): "'\(name)'"
             case .postmasterStart: "now()"
             case .currentSetting(.text("server_version_num"), _): "'150000'"

@@ -1,0 +1,122 @@
+// The body of a function in SQL that is one query, for the engine to put in the place of a call. Its parameters are `lbx_1` and so on.
+internal import Base
+internal import Catalog
+internal import SQLSyntax
+
+struct FunctionQuery {
+    private let function: FunctionDefinition
+    private let arguments: [FunctionDefinition.Parameter]
+    private let text: SQLText
+
+    /// nil for a body that the session has to run: several statements, changes, what asks for the session's state or calls itself.
+    init?(_ function: FunctionDefinition) throws(LeibrixError) {
+        let statements = try splitStatements(function.body)
+        guard function.language == "sql", !function.isProcedure, !function.returnsVoid, function.settings.isEmpty, statements.count == 1,
+            case .query(let head) = try ParsedStatement(statements[0].sql).statement, ["select", "with", "values"].contains(head.keyword)
+        else { return nil }
+        let text = try SQLText(statements[0].sql)
+        let callsItself = zip(text.tokens, text.tokens.dropFirst()).contains { text.name($0) == function.name && $1.kind == .leftParen }
+        guard !callsItself, try text.rewritten().references.isEmpty else { return nil }
+        (self.function, arguments, self.text) = (function, function.arguments, text)
+        // The engine takes no column of the caller's in a LIMIT.
+        let isLimited = text.tokens.indices.dropFirst().contains { place in
+            ["limit", "offset"].contains { text.isWord(text.tokens[place - 1], $0) } && argument(place) != nil
+        }
+        if isLimited, !function.returnsSet { return nil }
+    }
+
+    /// The tokens that have the name of an argument, by its name. Each means the argument unless a column has that name.
+    var namesakes: [[Int]] {
+        let places = text.tokens.indices.filter { text.tokens[$0].isName && argument($0) != nil && !text.isWord(text.tokens[max($0 - 1, 0)], "as") }
+        return Array(Dictionary(grouping: places) { argument($0) }.values)
+    }
+
+    /// Of a set, with arguments in the place of the tokens given. It is not joined to them, so its rows keep their order and a LIMIT may be an argument.
+    func orderedBodies(_ places: Set<Int>) throws(LeibrixError) -> [String] {
+        func relation(_ index: Int) -> String { "lbx_given_\(function.id.rawValue)_\(index)" }
+        let body = try replaced({ "(SELECT lbx_value FROM \(relation($0)))" }, places)
+        let given = arguments.indices.map { "\(relation($0)) AS (SELECT \(value($0)) AS lbx_value)" }.joined(separator: ", ")
+        return readings(of: body).map { "TABLE \(given.isEmpty ? "" : "WITH \(given) ")SELECT \(outputList) FROM (\($0)) \(rowsAlias)\(strictCondition)" }
+    }
+
+    private var isStrict: Bool { function.isStrict && !arguments.isEmpty }
+    private var isNull: String { arguments.indices.map { "lbx_\($0 + 1) IS NULL" }.joined(separator: " OR ") }
+    private var strictCondition: String { isStrict ? " WHERE NOT (\(isNull))" : "" }
+    private var outputList: String { function.outputs.enumerated().map { $1.cast("lbx_rows.lbx_c\($0)") }.joined(separator: ", ") }
+    private var rowsAlias: String { "AS lbx_rows (\(function.outputs.indices.map { "lbx_c\($0)" }.joined(separator: ", ")))" }
+
+    /// The likelier first: a row may be the query's columns, or its one column.
+    private func readings(of body: String) -> [String] { [body, "SELECT unnest(lbx_whole) FROM (\(body)) AS lbx_wholes (lbx_whole)"] }
+
+    /// Those in which the engine tells arguments from columns.
+    var bodies: [String] {
+        get throws(LeibrixError) {
+            func strict(_ value: String) -> String { isStrict ? "CASE WHEN \(isNull) THEN NULL ELSE \(value) END" : value }
+            if isExpression, !function.givesRows {
+                let expression = try replaced({ "(\(value($0)))" }, Set(namesakes.joined())).dropFirst("select".count)
+                return [strict("(SELECT \(function.result.cast("(\(expression))")))")]
+            }
+            // Columns of what it reads come before arguments of their name, as names of an inner query do.
+            let names = arguments.enumerated().map { sqlIdentifier($1.name ?? "lbx_\($0 + 1)_value") }
+            let label = sqlIdentifier(function.name)
+            let body = try replaced({ "\(label).\(names[$0])" }, []) + (!function.returnsSet && endsWithOrder ? "\nLIMIT 1" : "")
+            let given = arguments.indices.map(value).joined(separator: ", ")
+            let source = arguments.isEmpty ? "FROM (SELECT 1 AS lbx_none)" : "FROM (SELECT \(given)) AS \(label) (\(names.joined(separator: ", ")))"
+            guard function.givesRows else { return [strict("(SELECT \(function.result.cast("(SELECT * FROM (\(body)) LIMIT 1)")) \(source))")] }
+            return readings(of: body).map { query in
+                function.returnsSet
+                    ? "TABLE SELECT \(outputList) \(source), LATERAL (\(query)) \(rowsAlias)\(strictCondition)"
+                    : "TABLE SELECT \(outputList) \(source) LEFT JOIN LATERAL (SELECT * FROM (\(query))\(strictCondition) LIMIT 1) \(rowsAlias) ON true"
+            }
+        }
+    }
+
+    /// Its tokens outside all brackets.
+    private var outermost: [Token] {
+        var depth = 0
+        return text.tokens.filter { token in
+            depth += [.leftParen, .leftBracket].contains(token.kind) ? 1 : [.rightParen, .rightBracket].contains(token.kind) ? -1 : 0
+            return depth == 0
+        }
+    }
+
+    /// In a subquery the engine heeds an order only where a LIMIT stands behind it.
+    private var endsWithOrder: Bool {
+        outermost.last { token in ["order", "limit", "offset", "fetch"].contains { text.isWord(token, $0) } }.map { text.isWord($0, "order") } ?? false
+    }
+
+    /// SELECT and one value, which reads nothing.
+    private var isExpression: Bool {
+        text.isWord(text.tokens[0], "select") && !text.tokens.contains { text.isWord($0, "from") || text.name($0) == function.name }
+            && !outermost.contains { token in
+                token.kind == .comma || ["as", "where", "union", "intersect", "except", "limit", "order"].contains { text.isWord(token, $0) }
+            }
+    }
+
+    private func value(_ index: Int) -> String { arguments[index].given("lbx_\(index + 1)") }
+
+    /// An argument that a token names: $1, or its name without a relation in front.
+    private func argument(_ place: Int) -> Int? {
+        let token = text.tokens[place]
+        if let number = text.parameterNumber(token) { return (1...max(arguments.count, 1)).contains(number) && !arguments.isEmpty ? number - 1 : nil }
+        let next = text.tokens[place + 1]
+        guard let name = text.name(token), text.tokens[max(place - 1, 0)].kind != .dot, next.kind != .leftParen, next.kind != .assign, !text.isSymbol(next, "=>") else {
+            return nil
+        }
+        return arguments.firstIndex { $0.name == name }
+    }
+
+    /// With values for $1, for function.argument, and for the names at `places`.
+    private func replaced(_ value: (Int) -> String, _ places: Set<Int>) throws(LeibrixError) -> String {
+        var sql = ""
+        var copied = 0
+        for (place, token) in text.tokens.enumerated() {
+            let isLabel = text.name(token) == function.name && text.tokens[place + 1].kind == .dot
+            let labelled = isLabel ? arguments.firstIndex { $0.name != nil && $0.name == text.name(text.tokens[place + 2]) } : nil
+            guard let index = labelled ?? (token.kind == .parameter || places.contains(place) ? argument(place) : nil) else { continue }
+            sql += text.string(copied..<token.start) + value(index)
+            copied = text.tokens[labelled == nil ? place : place + 2].end
+        }
+        return try SQLText(sql + text.string(copied..<text.bytes.count)).rewritten().assemble { _ in "NULL" }.sql
+    }
+}

@@ -1,0 +1,167 @@
+// DO and CALL, and the statements that a block runs as if the client had sent them.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+internal import SQLSyntax
+
+/// How far a session is inside functions.
+struct RoutineNesting {
+    var depth = 0
+    /// How many of them triggers have called.
+    var triggers = 0
+    /// The block that runs was reached by DO and CALL alone, outside a transaction block: it may COMMIT.
+    var ownsTransaction = false
+}
+
+/// Rows of one statement of a block.
+struct ProcedureAnswer {
+    static let rowsMax = 1_000_000
+    static var tooMany: LeibrixError { LeibrixError(.limitExceeded, "a query of a block gives more than \(rowsMax) rows", hint: "Aggregate, or LIMIT.") }
+
+    var columns: [ResultColumn]
+    var rows: [[Value]] = []
+    /// Rows that it gave or changed.
+    var count = 0
+    /// The first word of its tag.
+    var command = ""
+
+    var fields: [DataType.Field] { columns.map { DataType.Field($0.name, $0.type) } }
+}
+
+extension SQLSession {
+    func run(_ statement: DoStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        let record = begin(parsed)
+        record.update { $0.route = "control" }
+        do throws(LeibrixError) {
+            try await owningTransaction { () async throws(LeibrixError) in
+                try await asBlock { () async throws(LeibrixError) in
+                    try await tracked { (control) async throws(LeibrixError) in
+                        _ = try await ProcedureRun(session: self, text: try SQLText(statement.body), control: control).run(statement.block)
+                    }
+                }
+            }
+            ending(record)(SQLExecution.End(rows: 0, bytes: 0, error: nil, isPartial: false))
+            return SQLExecution(tag: .fixed("DO"), notices: takeFunctionNotices())
+        } catch {
+            _ = takeFunctionNotices()
+            ending(record)(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: false))
+            throw error
+        }
+    }
+
+    /// What functions have raised since this was last asked.
+    func takeFunctionNotices() -> [LeibrixError] {
+        calls.withLock { calls in
+            defer { calls.notices = [] }
+            return calls.notices
+        }
+    }
+
+    private func owningTransaction<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+        let outer = nesting.ownsTransaction
+        nesting.ownsTransaction = outer || !transaction.isBlock
+        defer { nesting.ownsTransaction = outer }
+        return try await body()
+    }
+
+    /// CALL is a query of the procedure's one row.
+    func callPlan(
+        _ name: SQLSyntax.ObjectName, _ arguments: Range<Int>, _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]
+    ) async throws(LeibrixError) -> PreparedStatement {
+        let known = try functions(named: name)
+        guard !known.isEmpty else {
+            throw LeibrixError(.undefinedFunction, "procedure \(name.text) does not exist", hint: "pg_proc lists what there is.", position: name.position)
+        }
+        if !known.contains(where: \.isProcedure) {
+            throw LeibrixError(.readOnlyRelation, "\(name.text) is not a procedure", hint: "To call a function, use SELECT.", position: name.position, sqlState: "42809")
+        }
+        let composed = try parsed.text.composed([
+            .text("SELECT * FROM \(sqlIdentifier(FunctionMacros.procedurePrefix + name.last.name))("), .source(arguments), .text(")"),
+        ])
+        let plan = try await enginePlan(parsed, types, composed: composed, tag: "CALL")
+        let hasRow = known.contains { !$0.columns.isEmpty && $0.columns.map(\.name) == plan.columns.map(\.name) }
+        return PreparedStatement(
+            text: text, parameterTypes: plan.description.parameterTypes, outcome: hasRow ? .rows(plan.columns) : .command, plan: StatementPlan.call(plan, hasRow: hasRow))
+    }
+
+    func call(_ plan: EnginePlan, _ parameters: [Value], hasRow: Bool) async throws(LeibrixError) -> SQLExecution {
+        let execution = try await owningTransaction { () async throws(LeibrixError) in try await query(plan, parameters, tag: .fixed("CALL")) }
+        if hasRow { return execution }
+        while try await execution.next() != nil {}
+        let notices = execution.takeNotices()
+        await execution.close()
+        return SQLExecution(tag: .fixed("CALL"), notices: notices)
+    }
+
+    /// Runs a block's statements, which may want savepoints: the implicit transaction is a transaction block meanwhile.
+    func asBlock<T: Sendable>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+        let isOwn = !transaction.isBlock
+        if isOwn {
+            transaction.begin(server.nextTransaction())
+            transaction.apply(isolation: derived.isolation, readOnly: derived.isReadOnly)
+        }
+        let result: Result<T, LeibrixError>
+        do throws(LeibrixError) {
+            result = .success(try await body())
+        } catch {
+            var error = error
+            // It is one in the block's text, which is a constant in the client's.
+            error.position = nil
+            result = .failure(error)
+        }
+        if isOwn {
+            await closeCursors(Set(cursors.values.filter { !$0.isHold }.map(\.name)))
+            await releaseHeld()
+            transaction.resumeImplicit()
+        }
+        return try result.get()
+    }
+
+    /// Extensions come with the server: those that are there are there for good.
+    func createExtension(_ name: Identifier, ifNotExists: Bool) async throws(LeibrixError) -> SQLExecution {
+        guard try await !answer(to: "SELECT 1 FROM pg_extension WHERE extname = \(sqlString(name.name))").rows.isEmpty else {
+            throw LeibrixError(
+                .notSupported, "extension \"\(name.name)\" is not available", hint: "SELECT extname FROM pg_extension lists them. gen_random_uuid() needs none.",
+                position: name.position)
+        }
+        let error = LeibrixError(
+            .duplicateObject, "extension \"\(name.name)\" already exists\(ifNotExists ? ", skipping" : "")", hint: "It comes with the server.",
+            position: ifNotExists ? nil : name.position)
+        guard ifNotExists else { throw error }
+        return SQLExecution(tag: .fixed("CREATE EXTENSION"), notices: [error])
+    }
+
+    /// Runs a statement within this one, and takes all its rows.
+    func answer(to sql: String) async throws(LeibrixError) -> ProcedureAnswer {
+        if case .transaction = try server.parsed.parse(sql).statement {
+            throw LeibrixError(.notSupported, "invalid transaction termination", hint: "A block is one transaction: EXCEPTION undoes parts of it.", sqlState: "2D000")
+        }
+        let statement = try await prepare(StatementText(sql: sql), parameterTypes: [])
+        switch statement.outcome {
+        case .copyIn, .copyOut: throw LeibrixError(.notSupported, "cannot COPY to/from client in PL/pgSQL", hint: "INSERT … SELECT moves rows.")
+        default: break
+        }
+        let execution = try await execute(statement, parameters: [])
+        var answer = ProcedureAnswer(columns: execution.columns)
+        while let batch = try await execution.next() {
+            guard answer.rows.count + batch.rowCount <= ProcedureAnswer.rowsMax else {
+                await execution.close()
+                throw ProcedureAnswer.tooMany
+            }
+            for row in 0..<batch.rowCount { answer.rows.append(batch.row(row)) }
+        }
+        let tag = execution.commandTag(rows: answer.rows.count).split(separator: " ")
+        (answer.command, answer.count) = (String(tag.first ?? ""), tag.last.flatMap { Int($0) } ?? 0)
+        let notices = execution.takeNotices()
+        calls.withLock { $0.notices += notices }
+        await execution.close()
+        return answer
+    }
+}
+
+extension Value {
+    var asText: String? { if case .string(let text) = self { text } else { nil } }
+    var asList: [Value]? { if case .list(let items) = self { items } else { nil } }
+}
