@@ -175,12 +175,7 @@ void RelationSchema::Scan(CatalogType type, const std::function<void(CatalogEntr
 
 // 3. Relations
 
-ViewEntry::ViewEntry(RelationCatalog &catalog, RelationSchema &schema, CreateViewInfo &info)
-    : ViewCatalogEntry(catalog, schema, info),
-      postgres(unique_ptr_cast<SQLStatement, SelectStatement>(query->Copy())) {
-	Translate(*query->node, false);
-	Translate(*postgres->node, true);
-}
+ViewEntry::ViewEntry(RelationCatalog &catalog, RelationSchema &schema, CreateViewInfo &info) : ViewCatalogEntry(catalog, schema, info) {}
 
 // The views whose dialect this thread is finding out, each for the one before it.
 static thread_local vector<const ViewEntry *> settling;
@@ -203,6 +198,14 @@ void ViewEntry::Settle(ClientContext &context) {
 	                               OnEntryNotFound::RETURN_NULL);
 	reads_datasets = lbx::ReadsDatasets(context, *query->node);
 	is_postgres = known && !reads_datasets;
+	std::lock_guard<std::mutex> guard(translating);
+	for (bool as_postgres : {false, true}) {
+		if (!is_translated) {
+			translated[as_postgres] = unique_ptr_cast<SQLStatement, SelectStatement>(query->Copy());
+			Translate(*translated[as_postgres]->node, as_postgres, &context);
+		}
+	}
+	is_translated = true;
 }
 
 RelationEntry::RelationEntry(RelationCatalog &catalog, RelationSchema &schema, CreateTableInfo &info,

@@ -104,6 +104,7 @@ public:
 
 private:
 	void Visit(unique_ptr<ParsedExpression> &expression) {
+		Unqualify(*expression);
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			ShapeSymmetric(expression);
 		}
@@ -188,6 +189,18 @@ private:
 			break;
 		default:
 			break;
+		}
+	}
+
+	// Functions have one name space, whatever schema of the users' stands before them. Where the word is no schema, x.f() is the engine's f(x).
+	void Unqualify(ParsedExpression &expression) {
+		auto call = context && expression.GetExpressionClass() == ExpressionClass::FUNCTION ? &expression.Cast<FunctionExpression>() : nullptr;
+		if (!call || call->schema.empty() || call->schema == DEFAULT_SCHEMA || call->schema == "pg_catalog" || !call->catalog.empty()) {
+			return;
+		}
+		auto &catalog = Catalog::GetCatalog(*context, INVALID_CATALOG);
+		if (catalog.GetCatalogType() == "lbx" && catalog.GetSchema(*context, call->schema, OnEntryNotFound::RETURN_NULL)) {
+			call->schema.clear();
 		}
 	}
 
@@ -289,6 +302,9 @@ private:
 		if (!is_postgres) {
 			return;
 		}
+		if (!keeps_sets) {
+			ShapeScales(node);
+		}
 		for (auto &modifier : node.modifiers) {
 			if (modifier->type == ResultModifierType::ORDER_MODIFIER) {
 				PlaceNulls(modifier->Cast<OrderModifier>().orders);
@@ -343,6 +359,7 @@ private:
 		if (ref->type != TableReferenceType::TABLE_FUNCTION) {
 			return;
 		}
+		Unqualify(*ref->Cast<TableFunctionRef>().function);
 		ShapeSeries(ref);
 		if (ref->type == TableReferenceType::TABLE_FUNCTION && !keeps_sets) {
 			ShapeOrdinality(ref);

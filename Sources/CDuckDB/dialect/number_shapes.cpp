@@ -7,6 +7,7 @@
 #include "duckdb/parser/expression/columnref_expression.hpp"
 #include "duckdb/parser/expression/constant_expression.hpp"
 #include "duckdb/parser/parsed_expression_iterator.hpp"
+#include "duckdb/parser/query_node/set_operation_node.hpp"
 #include "duckdb/parser/tableref/expressionlistref.hpp"
 
 namespace lbx {
@@ -50,6 +51,55 @@ void ShapeExactNumber(Tree &expression, std::string_view source) {
 	} else {
 		constant.value = Value(number->Text());
 		expression = Wrapped("lbx_numeric", std::move(expression));
+	}
+}
+
+// The items of each row that a query lists; false where one is not known.
+static bool GatherRows(QueryNode &node, vector<vector<Tree> *> &rows) {
+	if (node.type == QueryNodeType::SET_OPERATION_NODE) {
+		auto &children = node.Cast<SetOperationNode>().children;
+		return std::all_of(children.begin(), children.end(), [&](auto &child) { return GatherRows(*child, rows); });
+	}
+	if (node.type != QueryNodeType::SELECT_NODE) {
+		return false;
+	}
+	auto &select = node.Cast<SelectNode>();
+	bool has_star = std::any_of(select.select_list.begin(), select.select_list.end(), [](Tree &item) { return item->GetExpressionClass() == ExpressionClass::STAR; });
+	if (has_star && select.select_list.size() == 1 && select.from_table && select.from_table->type == TableReferenceType::EXPRESSION_LIST) {
+		for (auto &row : select.from_table->Cast<ExpressionListRef>().values) {
+			rows.push_back(&row);
+		}
+		return true;
+	}
+	rows.push_back(&select.select_list);
+	return !has_star;
+}
+
+void ShapeScales(QueryNode &node) {
+	vector<vector<Tree> *> rows;
+	if (!GatherRows(node, rows) || rows.size() < 2) {
+		return;
+	}
+	for (idx_t column = 0; column < rows[0]->size(); column++) {
+		std::set<int> scales;
+		bool are_numbers = std::all_of(rows.begin(), rows.end(), [&](vector<Tree> *row) {
+			auto item = column < row->size() ? (*row)[column].get() : nullptr;
+			auto value = item && item->GetExpressionClass() == ExpressionClass::CONSTANT ? &item->Cast<ConstantExpression>().value : nullptr;
+			if (!value || value->IsNull()) {
+				return value != nullptr;
+			}
+			bool is_decimal = value->type().id() == LogicalTypeId::DECIMAL;
+			scales.insert(is_decimal ? DecimalType::GetScale(value->type()) : 0);
+			return is_decimal || value->type().IsIntegral();
+		});
+		for (idx_t row = 0; are_numbers && scales.size() > 1 && row < rows.size(); row++) {
+			auto &item = (*rows[row])[column];
+			auto &value = item->Cast<ConstantExpression>().value;
+			if (!value.IsNull()) {
+				value = Value(value.ToString());
+				item = Wrapped("lbx_numeric", std::move(item));
+			}
+		}
 	}
 }
 

@@ -173,6 +173,22 @@ string Similar(std::string_view pattern, std::string_view escape) {
 	return result + ")$";
 }
 
+// A pattern of SIMILAR TO with the backslash in the place of its own escape character.
+string Backslashed(const Row &row) {
+	auto pattern = row.Text(0), escape = row.Text(1);
+	if (std::count_if(escape.begin(), escape.end(), [](char byte) { return (byte & 0xC0) != 0x80; }) > 1) {
+		Fail(failures::INVALID_VALUE, "22025", "invalid escape string\nEscape string must be empty or one character.");
+	}
+	string result;
+	for (size_t at = 0; at < pattern.size(); at++) {
+		bool is_escape = !escape.empty() && pattern.substr(at, escape.size()) == escape;
+		at += is_escape ? escape.size() : 0;
+		result += is_escape || pattern[at] == '\\' ? "\\" : "";
+		result += pattern.substr(std::min(at, pattern.size()), 1);
+	}
+	return result;
+}
+
 std::optional<string> SimilarPart(const Row &row) {
 	auto matches = Pattern::Of(Similar(row.Text(1), row.Text(2))).Find(row.Text(0), 0, 1);
 	if (matches.empty()) {
@@ -279,6 +295,7 @@ void AddPatterns(Functions &functions) {
 	functions.Add(Each("`~=", {TEXT, TEXT}, LogicalType::BOOLEAN, [](const Row &row) {
 		return Pattern::Of(Similar(row.Text(1), "\\")).Matches(row.Text(0));
 	}));
+	functions.Add(Each("lbx_backslashed", {TEXT, TEXT}, TEXT, Backslashed));
 	functions.Macro("\"`!~=\"(s, p) AS NOT \"`~=\"(s, p)");
 	functions.Macro("lbx_differs(s, p) AS NOT regexp_full_match(s, p)");
 	AddMatch(functions, {TEXT, TEXT});

@@ -1,9 +1,13 @@
 // The functions and operators of full text search.
 #include "search.hpp"
 
+#include "json.hpp"
+
 #include "duckdb/common/vector_operations/unary_executor.hpp"
 #include "duckdb/function/cast/cast_function_set.hpp"
 #include "duckdb/main/config.hpp"
+
+#include <numeric>
 
 namespace lbx {
 
@@ -24,6 +28,59 @@ Document DocumentOf(std::string_view configuration, std::string_view text) {
 		}
 	}
 	return document;
+}
+
+// Each part of a kind that is wanted; a position is left out behind it, so that no phrase goes over two.
+void AddParts(const Json &json, std::string_view configuration, const case_insensitive_set_t &kinds, Document &document, int64_t &position) {
+	auto add = [&](const char *kind, const string &text) {
+		auto lexemes = kinds.count(kind) || kinds.count("all") ? Lexemes(configuration, text) : vector<string>();
+		bool has_any = false;
+		for (auto &lexeme : lexemes) {
+			position++;
+			if (!lexeme.empty()) {
+				document.Add(lexeme, position);
+				has_any = true;
+			}
+		}
+		position += has_any;
+	};
+	for (idx_t i = 0; i < json.items.size(); i++) {
+		if (json.kind == Json::OBJECT) {
+			add("key", json.keys[i]);
+		}
+		AddParts(json.items[i], configuration, kinds, document, position);
+	}
+	if (json.kind != Json::OBJECT && json.kind != Json::ARRAY && json.kind != Json::NONE) {
+		add(json.kind == Json::STRING ? "string" : json.kind == Json::NUMBER ? "numeric" : "boolean", *json.ToPlain());
+	}
+}
+
+// `column` has the JSON, and one before it the configuration.
+string JsonDocument(const Row &row, idx_t column, const case_insensitive_set_t &kinds) {
+	Document document;
+	int64_t position = 0;
+	AddParts(Json::Parse(row.Text(column)), column ? row.Text(0) : DEFAULT_CONFIGURATION, kinds, document, position);
+	return document.Text();
+}
+
+// json_to_tsvector([configuration,] document, kinds)
+string ChosenJsonDocument(const Row &row) {
+	static const case_insensitive_set_t known = {"string", "numeric", "boolean", "key", "all"};
+	auto wanted = Json::Parse(row.Text(row.Count() - 1));
+	case_insensitive_set_t kinds;
+	for (auto &kind : wanted.kind == Json::ARRAY ? wanted.items : vector<Json>{wanted}) {
+		if (kind.kind != Json::STRING || !known.count(kind.text)) {
+			Fail(failures::INVALID_OPTION, "22023",
+			     "wrong flag in flag array: " + kind.ToText() + "\nThere are \"string\", \"numeric\", \"boolean\", \"key\" and \"all\".");
+		}
+		kinds.insert(kind.text);
+	}
+	return JsonDocument(row, row.Count() - 2, kinds);
+}
+
+int32_t Nodes(const Search &search) {
+	return std::accumulate(search.parts.begin(), search.parts.end(), int32_t(search.kind != Search::EMPTY),
+	                       [](int32_t sum, const Search &part) { return sum + Nodes(part); });
 }
 
 // The lexemes of a word's text, each with the word's weights.
@@ -84,9 +141,11 @@ void AddReader(Functions &functions, const char *name, const LogicalType &type, 
 		auto function =
 			Each(name, arguments, type, [read](const Row &row) { return read(row.Count() > 1 ? row.Text(0) : DEFAULT_CONFIGURATION, row.Text(row.Count() - 1)).Text(); });
 		function.SetBindCallback([](ClientContext &context, ScalarFunction &function, vector<unique_ptr<Expression>> &arguments) {
-			// PostgreSQL reads the strings in it, not its text.
-			if (StringUtil::StartsWith(StringUtil::Lower(arguments.back()->return_type.GetAlias()), "json")) {
-				Fail("LBX-0002", "0A000", function.name + " of JSON is not supported\nTake its texts out with ->>.");
+			if (function.name == "to_tsvector" && StringUtil::StartsWith(StringUtil::Lower(arguments.back()->return_type.GetAlias()), "json")) {
+				function.SetFunctionCallback([](DataChunk &input, ExpressionState &state, Vector &result) {
+					RunRows(
+						input, result, [](const Row &row) { return JsonDocument(row, row.Count() - 1, {"string"}); }, false, &state);
+				});
 			}
 			return BindTexts(context, function, arguments);
 		});
@@ -193,6 +252,16 @@ void AddSearch(ClientContext &context, Functions &functions) {
 	AddReader(functions, "plainto_tsquery", TSQUERY, PlainSearch<Search::AND>);
 	AddReader(functions, "phraseto_tsquery", TSQUERY, PlainSearch<Search::PHRASE>);
 	AddReader(functions, "websearch_to_tsquery", TSQUERY, TypedSearch);
+	for (auto &arguments : {vector<LogicalType>{TEXT, TEXT}, vector<LogicalType>{LogicalType::ANY, TEXT, TEXT}}) {
+		auto function = Each("lbx_json_document", arguments, TSVECTOR, ChosenJsonDocument);
+		function.SetBindCallback(BindTexts);
+		functions.Add(function);
+	}
+	for (string type : {"json", "jsonb"}) {
+		auto rest = "j::" + type + "::VARCHAR, kinds::jsonb::VARCHAR)";
+		functions.Macro(type + "_to_tsvector(j, kinds) AS lbx_json_document(" + rest + ", (c, j, kinds) AS lbx_json_document(c, " + rest);
+	}
+	functions.Add(Each("numnode", {TSQUERY}, INT4, [](const Row &row) { return Nodes(Search::Read(row.Text(0))); }));
 	AddDocuments(functions);
 	AddSearchOperators(functions);
 	auto weights = LogicalType::LIST(LogicalType::DOUBLE);

@@ -56,6 +56,8 @@ void ShapeMatch(Tree &expression);
 void ShapeNumber(Tree &expression);
 // 1e3, and a number of more than 38 digits, are numeric: the engine's parser makes them double precision. `source` is the text that was parsed, or empty.
 void ShapeExactNumber(Tree &expression, std::string_view source);
+// Constants below each other, in VALUES and UNION, keep their scales: the engine would give all the largest.
+void ShapeScales(duckdb::QueryNode &node);
 // A parameter beside a number in arithmetic has that number's type.
 void ShapeOperands(duckdb::FunctionExpression &call);
 // Aggregates and windows that would compare the bytes of a numeric without a precision, once their children were visited.

@@ -32,7 +32,12 @@ extension Rewriter {
         let isNegated = isWord(index, "not")
         let name = isNegated ? index + 1 : index
         guard isWord(name, "similar"), isWord(name + 1, "to") else { return false }
-        replace(index, name + 2, with: isNegated ? "`!~= " : "`~= ")
+        let hasEscape = isWord(name + 3, "escape")
+        if hasEscape {
+            swaps[name + 3] = ","
+            closeWith(")", at: name + 5)
+        }
+        replace(index, name + 2, with: (isNegated ? "`!~= " : "`~= ") + (hasEscape ? "lbx_backslashed(" : ""))
         return true
     }
 
