@@ -113,8 +113,12 @@ public protocol DoorSession: AnyObject, Sendable {
     func note(portal name: String, _ statement: PreparedStatement?)
     /// The columns of a cursor made by SQL's DECLARE, which the extended protocol may describe as a portal.
     func cursorColumns(_ name: String) -> [ResultColumn]?
-    /// The number of a user's composite type that has just these fields.
-    func compositeOID(_ fields: [DataType.Field]) -> UInt32?
+    /// The number of a user's composite type with just these fields, or of the array of one.
+    func compositeOID(_ type: DataType) -> UInt32?
+    /// Of a MOVE FORWARD: the cursor, which may be a portal of the door's, and how many rows; nil is all.
+    func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)?
+    /// What functions have raised and no result has carried, since their statement failed.
+    func takeFunctionNotices() -> [LeibrixError]
     /// What NOTIFY has told the session since the last call; none inside a transaction block.
     func takeNotifications() -> [Notification]
     /// Whether another session has ended this one: its client is to be told.
@@ -130,7 +134,9 @@ extension DoorSession {
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {}
     public func note(portal name: String, _ statement: PreparedStatement?) {}
     public func cursorColumns(_ name: String) -> [ResultColumn]? { nil }
-    public func compositeOID(_ fields: [DataType.Field]) -> UInt32? { nil }
+    public func compositeOID(_ type: DataType) -> UInt32? { nil }
+    public func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)? { nil }
+    public func takeFunctionNotices() -> [LeibrixError] { [] }
     public var isTerminated: Bool { false }
     public func takeNotifications() -> [Notification] { [] }
     public func whenNotified(_ wake: @escaping @Sendable () -> Void) {}

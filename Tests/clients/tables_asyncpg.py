@@ -115,9 +115,50 @@ async def pool():
     await pool.close()
 
 
+async def ranges_and_rows(connection):
+    nights = asyncpg.Range(dt.date(2024, 3, 9), dt.date(2024, 3, 12))
+    await connection.execute("INSERT INTO t VALUES ($1, $2, $3)", nights, ("Ann", 2), [("Bo", None)])
+    [row] = await connection.fetch("SELECT * FROM t WHERE nights && $1", asyncpg.Range(dt.date(2024, 3, 11), None))
+    equal((row["nights"], dict(row["who"]), [tuple(one) for one in row["others"]]), (nights, {"name": "Ann", "adults": 2}, [("Bo", None)]))
+
+
+async def functions(connection):
+    equal(await connection.fetchval("SELECT half($1)", 8), 4)
+    said = asyncio.Queue()
+    connection.add_log_listener(lambda _, message: said.put_nowait(message.message))
+    try:
+        await connection.fetchval("SELECT half($1)", 7)
+        raise AssertionError("7 has a half")
+    except asyncpg.RaiseError:
+        equal(await said.get(), "7 is odd")
+
+
+async def cursor_forward(connection):
+    async with connection.transaction():
+        cursor = await connection.cursor("SELECT generate_series(1, 5000)")
+        equal((await cursor.forward(3000), (await cursor.fetchrow())[0], await cursor.forward(3000), await cursor.fetchrow()), (3000, 3001, 1999, None))
+
+
+async def declared_in_a_transaction(connection):
+    async with connection.transaction():
+        await connection.execute("ALTER TABLE t ALTER name TYPE text, ADD code char(3); CREATE TABLE u (name varchar(5))")
+        equal([column.type.name for column in (await connection.prepare("SELECT * FROM t, u")).get_attributes()], ["text", "bpchar", "varchar"])
+
+
+async def copy_where(connection):
+    equal(await connection.copy_records_to_table("t", records=[(i, str(i)) for i in range(10)], where="id % 3 = 0 AND name <> '6'"), "COPY 3")
+    equal(await connection.fetchval("SELECT array_agg(id ORDER BY id) FROM t"), [0, 3, 9])
+
+
+HALF = """CREATE FUNCTION half(n int) RETURNS int LANGUAGE plpgsql AS $$
+    BEGIN IF n % 2 = 1 THEN RAISE NOTICE '% is odd', n; RAISE 'no half'; END IF; RETURN n / 2; END $$"""
+
 for name, function in [
     ("many", run(many, "CREATE TABLE t (id int PRIMARY KEY, name text)")), ("records", run(records, "CREATE TABLE t (id int PRIMARY KEY, name text)")),
     ("transactions", run(transactions, "CREATE TABLE t (id int PRIMARY KEY, name text)")), ("types", run(types, f"CREATE TABLE t ({TYPES})")),
+    ("ranges and rows", run(ranges_and_rows, "CREATE TYPE guest AS (name text, adults int)", "CREATE TABLE t (nights daterange, who guest, others guest[])")),
+    ("functions", run(functions, HALF)), ("cursor forward", run(cursor_forward)), ("copy where", run(copy_where, "CREATE TABLE t (id int, name text)")),
+    ("declared in a transaction", run(declared_in_a_transaction, "CREATE TABLE t (name varchar(9))")),
     ("pool", lambda: asyncio.run(pool())),
 ]:
     check(name, function)

@@ -22,10 +22,22 @@ COMMENT ON TABLE crm.customer IS 'People who buy; it''s them';
 INSERT INTO crm.customer (name, mail, st, tags, extra, balance, code)
     SELECT 'n' || i || E'\\t\\\\x', i || '@b', 'active', ARRAY['a' || i, 'b,"c"', NULL], jsonb_build_object('i', i), i, 'c' || i FROM generate_series(1, 300) AS s(i);
 INSERT INTO crm.orders (customer_id, placed, total) SELECT i % 300 + 1, date '2024-01-01' + i::int % 365, i * 1.25 FROM generate_series(1, 2000) AS s(i);
+CREATE TYPE crm.place AS (street text, number int);
+CREATE TABLE crm.visits (nights daterange, home crm.place, others crm.place[]);
+CREATE FUNCTION crm.louder() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.home := ROW((NEW.home).street || '!', 1); RETURN NEW; END $$;
+CREATE TRIGGER louder BEFORE INSERT ON crm.visits FOR EACH ROW EXECUTE FUNCTION crm.louder();
+CREATE FUNCTION crm.latest(n int DEFAULT 2) RETURNS SETOF crm.orders LANGUAGE sql STABLE AS 'SELECT * FROM crm.orders ORDER BY id DESC LIMIT n';
+INSERT INTO crm.visits VALUES ('[2024-01-01,)', '("a, b",3)', ARRAY[ROW('c', NULL)::crm.place]);
+CREATE MATERIALIZED VIEW crm.days AS SELECT placed, count(*) AS n FROM crm.orders GROUP BY placed;
+SET search_path = crm;
+CREATE VIEW owing AS SELECT id, balance FROM customer WHERE balance < 3 WITH CHECK OPTION;
+RESET search_path;
 """
 
 QUESTIONS = [
     "SELECT * FROM crm.customer ORDER BY id", "SELECT * FROM crm.orders ORDER BY id", "SELECT * FROM crm.totals ORDER BY id",
+    "SELECT v::text FROM crm.visits v", "SELECT * FROM crm.latest()", "SELECT * FROM crm.days ORDER BY 1", "SELECT * FROM crm.owing ORDER BY id",
+    "SELECT pg_get_triggerdef(oid) FROM pg_trigger", "SELECT table_name, check_option FROM information_schema.views WHERE table_schema = 'crm' ORDER BY 1",
     "SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE connamespace = 'crm'::regnamespace ORDER BY 1",
     "SELECT indexname, indexdef FROM pg_indexes WHERE schemaname = 'crm' ORDER BY 1", "SELECT obj_description('crm.customer'::regclass)",
     "SELECT table_name, column_name, data_type, column_default FROM information_schema.columns WHERE table_schema = 'crm' ORDER BY 1, ordinal_position",

@@ -138,7 +138,8 @@ def ending_another():
         while not a.execute("SELECT 1 FROM pg_stat_activity WHERE pid = %s AND state = 'active'", (pid,)).fetchone():
             pass
         a.execute("SELECT pg_terminate_backend(%s)", (pid,))
-        equal(busy.pgconn.get_result().error_field(psycopg.pq.DiagnosticField.SQLSTATE), b"57P01")
+        result = busy.pgconn.get_result()
+        equal([result.error_field(field) for field in (psycopg.pq.DiagnosticField.SQLSTATE, psycopg.pq.DiagnosticField.SEVERITY)], [b"57P01", b"FATAL"])
         equal(a.execute("SELECT pg_cancel_backend(1)").fetchone()[0] in (True, False), True)
 
 

@@ -36,6 +36,12 @@ public struct TableColumn: Sendable, Hashable {
     }
 
     public var definition: ColumnDefinition { ColumnDefinition(name, type) }
+
+    /// pg_type's number and the modifier; nil where the stored type tells them.
+    package var declared: (oid: UInt32, modifier: Int32)? {
+        if let userType { return (userType.rawValue, -1) }
+        return modifier == nil && type.isEarlierNumeric ? (1_700, -1) : modifier?.postgres(type)
+    }
 }
 
 /// A limit that the declared type adds to its storage type.

@@ -100,9 +100,10 @@ struct TableDescription {
 
     private func column(_ column: TableColumn) -> CatalogSnapshot.Column {
         var described = CatalogSnapshot.Column(column.name, column.type, isNotNull: column.isNotNull, comment: column.comment)
-        described.declared = column.modifier?.postgres(column.type)
-        if column.modifier == nil, column.type.isEarlierNumeric { described.declared = (1_700, -1) }
-        if let type = column.userType { described.declared = (type.rawValue, -1) }
+        described.declared = column.declared
+        if case .list(let element) = column.type, case .structure = element, let type = catalog.types.first(where: { $0.storedType == element }) {
+            described.declared = (type.arrayOID, -1)
+        }
         described.defaultSQL = column.generatedSQL ?? column.defaultSQL
         described.isGenerated = column.generatedSQL != nil
         described.identity = column.identity.map { $0.kind == .always ? "a" : "d" } ?? ""

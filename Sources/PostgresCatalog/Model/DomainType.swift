@@ -3,5 +3,5 @@ internal import Columnar
 
 extension TypeDefinition.Domain {
     /// The base type's number and modifier, as for a column that is declared with it.
-    var postgres: (oid: UInt32, modifier: Int32) { modifier?.postgres(type) ?? type.postgres }
+    package var postgres: (oid: UInt32, modifier: Int32) { modifier?.postgres(type) ?? type.postgres }
 }

@@ -69,7 +69,8 @@ extension PostgresModel {
     private func viewRow(_ shape: TableShape, _ relation: DescribedRelation) -> [Value] {
         shape.row([
             "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
-            "view_definition": .optional(relation.definition), "check_option": "NONE", "is_updatable": "NO", "is_insertable_into": "NO",
+            "view_definition": .optional(relation.definition), "check_option": .string(relation.checkOption?.uppercased() ?? "NONE"), "is_updatable": "NO",
+            "is_insertable_into": "NO",
             "is_trigger_updatable": "NO", "is_trigger_deletable": "NO", "is_trigger_insertable_into": "NO",
         ])
     }

@@ -39,7 +39,7 @@ extension PostgresModel {
             "reltuples": .real(Float(relation.rows)), "relisshared": .boolean(relation.isShared),
             "relpersistence": relation.schema.hasPrefix("pg_temp_") ? "t" : "p",
             "relkind": .string(relation.kind), "relnatts": .integer(Int64(relation.columns.count)), "relispopulated": true,
-            "relreplident": .string(relation.isTable && !relation.isSystem ? "d" : "n"), "relhasrules": .boolean(relation.hasRule),
+            "relreplident": .string((relation.isTable || relation.kind == "m") && !relation.isSystem ? "d" : "n"), "relhasrules": .boolean(relation.hasRule),
             "relhasindex": .boolean(!relation.indexes.isEmpty), "relhastriggers": .boolean(hasTriggers),
             "relacl": accessList(relation.owner, relation.privileges, relation.kind == "S" ? TablePrivilege.ofSequences : TablePrivilege.ofTables),
             "relispartition": .boolean(relation.partition != nil), "relpartbound": .optional(relation.partition?.bound), "relhassubclass": .boolean(!parents.isEmpty),
@@ -58,7 +58,7 @@ extension PostgresModel {
 
     func attributeRows(_ shape: TableShape, _ relation: DescribedRelation) -> [[Value]] {
         relation.columns.enumerated().map { index, column in
-            let type = PostgresType[column.typeOID]
+            let type = PostgresType[base(column).oid]
             return shape.row([
                 "attrelid": oid(relation.oid), "attname": .string(column.name), "atttypid": oid(column.typeOID), "attstattarget": -1,
                 "attlen": .integer(Int64(type?.length ?? -1)), "attnum": .integer(Int64(index + 1)),

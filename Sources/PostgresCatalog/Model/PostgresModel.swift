@@ -101,7 +101,7 @@ public final class PostgresModel: Sendable {
         return relation.map { relation in (relation.oid, relation.columns.map { ($0.name, $0.isDeclared ? base($0) : nil) }) }
     }
 
-    private func base(_ column: DescribedRelation.Column) -> (oid: UInt32, modifier: Int32) {
+    func base(_ column: DescribedRelation.Column) -> (oid: UInt32, modifier: Int32) {
         let domain = snapshot.types.first { $0.id.rawValue == column.typeOID }?.domain
         return domain?.postgres ?? (column.typeOID, column.modifier)
     }

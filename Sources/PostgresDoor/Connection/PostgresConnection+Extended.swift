@@ -16,8 +16,7 @@ extension PostgresConnection {
     }
 
     func extendedFailed(_ error: LeibrixError) async throws(LeibrixError) {
-        if isBroken { throw error }
-        output.report(cause(of: error), .error)
+        try await report(failure: error)
         machine.extendedFailed()
         await absorb()
     }

@@ -62,7 +62,7 @@ extension PostgresConnection {
     }
 
     private func completeNow(_ portal: Portal<Session>, _ execution: Session.Execution) {
-        for notice in execution.takeNotices() { output.report(notice, notice.sqlState.hasPrefix("01") ? .warning : .notice) }
+        output.report(notices: execution.takeNotices())
         output.commandComplete(execution.commandTag(rows: portal.rowsSent))
         portal.rowsSent = 0
     }

@@ -11,6 +11,10 @@ extension PostgresConnection {
         case .empty: return output.emptyQueryResponse()
         case .command:
             if portal.execution == nil || portal.isFinished { try refuseRerun(portal) }
+            if let (name, rows) = session?.movement(portal.statement), let moved = portals[name], case .rows = moved.statement.outcome {
+                portal.isFinished = true
+                return output.commandComplete("MOVE \(try await skip(rows ?? .max, of: moved))")
+            }
             _ = try await begin(portal)
             try await drain(portal)
             await complete(portal)
@@ -55,9 +59,7 @@ extension PostgresConnection {
 
     /// Notices and the command tag.
     private func complete(_ portal: Portal<Session>) async {
-        if let execution = portal.execution {
-            for notice in execution.takeNotices() { output.report(notice, notice.sqlState.hasPrefix("01") ? .warning : .notice) }
-        }
+        output.report(notices: portal.execution?.takeNotices() ?? [])
         await absorb()
         let rows = portal.rowsSent
         portal.rowsSent = 0
@@ -81,6 +83,18 @@ extension PostgresConnection {
             if next == batch.rowCount { portal.batch = nil }
             try await flushIfFull()
         }
+    }
+
+    /// How many there were.
+    private func skip(_ rows: Int, of portal: Portal<Session>) async throws(LeibrixError) -> Int {
+        _ = try await begin(portal)
+        var left = rows
+        while left > 0, let batch = try await currentBatch(portal) {
+            let count = min(left, batch.rowCount - portal.row)
+            (left, portal.row) = (left - count, portal.row + count)
+            if portal.row == batch.rowCount { portal.batch = nil }
+        }
+        return rows - left
     }
 
     private func currentBatch(_ portal: Portal<Session>) async throws(LeibrixError) -> Batch? {

@@ -14,8 +14,7 @@ extension PostgresConnection {
             if texts.isEmpty { output.emptyQueryResponse() }
             for text in texts where !failed { failed = !(try await runStatement(text, session)) }
         } catch {
-            if isBroken { throw error }
-            output.report(cause(of: error), .error)
+            try await report(failure: error)
             failed = true
         }
         if session.transactionStatus == .idle { await closePortals() }
@@ -40,8 +39,7 @@ extension PostgresConnection {
             return true
         } catch {
             await running?.close()
-            if isBroken { throw error }
-            output.report(cause(of: error), .error, offset: text.offset)
+            try await report(failure: error, offset: text.offset)
             await absorb()
             return false
         }

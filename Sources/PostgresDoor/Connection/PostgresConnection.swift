@@ -79,8 +79,16 @@ final class PostgresConnection<Service: DoorService> {
         try await flush()
     }
 
-    /// A statement that is cancelled because its session is ended says so: after a mere cancel the client would go on.
-    func cause(of error: LeibrixError) -> LeibrixError { error.code == .cancelled && session?.isTerminated == true ? .terminated : error }
+    /// Tells of a statement that has failed. One that is cancelled because its session is ended says so, and is the last: after a mere cancel the client would go on.
+    func report(failure error: LeibrixError, offset: Int = 0) async throws(LeibrixError) {
+        if isBroken { throw error }
+        output.report(notices: session?.takeFunctionNotices() ?? [])
+        guard error.code == .cancelled, session?.isTerminated == true else { return output.report(error, .error, offset: offset) }
+        output.report(.terminated, .fatal)
+        try? await flush()
+        isBroken = true
+        throw .terminated
+    }
 
     // MARK: - The loop
 

@@ -28,6 +28,8 @@ extension ByteBuffer {
         append(UInt8(0))
     }
 
+    func report(notices: [LeibrixError]) { for notice in notices { report(notice, notice.sqlState.hasPrefix("01") ? .warning : .notice) } }
+
     package func authenticationOK() { message("R") { $0.append(integer: Int32(0)) } }
 
     package func authenticationSASL(_ mechanisms: [String]) {
@@ -103,13 +105,12 @@ extension ByteBuffer {
     func commandComplete(_ tag: String) { message("C") { $0.append(cString: tag) } }
 
     /// A type that the client has declared is told as declared (varchar and text are one here), as PostgreSQL does.
-    func parameterDescription(_ types: [DataType], declared: [UInt32] = [], composite: ([DataType.Field]) -> UInt32? = { _ in nil }) {
+    func parameterDescription(_ types: [DataType], declared: [UInt32] = [], composite: (DataType) -> UInt32? = { _ in nil }) {
         message("t") { out in
             out.append(integer: Int16(truncatingIfNeeded: types.count))
             for (place, type) in types.enumerated() {
                 let said = place < declared.count ? declared[place] : 0
-                let own = if case .structure(let fields) = type { composite(fields) } else { UInt32?.none }
-                out.append(integer: own ?? (PostgresType[said]?.dataType == nil ? type.postgres.oid : said))
+                out.append(integer: composite(type) ?? (PostgresType[said]?.dataType == nil ? type.postgres.oid : said))
             }
         }
     }

@@ -13,6 +13,14 @@ extension Parser {
         if !isTemporary, accept("function") { return .createFunction(try createFunction(orReplace: orReplace)) }
         if !isTemporary, accept("procedure") { return .createFunction(try createFunction(orReplace: orReplace, isProcedure: true)) }
         if !isTemporary, accept("trigger") { return .createTrigger(try createTrigger(orReplace: orReplace)) }
+        if accept("recursive", "view") {
+            var view = try createView(orReplace: orReplace, isTemporary: isTemporary)
+            guard !view.columns.isEmpty else {
+                throw LeibrixError(.syntax, "a recursive view needs a list of columns", hint: "Write name (a, b) AS.", position: view.name.position)
+            }
+            view.isRecursive = true
+            return .createView(view)
+        }
         if orReplace {
             if accept("view") { return .createView(try createView(orReplace: true, isTemporary: isTemporary)) }
         } else if accept("table") {
@@ -215,9 +223,7 @@ extension Parser {
         case "reindex":
             command.command = .reindex
             if token.kind == .leftParen { _ = try options() }
-            guard try expectOne(of: ["table", "index", "schema", "database", "system"]) == "table" else {
-                throw refusal(of: "REINDEX of this", "REINDEX TABLE name.", at: start)
-            }
+            command.kind = try expectOne(of: ["table", "index", "schema", "database"])
             _ = accept("concurrently")
         case "checkpoint": command.command = .checkpoint
         default:

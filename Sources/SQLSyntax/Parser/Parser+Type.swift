@@ -27,12 +27,31 @@ extension Parser {
         advance()
         advance()
         var fields: [ColumnSyntax] = []
-        repeat {
-            fields.append(ColumnSyntax(name: try identifier("a field"), type: try typeName(), identityOptions: SequenceOptions(), constraints: []))
-        } while accept(.comma)
+        repeat { fields.append(try field(named: try identifier("a field"))) } while accept(.comma)
         guard accept(.rightParen) else { throw unexpected(wanted: "\",\" or \")\"") }
         try expectEnd()
         return fields
+    }
+
+    private mutating func field(named name: Identifier) throws(LeibrixError) -> ColumnSyntax {
+        ColumnSyntax(name: name, type: try typeName(), identityOptions: SequenceOptions(), constraints: [])
+    }
+
+    /// After the word, and ATTRIBUTE.
+    private mutating func alterField(_ word: String) throws(LeibrixError) -> AlterTypeAction {
+        let ifExists = word == "drop" && accept("if", "exists")
+        let name = try identifier("a field")
+        switch word {
+        case "add": return .addField(try field(named: name))
+        case "drop": return .dropField(name, ifExists: ifExists)
+        case "rename":
+            try expect("to")
+            return .renameField(name, to: try identifier("a field"))
+        default:
+            _ = accept("set", "data")
+            try expect("type")
+            return .retypeField(try field(named: name))
+        }
     }
 
     /// After CREATE DOMAIN.
@@ -53,7 +72,10 @@ extension Parser {
     mutating func alterType() throws(LeibrixError) -> TableStatement {
         let name = try objectName("a type")
         let action: AlterTypeAction
-        switch try expectOne(of: ["add", "rename", "owner"]) {
+        switch try expectOne(of: ["add", "rename", "owner", "drop", "alter"]) {
+        case let word where ["drop", "alter"].contains(word) || word != "owner" && isAt("attribute"):
+            try expect("attribute")
+            action = try alterField(word)
         case "add":
             try expect("value")
             let exists = try ifNotExists()

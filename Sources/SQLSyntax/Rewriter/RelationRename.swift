@@ -10,13 +10,39 @@ extension SQLText {
         rewriter.rename(old, to: new, isInPath: isInPath)
         return rewriter.finish().assemble(session: { _ in "" }).sql
     }
+
+    /// With a schema in front of each relation that has none, where `schema` knows one.
+    public func qualifying(_ schema: (String) -> String?) -> String {
+        var rewriter = Rewriter(self, 0..<bytes.count)
+        for (place, token) in tokens.enumerated() where rewriter.kind(place - 1) != .dot && ![.dot, .leftParen].contains(rewriter.kind(place + 1)) {
+            guard let name = name(token), rewriter.isRelation(place), !rewriter.isOperand(place), let found = schema(name), !rewriter.isHidden(name) else { continue }
+            rewriter.insert(Rewriter.quoted(found) + ".", beforeToken: place)
+        }
+        return rewriter.finish().assemble(session: { _ in "" }).sql
+    }
 }
 
 extension Rewriter {
+    fileprivate static func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
+
+    /// Behind the FROM of IS DISTINCT FROM, or of a call: extract(year FROM x).
+    fileprivate func isOperand(_ place: Int) -> Bool {
+        guard let from = (0..<place).last(where: { kind($0) != .leftParen }), isWord(from, "from") else { return false }
+        let open = (0..<from).last { kind($0) == .leftParen && afterBracket($0) > from } ?? 0
+        return isWord(from - 1, "distinct") || ["extract", "substring", "trim", "overlay"].contains { isWord(open - 1, $0) }
+    }
+
+    /// Whether a common table expression has the name.
+    fileprivate func isHidden(_ name: String) -> Bool {
+        text.tokens.indices.contains { place in
+            guard names(place, name), isWord(place - 1, "with") || isWord(place - 1, "recursive") || kind(place - 1) == .comma else { return false }
+            let behind = kind(place + 1) == .leftParen ? afterBracket(place + 1) : place + 1
+            return isWord(behind, "as") && (kind(behind + 1) == .leftParen || isWord(behind + 1, "materialized") || isWord(behind + 1, "not"))
+        }
+    }
+
     fileprivate mutating func rename(_ old: SQLText.RelationPath, to new: SQLText.RelationPath, isInPath: Bool) {
-        func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
-        // A common table expression of the name hides it.
-        let isHidden = text.tokens.indices.contains { names($0, old.name) && (isWord($0 - 1, "with") || isWord($0 - 1, "recursive") || kind($0 - 1) == .comma) && (isWord($0 + 1, "as") && kind($0 + 2) == .leftParen) }
+        let (quoted, isHidden) = (Self.quoted, isHidden(old.name))
         while kind(index) != .end {
             let first = index
             let isRelation = token(at: first).isName && kind(first - 1) != .dot && isRelation(first)
@@ -24,7 +50,7 @@ extension Rewriter {
             while token(at: last).isName, kind(last + 1) == .dot, token(at: last + 2).isName { last += 2 }
             index = last + 1
             guard token(at: first).isName, kind(first - 1) != .dot, kind(index) != .leftParen else { continue }
-            if isRelation {
+            if isRelation, !isOperand(first) {
                 let isMeant = last == first ? isInPath && !isHidden : names(last - 2, old.schema)
                 guard isMeant, names(last, old.name) else { continue }
                 let isNamed = isWord(index, "as") || token(at: index).isName && !Rewriter.afterFunction.contains(text.lowered(token(at: index)))

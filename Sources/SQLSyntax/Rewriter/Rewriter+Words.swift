@@ -6,7 +6,7 @@ extension Rewriter {
     mutating func quoteWord(_ token: Token) -> Bool {
         let letter = Int(text.bytes[token.start] | 0x20) - 0x61
         guard Rewriter.engineWords.indices.contains(letter), let word = Rewriter.engineWords[letter].first(where: { text.isWord(token, $0) }) else { return false }
-        guard kind(index + 1) != .leftParen, wantsOperand(behind: index - 1), !opens(word) else { return false }
+        guard kind(index + 1) != .leftParen, wantsOperand(behind: index - 1) || index == 0 && word == "at", !opens(word) else { return false }
         replace(index, index + 1, with: "\"\(word)\"")
         return true
     }

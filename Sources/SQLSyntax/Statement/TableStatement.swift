@@ -144,6 +144,10 @@ public enum AlterTypeAction: Sendable, Hashable {
     }
     case addValue(String, ifNotExists: Bool, Place)
     case renameValue(String, to: String)
+    case addField(ColumnSyntax)
+    case dropField(Identifier, ifExists: Bool)
+    case renameField(Identifier, to: Identifier)
+    case retypeField(ColumnSyntax)
     case rename(to: Identifier)
     case owner(Identifier)
 }
@@ -233,6 +237,7 @@ public struct CreateView: Sendable, Hashable {
     public var isMaterialized = false
     /// WITH CHECK OPTION: local or cascaded.
     public var checkOption: String?
+    public var isRecursive = false
 
     public init(name: ObjectName, columns: [Identifier] = [], orReplace: Bool = false, isTemporary: Bool = false, query: Range<Int>) {
         (self.name, self.columns, self.orReplace, self.isTemporary, self.query) = (name, columns, orReplace, isTemporary, query)
@@ -258,6 +263,8 @@ public struct Maintenance: Sendable, Hashable {
     /// Empty is all tables.
     public var names: [ObjectName]
     public var position: Int
+    /// What REINDEX names: table, index, schema or database.
+    public var kind = "table"
 }
 
 public struct LockTables: Sendable, Hashable {

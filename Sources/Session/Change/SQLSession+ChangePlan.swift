@@ -74,7 +74,7 @@ extension SQLSession {
         }
         // Of relations beside it * has columns whose number is not known here.
         guard places.count == columns.count else { return columns }
-        let origin = server.relationNumbers(table.schema, table.name)
+        let origin = relationNumbers(table.schema, table.name)
         return zip(columns, places).map { column, place in place.map { column.from($0, of: origin) } ?? column }
     }
 

@@ -16,9 +16,12 @@ final class CopyInPlan: Sendable {
     let format: CopyFormat
     /// What the door makes of the client's texts, a type each: those that only the engine reads stay texts.
     let given: [DataType]
+    /// WHERE, over the columns that are given.
+    let condition: Range<Int>?
 
-    init(parsed: ParsedQuery, table: TableDefinition, places: [Int], format: CopyFormat, given: [DataType]) {
+    init(parsed: ParsedQuery, table: TableDefinition, places: [Int], format: CopyFormat, given: [DataType], condition: Range<Int>?) {
         self.given = given
+        self.condition = condition
         self.parsed = parsed
         self.table = table
         self.places = places
@@ -28,7 +31,7 @@ final class CopyInPlan: Sendable {
     /// Whether rows can be stored as they come: every column is given, and nothing is computed from them.
     var isPlain: Bool {
         places.count == table.columns.count && zip(places, given).allSatisfy { table.columns[$0].type == $1 && !$1.isSpelledByEngine } && table.checks.isEmpty
-            && table.derived.isEmpty
+            && table.derived.isEmpty && condition == nil
             && table.triggers.isEmpty && !table.columns.contains { $0.generatedSQL != nil }
     }
 
@@ -41,12 +44,12 @@ final class CopyInPlan: Sendable {
 
 extension SQLSession {
     func copyInPlan(_ parsed: ParsedQuery, _ text: StatementText, _ copy: CopyFromStatement) async throws(LeibrixError) -> PreparedStatement {
-        if let condition = copy.condition {
+        let source = try changedSource(copy.name, "INSERT")
+        if let condition = copy.condition, source != nil {
             throw LeibrixError(
-                .notSupported, "COPY FROM … WHERE is not supported", hint: "Copy into a table of its own, then INSERT … SELECT … WHERE.",
+                .notSupported, "COPY into a source takes no WHERE", hint: "A stream over the source can leave rows out.",
                 position: parsed.text.characters(before: condition.lowerBound) + 1)
         }
-        let source = try changedSource(copy.name, "INSERT")
         let table = if let source { source } else { try writtenTable(copy.name, "INSERT") }
         let target = ChangeTarget(name: copy.name, range: 0..<0)
         let writer = changeText(table, target, parsed)
@@ -68,7 +71,7 @@ extension SQLSession {
             // The binary form of an address or a range needs its type; what the door makes of it is a text all the same.
             return type.isSpelledByEngine && format.kind != .binary || readsDates && [.date, .timestamp, .timestampTZ].contains(type) ? DataType.varchar : type
         }
-        let plan = CopyInPlan(parsed: parsed, table: table, places: places, format: format, given: given)
+        let plan = CopyInPlan(parsed: parsed, table: table, places: places, format: format, given: given, condition: copy.condition)
         let columns = zip(places, given).map { ResultColumn(table.columns[$0].name, $1) }
         return PreparedStatement(text: text, parameterTypes: [], outcome: .copyIn(format, columns), plan: StatementPlan.copyIn(plan))
     }
@@ -246,7 +249,11 @@ final class CopyIn: @unchecked Sendable {
         let (table, parsed) = (plan.table, plan.parsed)
         let type = DataType.list(.structure(fields))
         let writer = session.changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
-        let source: [TextPart] = [.text("SELECT * FROM ")] + ChangeText.rows(1, type)
+        var source: [TextPart] = [.text("SELECT * FROM ")] + ChangeText.rows(1, type)
+        if let condition = plan.condition {
+            let list = plan.places.enumerated().map { "CAST(c\($0) AS \(table.columns[$1].type)) AS \(writer.quoted(table.columns[$1].name))" }.joined(separator: ", ")
+            source = [.text("SELECT * FROM (SELECT \(list) FROM (")] + source + [.text(")) AS \(writer.quoted(table.name)) WHERE "), .source(condition)]
+        }
         let parts = try writer.withChecks(writer.withGenerated(writer.select(from: source, plan.places, nil), hasRowID: false))
         let engine = try await session.enginePlan(parsed, [type], composed: try parsed.text.composed(parts), tag: "COPY")
         let step = ChangeStep(kind: .insert, plan: engine, columns: Array(table.storedTypes.indices), checks: table.checks, returning: 0)

@@ -96,11 +96,17 @@ extension SQLSession {
         case .sequence(let id):
             guard var sequence = catalog.sequence(id) else { return .done }
             try requireOwner(sequence.owner, "sequence", sequence.name)
-            if sequence.ownedBy != nil {
+            if sequence.ownedBy != nil, case .setSchema? = alter.actions.first {
                 throw LeibrixError(
-                    .notSupported, "cannot rename or move a sequence that a column owns", hint: "ALTER SEQUENCE … OWNED BY NONE first.", position: alter.name.position)
+                    .notSupported, "cannot move a sequence that a column owns", hint: "ALTER SEQUENCE … OWNED BY NONE first.", position: alter.name.position)
             }
+            let old = sequence.nextValueSQL
             try change(&sequence.schema, &sequence.name, &sequence.owner, alter)
+            for var table in catalog.tables where old != sequence.nextValueSQL && table.columns.contains(where: { $0.defaultSQL == old }) {
+                for place in table.columns.indices where table.columns[place].defaultSQL == old { table.columns[place].defaultSQL = sequence.nextValueSQL }
+                let outcome = try tables.alterTable(table)
+                if outcome != .done { return outcome }
+            }
             return try tables.put(sequence)
         }
     }
@@ -168,7 +174,7 @@ extension SQLSession {
         try await retype(&alteration, parsed)
         let ready = alteration
         try await defining(control) { (tables) async throws(LeibrixError) in try await carryOut(ready, parsed, tables, control) }
-        try await renewFunctions(over: table, control)
+        try await renewFunctions(over: .structure(table.fields), control)
         return Defined(notices: ready.notices)
     }
 

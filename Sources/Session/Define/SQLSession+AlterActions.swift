@@ -342,11 +342,10 @@ extension SQLSession {
         }
         try renameTable(Identifier(alteration.table.name, position: schema.position), schema.name, &alteration)
         for var sequence in tableCatalog.sequences where sequence.ownedBy?.table == alteration.table.id {
-            let old = "nextval('\(sqlIdentifierIfNeeded(sequence.schema == "public" ? "" : sequence.schema, sequence.name))'::regclass)"
+            let old = sequence.nextValueSQL
             sequence.schema = schema.name
-            let new = "nextval('\(sqlIdentifierIfNeeded(schema.name == "public" ? "" : schema.name, sequence.name))'::regclass)"
             for index in alteration.table.columns.indices where alteration.table.columns[index].defaultSQL == old {
-                alteration.table.columns[index].defaultSQL = new
+                alteration.table.columns[index].defaultSQL = sequence.nextValueSQL
             }
             alteration.sequences.append(sequence)
         }

@@ -21,6 +21,11 @@ extension SQLSession {
         switch action {
         case .owner(let owner): altered.owner = try existingUser(owner)
         case .rename(let new): return try await renameType(type, new, control)
+        case .addField, .dropField, .renameField, .retypeField:
+            guard !type.fields.isEmpty else {
+                throw LeibrixError(.readOnlyRelation, "\"\(type.name)\" is not a composite type", hint: "Name one.", position: name.position, sqlState: "42809")
+            }
+            altered.fields = try await fields(of: type, after: action, parsed)
         case .addValue, .renameValue:
             guard !type.labels.isEmpty else {
                 throw LeibrixError(.readOnlyRelation, "\"\(type.name)\" is not an enum", hint: "Name an enumeration.", position: name.position, sqlState: "42809")
@@ -28,10 +33,40 @@ extension SQLSession {
             if let notice = try relabel(&altered, action, name.position) { return Defined(notices: [notice]) }
         }
         let changed = altered
-        if changed.labels != type.labels { try await rewriteColumns(of: type, as: changed, action, parsed, control) }
+        if changed.storedType != type.storedType { try await rewriteColumns(of: type, as: changed, action, parsed, control) }
         try await defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
-        if changed.labels != type.labels { try await announce(changed, control) }
+        guard changed.storedType != type.storedType else { return Defined() }
+        try await announce(changed, control)
+        try await renewFunctions(over: type.storedType, control)
         return Defined()
+    }
+
+    private func fields(of type: TypeDefinition, after action: AlterTypeAction, _ parsed: ParsedQuery) async throws(LeibrixError) -> [TableColumn] {
+        var fields = type.fields
+        func place(_ name: Identifier) throws(LeibrixError) -> Int {
+            if let place = fields.firstIndex(where: { $0.name == name.name }) { return place }
+            throw LeibrixError(
+                .undefinedColumn, "column \"\(name.name)\" of relation \"\(type.name)\" does not exist", hint: "pg_attribute lists them.", position: name.position)
+        }
+        func made(_ field: ColumnSyntax) async throws(LeibrixError) -> TableColumn {
+            var column = try await compositeFields([field], type.schema, type.name, parsed)[0]
+            column.attributeNumber = (fields.map(\.attributeNumber).max() ?? 0) + 1
+            return column
+        }
+        switch action {
+        case .addField(let field): fields.append(try await made(field))
+        case .dropField(let name, let ifExists): if !ifExists || fields.contains(where: { $0.name == name.name }) { fields.remove(at: try place(name)) }
+        case .renameField(let name, let new): fields[try place(name)].name = new.name
+        case .retypeField(let field):
+            let (place, new) = (try place(field.name), try await made(field))
+            (fields[place].type, fields[place].modifier, fields[place].userType) = (new.type, new.modifier, new.userType)
+        default: break
+        }
+        guard Set(fields.map { $0.name.lowercased() }).count == fields.count else {
+            throw LeibrixError(.duplicateObject, "a column of that name of relation \"\(type.name)\" already exists", hint: "Choose another name.", sqlState: "42701")
+        }
+        guard !fields.isEmpty else { throw LeibrixError(.notSupported, "a composite type needs a field", hint: "DROP TYPE removes it.") }
+        return fields
     }
 
     /// The new labels; a notice where there is nothing to do.
@@ -71,6 +106,9 @@ extension SQLSession {
         of type: TypeDefinition, as changed: TypeDefinition, _ action: AlterTypeAction, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) {
         let renamed: (old: String, new: String)? = if case .renameValue(let old, let new) = action { (old, new) } else { nil }
+        if let outer = tableCatalog.types.first(where: { $0.fields.contains { $0.userType == type.id || $0.type.holds(type.storedType) } }) {
+            throw LeibrixError(.notSupported, "type \"\(outer.name)\" has a field of type \"\(type.name)\"", hint: "Make other types, and ALTER COLUMN … TYPE to them.")
+        }
         for table in tableCatalog.tables {
             let places = table.columns.indices.filter { table.columns[$0].userType == type.id }
             let isInList = table.columns.contains { $0.userType == nil && $0.type.holds(type.storedType) }
@@ -85,7 +123,8 @@ extension SQLSession {
             for place in places {
                 let column = table.columns[place]
                 let text = "CAST(\(sqlIdentifier(column.name)) AS VARCHAR)"
-                let value = renamed.map { "CASE \(text) WHEN \(sqlString($0.old)) THEN \(sqlString($0.new)) ELSE \(text) END" } ?? text
+                let label = renamed.map { "CASE \(text) WHEN \(sqlString($0.old)) THEN \(sqlString($0.new)) ELSE \(text) END" } ?? text
+                let value = type.fields.isEmpty ? label : changed.row(sqlIdentifier(column.name), of: type)
                 alteration.table.columns[place].type = changed.storedType
                 if let renamed { alteration.table.columns[place].defaultSQL = column.defaultSQL?.replacing(sqlString(renamed.old), with: sqlString(renamed.new)) }
                 alteration.computed[column.attributeNumber] = [.text("CAST((\(value)) AS \(changed.storedType))")]
@@ -93,6 +132,17 @@ extension SQLSession {
             let ready = alteration
             try await defining(control) { (tables) async throws(LeibrixError) in try await carryOut(ready, parsed, tables, control) }
         }
+    }
+}
+
+extension TypeDefinition {
+    /// A value of the type as it was before, with the fields that it has now.
+    fileprivate func row(_ value: String, of old: TypeDefinition) -> String {
+        let members = fields.map { field in
+            let before = old.fields.first { $0.attributeNumber == field.attributeNumber }
+            return "\(sqlIdentifier(field.name)) := " + (before.map { "struct_extract(\(value), \(sqlString($0.name)))" } ?? "NULL")
+        }
+        return "CASE WHEN \(value) IS DISTINCT FROM NULL THEN struct_pack(\(members.joined(separator: ", "))) END"
     }
 }
 

@@ -147,6 +147,7 @@ extension SQLSession {
         let query = try FunctionQuery(function)
         let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? [])
         let mayFail = !settings.isOn("check_function_bodies")
+        if !mayFail, function.language == "sql", !function.returnsVoid { try Self.requireRows(function) }
         var failure: LeibrixError?
         for body in queries + (queries.isEmpty || mayFail ? [function.callingBody] : []) {
             var made = function
@@ -158,6 +159,14 @@ extension SQLSession {
             return made
         }
         throw failure ?? LeibrixError(.internal, "a function has no body")
+    }
+
+    private static func requireRows(_ function: FunctionDefinition) throws(LeibrixError) {
+        let last = try SQLText(try splitStatements(function.body).last?.sql ?? "")
+        guard !last.tokens.contains(where: { token in ["select", "values", "table", "returning"].contains { last.isWord(token, $0) } }) else { return }
+        var error = invalidFunction("return type mismatch in function declared to return \(function.result.type)", "End it with a query, or write RETURNS void.")
+        error.detail = "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING."
+        throw error
     }
 
     /// A name is an argument's where the query, with that one left as it is, lacks a column. None where a name is both.
@@ -176,9 +185,9 @@ extension SQLSession {
         return try query.orderedBodies(arguments)
     }
 
-    /// Functions that take or give a table's rows have its columns as they are now.
-    func renewFunctions(over table: TableDefinition, _ control: StatementControl) async throws(LeibrixError) {
-        for old in tableCatalog.functions where (old.parameters + [old.result]).contains(where: { $0.engineType.contains("\(DataType.structure(table.fields))") }) {
+    /// Functions that took or gave rows of this type, a table's or a composite one, get its fields as they are now.
+    func renewFunctions(over row: DataType, _ control: StatementControl) async throws(LeibrixError) {
+        for old in tableCatalog.functions where (old.parameters + [old.result]).contains(where: { $0.engineType.contains("\(row)") }) {
             var function = old
             guard (try? resolveTypes(of: &function)) != nil, function != old else { continue }
             // One that no longer fits says so when it is called.

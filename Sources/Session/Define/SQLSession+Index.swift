@@ -146,6 +146,27 @@ extension SQLSession {
         return Defined()
     }
 
+    private func maintained(_ name: SQLSyntax.ObjectName, _ kind: String) throws(LeibrixError) -> [TableDefinition] {
+        let own = tableCatalog.tables.filter { owns($0.owner) }
+        switch kind {
+        case "index":
+            guard case .index(_, let id)? = try lookup(name), let table = tableCatalog.table(id) else { throw try missing(name, wanted: kind) }
+            try requireOwner(table.owner, kind, name.last.name)
+            return [table]
+        case "schema":
+            guard tableCatalog.hasSchema(name.text) else {
+                throw LeibrixError(.undefinedSchema, "schema \"\(name.text)\" does not exist", hint: "pg_namespace lists them.", position: name.position)
+            }
+            return own.filter { $0.schema == name.text }
+        case "database":
+            guard name.text == server.configuration.database else {
+                throw LeibrixError(.notSupported, "can only reindex the currently open database", hint: "Connect to it.", position: name.position)
+            }
+            return own
+        default: return [try table(name)]
+        }
+    }
+
     /// VACUUM frees what no snapshot sees and empties worn row groups; VACUUM FULL and REINDEX copy the rows that are left.
     /// ANALYZE finds its work done: statistics are kept as rows are written.
     func maintain(_ command: Maintenance, _ control: StatementControl) async throws(LeibrixError) -> Defined {
@@ -154,7 +175,7 @@ extension SQLSession {
                 .failedTransaction, "VACUUM cannot run inside a transaction block", hint: "COMMIT first.", sqlState: "25001")
         }
         var wanted: [TableDefinition] = []
-        for name in command.names { wanted.append(try table(name)) }
+        for name in command.names { wanted += try maintained(name, command.kind) }
         if command.names.isEmpty { wanted = tableCatalog.tables.filter { owns($0.owner) } }
         if command.command == .checkpoint || !command.isFull && command.command == .vacuum {
             let engine = try requireTables()

@@ -71,7 +71,8 @@ extension SQLSession {
         func mutable(_ token: Token) -> LeibrixError {
             LeibrixError(
                 .syntax, "functions in \(what) must be marked IMMUTABLE", detail: "\"\(text.string(token))\" depends on the time or on the session.",
-                hint: "Leave it out; a timestamptz may be compared with NULL, or be brought to a zone: AT TIME ZONE 'UTC'.", position: text.position(token),
+                hint: "Leave it out; a timestamptz may be compared with NULL or with a constant that has an offset, or be brought to a zone: AT TIME ZONE 'UTC'.",
+                position: text.position(token),
                 sqlState: "42P17")
         }
         let tokens = Array(text.tokens(in: range))
@@ -86,7 +87,7 @@ extension SQLSession {
             }
             guard let column = text.name(token).flatMap({ table.position(ofColumn: $0) }), table.columns[column].type.base == .timestampTZ else { continue }
             guard let next, text.isWord(next, "is") || text.isWord(next, "at") else {
-                if tokens.count == 1 { continue }
+                if tokens.count == 1 || Self.comparesWithMoment(tokens[(place + 1)...], text) { continue }
                 throw mutable(token)
             }
         }
@@ -97,6 +98,16 @@ extension SQLSession {
         for batch in try await rows(of: plan, [], StatementControl()) where batch.rowCount > 0 {
             if case .string(let name) = batch.value(row: 0, column: 0), let token = functions[name] { throw mutable(token) }
         }
+    }
+
+    /// `> '2026-01-01 00:00+02'`, perhaps with a cast, and nothing that computes with it.
+    private static func comparesWithMoment(_ tokens: ArraySlice<Token>, _ text: SQLText) -> Bool {
+        let operand = tokens.dropFirst().prefix { $0.kind != .rightParen && !text.isWord($0, "and") && !text.isWord($0, "or") }
+        guard let sign = tokens.first, ["<", "<=", "=", "<>", ">=", ">"].contains(text.string(sign)), let moment = operand.first.flatMap({ text.stringValue($0) }) else {
+            return false
+        }
+        let hasOffset = moment.drop { $0 != ":" }.contains { "+-Z".contains($0) }
+        return hasOffset && ["", "::timestamptz", "::timestampwithtimezone"].contains(operand.dropFirst().map { text.string($0).lowercased() }.joined())
     }
 
     /// Adds an index whose values the rows do not hold yet: they are computed, and the rows written anew.

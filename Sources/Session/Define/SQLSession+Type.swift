@@ -24,11 +24,15 @@ extension SQLSession {
     {
         let (schema, last) = try freeTypeName(name)
         _ = try taken(name, false)
-        var builder = try await builder(of: TableDefinition(id: TableID(0), schema: schema, name: last, columns: [], owner: user.name), fields, parsed)
-        for field in fields { try builder.add(field) }
         var type = TypeDefinition(id: try requireTables().makeID(), schema: schema, name: last, owner: user.name)
-        type.fields = builder.table.columns
+        type.fields = try await compositeFields(fields, schema, last, parsed)
         return try await create(type, control)
+    }
+
+    func compositeFields(_ fields: [ColumnSyntax], _ schema: String, _ name: String, _ parsed: ParsedQuery) async throws(LeibrixError) -> [TableColumn] {
+        var builder = try await builder(of: TableDefinition(id: TableID(0), schema: schema, name: name, columns: [], owner: user.name), fields, parsed)
+        for field in fields { try builder.add(field) }
+        return builder.table.columns
     }
 
     func checkLabel(_ label: String, _ position: Int) throws(LeibrixError) {

@@ -9,6 +9,7 @@ internal import TableEngine
 
 extension SQLSession {
     func createView(_ create: CreateView, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        if create.isRecursive { return try await createRecursiveView(create, parsed, control) }
         let (schema, name) = try newName(create.name, isTemporary: create.isTemporary)
         let old = try replaced(create, schema, name)
         let made = try await viewDefinition(create, schema, name, old, parsed)
@@ -25,6 +26,14 @@ extension SQLSession {
             return outcome == .done ? try tables.put(made) : outcome
         }
         return Defined()
+    }
+
+    private func createRecursiveView(_ create: CreateView, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        let (name, columns) = (sqlIdentifier(create.name.last.name), create.columns.map { sqlIdentifier($0.name) }.joined(separator: ", "))
+        let query = try server.parsed.parse("WITH RECURSIVE \(name) (\(columns)) AS (\(parsed.text.string(create.query))\n) SELECT \(columns) FROM \(name)")
+        var plain = create
+        (plain.isRecursive, plain.query) = (false, 0..<query.text.bytes.count)
+        return try await createView(plain, query, control)
     }
 
     /// The view of that name, if OR REPLACE may replace it.
@@ -56,7 +65,7 @@ extension SQLSession {
         var view = ViewDefinition(
             id: old?.id ?? id, schema: schema, name: name, sql: sql, columns: columns, reads: reads, owner: old?.owner ?? user.name,
             privileges: old?.privileges ?? [], comment: old?.comment)
-        view.definition = parsed.text.string(create.query)
+        view.definition = try qualified(parsed.text.string(create.query))
         view.isMaterialized = create.isMaterialized
         view.triggers = old?.triggers ?? []
         view.checkOption = create.checkOption
@@ -75,6 +84,13 @@ extension SQLSession {
             try requireSameColumns(old, view, create)
         }
         return view
+    }
+
+    /// With the schemas of relations that only this session's search_path finds: a dump of the view is read without it.
+    private func qualified(_ query: String) throws(LeibrixError) -> String {
+        try SQLText(query).qualifying { name in
+            searchSchemas.first { tableCatalog.lookup(schema: $0, name: name) != nil }.flatMap { $0 == "public" || $0 == temporarySchema ? nil : $0 }
+        }
     }
 
     /// Whether a view is among these relations, or behind one of them.
@@ -161,17 +177,19 @@ extension SQLSession {
             throw LeibrixError(
                 .notSupported, "this query cannot be made a view", hint: "Leave PIVOT, BETWEEN SYMMETRIC and DESCRIBE out.", position: create.name.position)
         }
+        // The engine looks there last, also under the empty search_path that a dump is restored with.
+        let path = searchSchemas + ["public"]
         var reads: Set<TableID> = []
         let known = Set(server.datasets?.datasetNames ?? [])
         let whole = try ViewText.qualified(text, references) { (reference) throws(LeibrixError) in
-            for schema in searchSchemas {
+            for schema in path {
                 if tableCatalog.lookup(schema: schema, engineName: reference.name) != nil { return schema }
                 if schema == "public", known.contains(reference.name.lowercased()) { return schema }
             }
             return nil
         }
         for reference in references {
-            let schemas = reference.schema.map { [$0 == "main" ? "public" : $0] } ?? searchSchemas
+            let schemas = reference.schema.map { [$0 == "main" ? "public" : $0] } ?? path
             let catalog = tableCatalog
             if let relation = schemas.lazy.compactMap({ catalog.lookup(schema: $0, engineName: reference.name) }).first { reads.insert(relation.id) }
         }

@@ -1,5 +1,5 @@
 // DO and CALL, and the statements that a block runs as if the client had sent them.
-internal import Base
+public import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
@@ -45,14 +45,13 @@ extension SQLSession {
             ending(record)(SQLExecution.End(rows: 0, bytes: 0, error: nil, isPartial: false))
             return SQLExecution(tag: .fixed("DO"), notices: takeFunctionNotices())
         } catch {
-            _ = takeFunctionNotices()
             ending(record)(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: false))
             throw error
         }
     }
 
     /// What functions have raised since this was last asked.
-    func takeFunctionNotices() -> [LeibrixError] {
+    public func takeFunctionNotices() -> [LeibrixError] {
         calls.withLock { calls in
             defer { calls.notices = [] }
             return calls.notices

@@ -2,6 +2,7 @@
 internal import Base
 internal import Catalog
 public import Columnar
+internal import PostgresCatalog
 internal import SQLSyntax
 
 extension SQLSession {
@@ -36,8 +37,9 @@ extension SQLSession {
         return (text.tokens.contains { $0.kind == .leftParen } ? written : name.name + dimensions, [])
     }
 
-    public func compositeOID(_ fields: [DataType.Field]) -> UInt32? {
-        tableCatalog.types.first { $0.fields.map { DataType.Field($0.name, $0.type) } == fields }?.id.rawValue
+    public func compositeOID(_ type: DataType) -> UInt32? {
+        let composites = tableCatalog.types.filter { !$0.fields.isEmpty }
+        return composites.first { $0.storedType == type }?.id.rawValue ?? composites.first { .list($0.storedType) == type }?.arrayOID
     }
 
     private func fields(of names: some Collection<String>) throws(LeibrixError) -> [DataType.Field]? {

@@ -133,6 +133,13 @@ extension SQLSession {
         return try await cursor.fetch(direction)
     }
 
+    public func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)? {
+        guard !portalNotes.isEmpty, transactionStatus != .failed, case .local(let parsed)? = statement.sessionPlan,
+            case .cursor(.move(let name, .forward(let rows))) = parsed.statement, rows ?? 1 > 0
+        else { return nil }
+        return (name.name, rows)
+    }
+
     public func cursorColumns(_ name: String) -> [ResultColumn]? { cursors[name]?.columns }
 
     func closeCursors(_ names: Set<String>) async {

@@ -1,6 +1,7 @@
 public import Base
 internal import Catalog
 public import Columnar
+internal import PostgresCatalog
 internal import SQLSyntax
 internal import Platform
 internal import TableEngine
@@ -201,8 +202,19 @@ extension SQLSession {
         let key = OutputCache.Key(
             shape: parsed.fingerprint.text, searchPath: schemas.joined(separator: ","), version: server.relationVersion)
         return OutputQuestion(
-            text: range.map { parsed.text.string($0) } ?? parsed.sql, searchPath: schemas + ["pg_catalog"], lookup: server.relationNumbers,
-            cache: server.outputs, key: range == nil ? key : nil)
+            text: range.map { parsed.text.string($0) } ?? parsed.sql, searchPath: schemas + ["pg_catalog"], lookup: relationNumbers,
+            cache: server.outputs, key: range == nil && definitions == 0 ? key : nil)
+    }
+
+    /// A transaction that has changed definitions has its own tables.
+    var relationNumbers: RelationLookup {
+        guard definitions != 0 else { return server.relationNumbers }
+        return { [catalog = tableCatalog, committed = server.relationNumbers] schema, name in
+            guard case .table(let id)? = catalog.lookup(schema: schema, engineName: name), let table = catalog.table(id) else { return committed(schema, name) }
+            let declared = table.columns.map { $0.userType.flatMap { catalog.type($0) }?.domain?.postgres ?? $0.declared }
+            return RelationNumbers(
+                oid: id.rawValue, columns: table.columns.map(\.name), declared: declared.map { $0.map { DeclaredType(oid: $0.oid, modifier: $0.modifier) } })
+        }
     }
 
     private func executePlan(

@@ -84,8 +84,7 @@ struct TableBuilder {
         if let identity = syntax.identity {
             column.identity = ColumnIdentity(identity == .always ? .always : .byDefault, sequence: sequence.id)
         } else {
-            let name = sqlIdentifierIfNeeded(sequence.schema == "public" ? "" : sequence.schema, sequence.name)
-            column.defaultSQL = "nextval('\(name)'::regclass)"
+            column.defaultSQL = sequence.nextValueSQL
         }
     }
 
@@ -271,4 +270,9 @@ extension DataType {
         if self == .numeric || other == .numeric { return self == other }
         return base == other.base || isInteger(base) && isInteger(other.base)
     }
+}
+
+extension SequenceDefinition {
+    /// The default of a serial column.
+    var nextValueSQL: String { "nextval('\(sqlIdentifierIfNeeded(schema == "public" ? "" : schema, name))'::regclass)" }
 }

@@ -32,7 +32,7 @@ extension SQLSession {
     private func columns(of returned: [(label: String, place: Int)], _ table: TableDefinition) -> [ResultColumn]? {
         guard !returned.isEmpty else { return [] }
         guard returned.allSatisfy({ PointLayout.holds(table.columns[$0.place].type) }) else { return nil }
-        let origin = server.relationNumbers(table.schema, table.name)
+        let origin = relationNumbers(table.schema, table.name)
         return returned.map { label, place in ResultColumn(label, table.columns[place].type).from(place, of: origin) }
     }
 
