@@ -7,6 +7,8 @@ public enum ReactorLimits {
     /// The same for long jobs: how long a turn may take, looked at after every so many.
     static let turnNanosMax: UInt64 = 2_000_000
     static let jobsPerLook = 4
+    /// What one connection sends before the others of its loop have a turn.
+    static let bytesPerTurnMax = 256 << 10
     /// Bytes asked of the kernel by one read.
     public static let readBytes = 16 * 1024
     /// Reads in a row that a connection may try without asking its loop first.

@@ -23,6 +23,32 @@ import Testing
         group.shutdown()
     }
 
+    @Test func aWriterThatNeverWaitsGivesWay() async throws {
+        let group = try EventLoopGroup(loops: 1)
+        let total = 2 * ReactorLimits.bytesPerTurnMax
+        let listener = try Listener(host: "127.0.0.1", port: 0, group: group) { socket in
+            Task(executorPreference: socket.loop) {
+                let buffer = ByteBuffer()
+                let others = Lock(UInt8(0))
+                socket.loop.execute { others.withLock { $0 = 1 } }
+                for _ in 0..<total / 4_096 {
+                    buffer.append(bytes: [UInt8](repeating: others.withLock { $0 }, count: 4_096))
+                    do { try await socket.flush(buffer) } catch { break }
+                }
+                socket.close()
+            }
+        }
+        let port = listener.localPort
+        let bytes = try await clients.run { () throws(LeibrixError) in
+            let client = try BlockingClient(port: port)
+            defer { client.close() }
+            return client.read(total)
+        }
+        #expect(bytes.first == 0 && bytes.last == 1)
+        listener.close()
+        group.shutdown()
+    }
+
     @Test func aStalledReaderHoldsUpTheWriterOnly() async throws {
         let group = try EventLoopGroup(loops: 1)
         let total = 8 << 20

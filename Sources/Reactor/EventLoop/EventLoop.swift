@@ -63,6 +63,8 @@ public final class EventLoop: TaskExecutor, @unchecked Sendable {
     // The rest belongs to the loop's thread.
     private var running: [Work] = []
     private var next = 0
+    /// A job has given way: events are looked at before the next one runs.
+    private var isTurnOver = false
     private var registrations: [Registration?] = []
     private var generation: UInt32 = 0
     private var timers = TimerHeap()
@@ -92,6 +94,12 @@ public final class EventLoop: TaskExecutor, @unchecked Sendable {
 
     /// Runs `body` on the loop, in the order of calls.
     public func execute(_ body: @escaping @Sendable () -> Void) { push(.call(body)) }
+
+    /// For a task on the loop that could go on for long without waiting: the others have their turn first.
+    func giveWay() async {
+        if isCurrent { isTurnOver = true }
+        await Task.yield()
+    }
 
     public var isCurrent: Bool { threadID.load(ordering: .relaxed) == UInt(pthread_self()) }
 
@@ -254,6 +262,10 @@ public final class EventLoop: TaskExecutor, @unchecked Sendable {
                 switch work {
                 case .job(let job): unsafe job.runSynchronously(on: asUnownedTaskExecutor())
                 case .call(let body): body()
+                }
+                if isTurnOver {
+                    isTurnOver = false
+                    return false
                 }
                 // A job that encodes many rows takes as long as hundreds of small ones.
                 if share % ReactorLimits.jobsPerLook == 0, nowNanos > end { return false }

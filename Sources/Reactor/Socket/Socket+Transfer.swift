@@ -94,7 +94,9 @@ extension Socket {
         while !buffer.isEmpty {
             guard isOpen else { throw .connectionLost("the connection is closed") }
             switch send(buffer) {
-            case .moved(let count): buffer.consume(count)
+            case .moved(let count):
+                buffer.consume(count)
+                sentBytes += count
             case .wantsWrite:
                 tellWhetherWhole(false)
                 writable = false
@@ -107,6 +109,10 @@ extension Socket {
             }
         }
         tellWhetherWhole(true)
+        // A client that reads a large result as fast as it is written would have the loop to itself.
+        guard sentBytes >= ReactorLimits.bytesPerTurnMax else { return }
+        sentBytes = 0
+        await loop.giveWay()
     }
 
     /// Sends what the kernel takes now, without waiting. True when the buffer is empty afterwards.

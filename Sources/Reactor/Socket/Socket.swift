@@ -27,6 +27,8 @@ public final class Socket: EventHandler, @unchecked Sendable {
     var readable = false
     var eagerReads = EagerReads()
     var writable = true
+    /// Since `flush` last gave way.
+    var sentBytes = 0
     /// Until `connect` has its answer.
     var isConnecting = true
     private var peerClosed = false
