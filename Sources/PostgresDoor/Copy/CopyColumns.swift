@@ -119,7 +119,7 @@ private final class CopyColumn {
         setValid(row)
         switch form {
         case .integer(let limit):
-            guard let number = unsafe PlainInteger.value(field, limit: limit) else { return false }
+            guard let number = unsafe PlainInteger.value(Span(_unsafeBytes: field), limit: limit) else { return false }
             let cell = unsafe memory.values + row &* width
             switch width {
             case 2: unsafe cell.storeBytes(of: Int16(truncatingIfNeeded: number), as: Int16.self)

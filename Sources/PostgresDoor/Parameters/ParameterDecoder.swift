@@ -33,7 +33,7 @@ struct ParameterDecoder {
     func value(_ bytes: [UInt8], _ format: WireFormat, _ type: DataType) throws(LeibrixError) -> Value {
         switch format {
         case .text:
-            if let limit = PlainInteger.limit(type), let number = PlainInteger.value(bytes, limit: limit) { return .integer(number) }
+            if let limit = PlainInteger.limit(type), let number = PlainInteger.value(bytes.span, limit: limit) { return .integer(number) }
             guard let text = String(validating: bytes, as: UTF8.self), !text.utf8.contains(0) else {
                 throw LeibrixError(.invalidValue, "invalid byte sequence for encoding \"UTF8\"", sqlState: "22021")
             }

@@ -13,14 +13,13 @@ package enum PlainInteger {
         }
     }
 
-    @inlinable @inline(__always)
-    package static func value(_ text: some RandomAccessCollection<UInt8>, limit: Int64) -> Int64? {
-        guard let first = text.first, text.count <= 18 else { return nil }
-        let isNegative = first == 0x2D
+    package static func value(_ text: Span<UInt8>, limit: Int64) -> Int64? {
+        guard !text.isEmpty, text.count <= 18 else { return nil }
+        let isNegative = text[0] == 0x2D
         guard !isNegative || text.count > 1 else { return nil }
         var number: Int64 = 0
-        for byte in isNegative ? text.dropFirst() : text[...] {
-            let digit = byte &- 0x30
+        for place in (isNegative ? 1 : 0)..<text.count {
+            let digit = text[place] &- 0x30
             guard digit <= 9 else { return nil }
             number = number &* 10 &+ Int64(digit)
         }
