@@ -111,7 +111,7 @@ extension Configuration {
     /// Variables with our prefix that are no settings of the server: the file's own, the build's, the tests' and the shell's.
     static let otherVariables: Set<String> = [
         "LEIBRIX_CONFIG", "LEIBRIX_ONLY", "LEIBRIX_HISTORY", "LEIBRIX_EXECUTABLE", "LEIBRIX_QUERIES", "LEIBRIX_SEED", "LEIBRIX_SLT",
-        "LEIBRIX_SLT_UPDATE", "LEIBRIX_FAULT", "LEIBRIX_SOAK", "LEIBRIX_DEPS",
+        "LEIBRIX_SLT_UPDATE", "LEIBRIX_FAULT", "LEIBRIX_SOAK", "LEIBRIX_SOAK_SECONDS", "LEIBRIX_SURVEY", "LEIBRIX_UPDATE", "LEIBRIX_DEPS",
     ]
 }
 

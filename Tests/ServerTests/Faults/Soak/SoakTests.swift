@@ -7,7 +7,7 @@ import Testing
 @Suite struct SoakTests {
     static let environment = ProcessInfo.processInfo.environment
     static let seconds = environment["LEIBRIX_SOAK_SECONDS"].flatMap(Double.init) ?? (environment["LEIBRIX_SOAK"] == nil ? 10 : 3_600)
-    static let seed = environment["LEIBRIX_SOAK_SEED"].flatMap(UInt64.init) ?? UInt64(Date().timeIntervalSince1970)
+    static let seed = environment["LEIBRIX_SEED"].flatMap(UInt64.init) ?? UInt64(Date().timeIntervalSince1970)
 
     @Test func somebodyIsAlwaysAnswered() throws {
         print("soak seed \(Self.seed), \(Int(Self.seconds)) s")
