@@ -105,33 +105,34 @@ struct Product {
 	}
 };
 
-// All results are made first, in a loop without branches, and looked at together: infinity out of finite numbers is an overflow.
+// All results are made first, in a loop without branches, and looked at together: infinity out of finite numbers is an overflow,
+// and a product of 0 out of others an underflow.
 template <class T, class OP>
 void RunFloat(DataChunk &input, ExpressionState &, Vector &result) {
 	auto count = input.size();
 	BinaryExecutor::ExecuteStandard<T, T, T, OP>(input.data[0], input.data[1], result, count);
 	bool is_constant = result.GetVectorType() == VectorType::CONSTANT_VECTOR;
 	auto values = FlatVector::GetData<T>(result);
-	bool is_finite = true;
+	constexpr bool IS_PRODUCT = std::is_same_v<OP, Product>;
+	bool is_plain = true;
 	for (idx_t i = 0; i < (is_constant ? 1 : count); i++) {
-		is_finite &= std::abs(values[i]) <= std::numeric_limits<T>::max();
+		is_plain &= (std::abs(values[i]) <= std::numeric_limits<T>::max()) & (!IS_PRODUCT || values[i] != 0);
 	}
-	if (is_finite) {
+	if (is_plain) {
 		return;
 	}
 	UnifiedVectorFormat formats[2];
 	input.data[0].ToUnifiedFormat(count, formats[0]);
 	input.data[1].ToUnifiedFormat(count, formats[1]);
 	for (idx_t i = 0; i < (is_constant ? 1 : count); i++) {
-		bool is_known = true;
-		bool was_finite = true;
-		for (auto &format : formats) {
-			auto place = format.sel->get_index(i);
-			is_known = is_known && format.validity.RowIsValid(place);
-			was_finite = was_finite && is_known && std::isfinite(UnifiedVectorFormat::GetData<T>(format)[place]);
+		bool has_failed = std::isinf(values[i]) || (IS_PRODUCT && values[i] == 0);
+		for (idx_t side = 0; side < 2 && has_failed; side++) {
+			auto place = formats[side].sel->get_index(i);
+			auto operand = formats[side].validity.RowIsValid(place) ? UnifiedVectorFormat::GetData<T>(formats[side])[place] : T(0);
+			has_failed = std::isfinite(operand) && operand != 0;
 		}
-		if (is_known && was_finite && std::isinf(values[i])) {
-			Fail(failures::OUT_OF_RANGE, "22003", "value out of range: overflow");
+		if (has_failed) {
+			Fail(failures::OUT_OF_RANGE, "22003", values[i] == 0 ? "value out of range: underflow" : "value out of range: overflow");
 		}
 	}
 }

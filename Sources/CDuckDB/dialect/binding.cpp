@@ -60,6 +60,12 @@ ScalarFunction Marker(const char *name) {
 	return marker;
 }
 
+// Such a cast has no place in the text of its own.
+Bound &Uncast(Bound &value) {
+	auto cast = value->GetExpressionClass() == ExpressionClass::BOUND_CAST ? &value->Cast<BoundCastExpression>() : nullptr;
+	return cast && cast->GetQueryLocation() == cast->child->GetQueryLocation() ? cast->child : value;
+}
+
 bool IsCallOf(const Expression &expression, const char *name) {
 	return expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION && expression.Cast<BoundFunctionExpression>().function.name == name;
 }

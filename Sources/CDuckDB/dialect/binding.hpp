@@ -30,6 +30,8 @@ void Become(FUNCTION &function, FUNCTION other) {
 	other.name = function.name;
 	function = std::move(other);
 }
+// What the engine has cast to the type of the values beside it; the value itself where it has not, or where the text has the cast.
+Bound &Uncast(Bound &value);
 bool IsCallOf(const duckdb::Expression &expression, const char *name);
 
 template <class... T>

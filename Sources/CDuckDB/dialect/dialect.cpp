@@ -97,7 +97,10 @@ public:
 		: is_postgres(is_postgres), order(order), context(context), keeps_sets(keeps_sets), source(source) {}
 
 	void Visit(QueryNode &node) {
-		NameColumns(node);
+		if (is_postgres) {
+			NameColumns(node);
+		}
+		ShapeQuery(node);
 		ParsedExpressionIterator::EnumerateQueryNodeChildren(
 		    node, [&](unique_ptr<ParsedExpression> &child) { Visit(child); }, [&](TableRef &ref) { Visit(ref); });
 	}
@@ -268,7 +271,7 @@ private:
 	void Visit(TableRef &ref) {
 		if (ref.type == TableReferenceType::SUBQUERY) {
 			is_visited = true;
-			NameColumns(*ref.Cast<SubqueryRef>().subquery->node);
+			ShapeQuery(*ref.Cast<SubqueryRef>().subquery->node);
 			is_visited = false;
 		} else if (ref.type == TableReferenceType::SHOW_REF && ref.Cast<ShowRef>().query) {
 			Visit(*ref.Cast<ShowRef>().query);
@@ -280,7 +283,9 @@ private:
 	void Direct(string &name, string &catalog, string &schema) {
 		// The rewriter does not see the arrow in j->-1.
 		name = name == "->" || name == "->>" ? "`" + name : name;
-		if (!is_postgres && name == "`->") {
+		if (name == "every") {
+			name = "bool_and";
+		} else if (!is_postgres && name == "`->") {
 			name = "json_extract";
 		} else if (!is_postgres && name == "`->>") {
 			name = "json_extract_string";
@@ -297,8 +302,7 @@ private:
 		}
 	}
 
-	// The first part of a set operation names the columns.
-	void NameColumns(QueryNode &node, bool names = true) {
+	void ShapeQuery(QueryNode &node) {
 		if (!is_postgres) {
 			return;
 		}
@@ -311,17 +315,16 @@ private:
 			}
 		}
 		for (auto &entry : node.cte_map.map) {
-			NameColumns(*entry.second->query->node);
+			ShapeQuery(*entry.second->query->node);
 		}
 		if (node.type == QueryNodeType::SET_OPERATION_NODE) {
 			for (auto &child : node.Cast<SetOperationNode>().children) {
-				NameColumns(*child, names);
-				names = false;
+				ShapeQuery(*child);
 			}
 		} else if (node.type == QueryNodeType::RECURSIVE_CTE_NODE) {
-			NameColumns(*node.Cast<RecursiveCTENode>().left, names);
+			ShapeQuery(*node.Cast<RecursiveCTENode>().left);
 			ShapeAnchor(*node.Cast<RecursiveCTENode>().left);
-			NameColumns(*node.Cast<RecursiveCTENode>().right, false);
+			ShapeQuery(*node.Cast<RecursiveCTENode>().right);
 		} else if (node.type == QueryNodeType::SELECT_NODE) {
 			vector<string> hidden;
 			ShapeFrom(node.Cast<SelectNode>().from_table, hidden);
@@ -331,9 +334,7 @@ private:
 			}
 			ShapeStar(node.Cast<SelectNode>());
 			ShapeWholeRows(node.Cast<SelectNode>());
-			if (names) {
-				NameItems(node.Cast<SelectNode>());
-			}
+			ShapeOwnScales(node.Cast<SelectNode>());
 			if (!keeps_sets) {
 				ShapeGroups(node.Cast<SelectNode>());
 				ShapeNumbering(node.Cast<SelectNode>());
@@ -407,64 +408,6 @@ private:
 		return repeats_text || (knows(CatalogType::SCALAR_FUNCTION_ENTRY) && !knows(CatalogType::TABLE_FUNCTION_ENTRY));
 	}
 
-	static void NameItems(SelectNode &node) {
-		for (auto &item : node.select_list) {
-			if (item->HasAlias()) {
-				continue;
-			}
-			auto name = NameOf(*item);
-			if (!name.empty()) {
-				item->SetAlias(name);
-			}
-		}
-	}
-
-	// PostgreSQL's name of a column without one; empty where DuckDB's is the same.
-	static string NameOf(ParsedExpression &item) {
-		switch (item.GetExpressionClass()) {
-		case ExpressionClass::FUNCTION: {
-			auto &call = item.Cast<FunctionExpression>();
-			if (call.schema == DEFAULT_SCHEMA && call.function_name == "date_part") {
-				return "extract";
-			}
-			if (call.function_name == "count_star") {
-				return "count";
-			}
-			return call.is_operator ? UNNAMED : call.function_name == "unnest" ? string() : call.function_name;
-		}
-		case ExpressionClass::WINDOW:
-			return item.Cast<WindowExpression>().function_name;
-		case ExpressionClass::CASE:
-			return "case";
-		case ExpressionClass::CAST: {
-			auto &child = *item.Cast<CastExpression>().child;
-			if (child.GetExpressionClass() != ExpressionClass::COLUMN_REF) {
-				return NameOf(child);
-			}
-			// current_date and its kin are parsed as columns: an alias of that name would be taken for what they mean.
-			auto &column = child.Cast<ColumnRefExpression>();
-			return !column.IsQualified() && IsMoment(column.GetColumnName()) ? string() : column.GetColumnName();
-		}
-		case ExpressionClass::OPERATOR:
-			return item.GetExpressionType() == ExpressionType::OPERATOR_COALESCE ? "coalesce" : string();
-		case ExpressionClass::BETWEEN:
-		case ExpressionClass::COMPARISON:
-		case ExpressionClass::CONJUNCTION:
-		case ExpressionClass::CONSTANT:
-			return UNNAMED;
-		default:
-			return string();
-		}
-	}
-
-	static bool IsMoment(const string &name) {
-		static const case_insensitive_set_t moments = {"current_date",   "current_time",   "current_timestamp",
-		                                               "localtime",      "localtimestamp", "current_user",
-		                                               "current_schema", "current_role",   "session_user"};
-		return moments.count(name) > 0;
-	}
-
-	static constexpr const char *UNNAMED = "?column?";
 	const bool is_postgres;
 	const lbx_day_order order;
 	// nullptr where nothing can be looked up.

@@ -69,6 +69,7 @@ void AddRounding(Functions &functions);
 void AddBytes(Functions &functions);
 void AddOpenOperators(Functions &functions);
 void AddOpenFunctions(Functions &functions);
+void AddOwnScales(Functions &functions);
 void AddOpenCalls(Functions &functions);
 void AddOpenAggregates(Functions &functions);
 void AddJsonPath(Functions &functions);

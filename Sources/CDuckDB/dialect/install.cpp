@@ -44,6 +44,7 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddOpenOperators(functions);
 			AddOpenFunctions(functions);
 			AddOpenCalls(functions);
+			AddOwnScales(functions);
 			AddOpenAggregates(functions);
 			AddVariance(functions);
 			AddNetworks(context, functions);

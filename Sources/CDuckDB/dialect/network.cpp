@@ -192,7 +192,9 @@ bool PushNetwork(ClientContext &context, Bound &source, const LogicalType &type)
 		return false;
 	}
 	auto alias = source->GetAlias();
-	source = OwnCall(context, "lbx_network_key", Arguments(std::move(source)));
+	// Beside a cidr the engine makes one of an inet, which would lose the bits of its host.
+	auto &address = Uncast(source)->return_type == Aliased(LogicalTypeId::VARCHAR, "inet") ? Uncast(source) : source;
+	source = OwnCall(context, "lbx_network_key", Arguments(std::move(address)));
 	source->SetAlias(alias);
 	return true;
 }

@@ -117,7 +117,6 @@ struct SumOfNumbers : public OfNumbers {
 	}
 };
 
-// N * sum(x^2) - sum(x)^2 over N * N, or over N * (N - 1) for a sample.
 template <bool IS_SAMPLE, bool IS_ROOT>
 struct SpreadOfNumbers : public OfNumbers {
 	template <class INPUT, class STATE, class OP>
@@ -137,18 +136,7 @@ struct SpreadOfNumbers : public OfNumbers {
 			return data.ReturnNull();
 		}
 		auto &group = *state.group;
-		if (!group.IsFinite()) {
-			target = Keep(data.result, OpenNumeric::NaN());
-			return;
-		}
-		auto whole = OpenNumeric::Whole(count);
-		auto spread = whole * group.squares - group.sum * group.sum;
-		if (spread.Sign() <= 0) {
-			target = Keep(data.result, OpenNumeric());
-			return;
-		}
-		auto variance = spread / (whole * OpenNumeric::Whole(IS_SAMPLE ? count - 1 : count));
-		target = Keep(data.result, IS_ROOT ? SquareRootAt(variance, variance.scale) : variance);
+		target = Keep(data.result, group.IsFinite() ? SpreadOf(count, group.sum, group.squares, IS_SAMPLE, IS_ROOT) : OpenNumeric::NaN());
 	}
 };
 

@@ -93,7 +93,7 @@ void RunTwo(DataChunk &input, ExpressionState &state, Vector &result) {
 		if (a.Read(View(left)) && b.Read(View(right)) && OP::Small(a, b)) {
 			return Keep(result, a);
 		}
-		StopIfCancelled(&state, 0);
+		StopIfCancelled(&state);
 		return Keep(result, OP::Large(Stored(left), Stored(right)));
 	});
 }
@@ -103,7 +103,7 @@ ScalarFunction OfOne(const char *name, F body) {
 	auto open = OpenType();
 	return ScalarFunction(name, {open}, open, [body](DataChunk &input, ExpressionState &state, Vector &result) {
 		UnaryExecutor::Execute<string_t, string_t>(input.data[0], result, input.size(), [&](string_t value) {
-			StopIfCancelled(&state, 0);
+			StopIfCancelled(&state);
 			return Keep(result, body(Stored(value)));
 		});
 	});

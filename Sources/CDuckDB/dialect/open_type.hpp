@@ -49,6 +49,9 @@ duckdb::unique_ptr<duckdb::FunctionData> BindOpenOperator(ClientContext &, Scala
 // The number as numeric(precision, scale) holds it. Throws 22003.
 OpenNumeric Fitted(const OpenNumeric &value, int precision, int scale);
 
+// The variance of so many numbers, or its root, by their sum and that of their squares. The count is above 0, and above 1 for a sample.
+OpenNumeric SpreadOf(int64_t count, const OpenNumeric &sum, const OpenNumeric &squares, bool is_sample, bool is_root);
+
 // Bytes that sort as the numbers do.
 void WriteOpenKey(std::string_view text, string &key);
 // -1, 0 or 1

@@ -7,6 +7,7 @@
 #include "ranges.hpp"
 
 #include "duckdb/planner/collation_binding.hpp"
+#include "duckdb/planner/expression_binder.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 
 namespace lbx {
@@ -146,6 +147,12 @@ void AddOrders(ClientContext &context, Functions &functions) {
 		return value;
 	});
 	functions.Add(distinct);
+	// Bytes that are equal, and sort, as the values do: what streams group and order by.
+	functions.Add(Planned("lbx_order_key", 1, [](FunctionBindExpressionInput &input) {
+		auto value = std::move(input.children[0]);
+		ExpressionBinder::PushCollation(input.context, value, LogicalType(value->return_type));
+		return EngineCall(input.context, "create_sort_key", Arguments(std::move(value), BoundText("ASC NULLS LAST")));
+	}));
 	CollationBinding::Get(context).RegisterCollation(CollationCallback(PushJsonb));
 	CollationBinding::Get(context).RegisterCollation(CollationCallback(TrimBesideChar));
 	CollationBinding::Get(context).RegisterCollation(

@@ -74,8 +74,8 @@ void Store(Vector &result, idx_t row, const std::optional<T> &value) {
 }
 
 // A row may take long, as a regular expression does: the engine itself looks only between chunks whether the statement was cancelled.
-inline void StopIfCancelled(ExpressionState *state, idx_t row) {
-	if (state && row % 16 == 0 && state->HasContext() && state->GetContext().IsInterrupted()) {
+inline void StopIfCancelled(ExpressionState *state) {
+	if (state && state->HasContext() && state->GetContext().IsInterrupted()) {
 		throw duckdb::InterruptException();
 	}
 }
@@ -87,7 +87,7 @@ void RunRows(DataChunk &input, Vector &result, const F &body, bool takes_null, E
 	Row row(input);
 	idx_t count = is_constant ? 1 : input.size();
 	for (row.row = 0; row.row < count; row.row++) {
-		StopIfCancelled(state, row.row);
+		StopIfCancelled(state);
 		if (!takes_null && row.HasNull()) {
 			duckdb::FlatVector::SetNull(result, row.row, true);
 		} else {

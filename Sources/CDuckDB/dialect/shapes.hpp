@@ -23,6 +23,8 @@ const duckdb::TypeExpression *NamedType(const LogicalType &type);
 // The text of a constant, or null.
 const string *ConstantText(const duckdb::ParsedExpression &expression);
 
+// Gives columns without a name PostgreSQL's, in a query and in those of its WITH and FROM.
+void NameColumns(duckdb::QueryNode &node);
 // Constants of dates, intervals, booleans and arrays as PostgreSQL reads them; lengths of varchar(n); numeric without a precision.
 void ShapeCast(Tree &expression, lbx_day_order order);
 // x = ANY (array): elements of a constant take the type of x, and an unknown array gives an unknown answer.
@@ -58,6 +60,8 @@ void ShapeNumber(Tree &expression);
 void ShapeExactNumber(Tree &expression, std::string_view source);
 // Constants below each other, in VALUES and UNION, keep their scales: the engine would give all the largest.
 void ShapeScales(duckdb::QueryNode &node);
+// Items in which numbers of different scales may meet.
+void ShapeOwnScales(duckdb::SelectNode &node);
 // A parameter beside a number in arithmetic has that number's type.
 void ShapeOperands(duckdb::FunctionExpression &call);
 // Aggregates and windows that would compare the bytes of a numeric without a precision, once their children were visited.

@@ -1,10 +1,11 @@
-// A query's tree as its dialect has it, written as DuckDB's json_serialize_sql writes the tree of a text: for who evaluates queries without DuckDB
-// and must mean the same by them.
+// A query's tree, written as DuckDB's json_serialize_sql writes it. That function takes a query of its own, ten times the time, and knows no dialect: whoever
+// evaluates queries without DuckDB must mean the same by them.
 #include "dialect.hpp"
 
 #include "duckdb/common/serializer/serializer.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/connection.hpp"
+#include "duckdb/parser/parser.hpp"
 #include "duckdb/parser/statement/select_statement.hpp"
 
 #include <cmath>
@@ -17,13 +18,13 @@ namespace {
 
 class TreeWriter final : public Serializer {
 public:
-	TreeWriter() {
+	explicit TreeWriter(bool is_sparse) : is_sparse(is_sparse) {
 		options.serialize_enum_as_string = true;
 		options.serialize_default_values = true;
 	}
 
-	static string Of(const SelectStatement &statement) {
-		TreeWriter writer;
+	static string Of(const SelectStatement &statement, bool is_sparse) {
+		TreeWriter writer(is_sparse);
 		writer.OnObjectBegin();
 		statement.Serialize(writer);
 		writer.OnObjectEnd();
@@ -32,13 +33,21 @@ public:
 
 protected:
 	void OnPropertyBegin(const field_id_t, const char *tag) override {
+		Member member{text.size(), 0, is_first};
 		Separate();
 		Quote(tag, strlen(tag));
 		text += ':';
+		member.value = text.size();
+		members.push_back(member);
 		is_first = true;
 	}
 	void OnPropertyEnd() override {
-		is_first = false;
+		auto member = members.back();
+		members.pop_back();
+		auto value = std::string_view(text).substr(member.value);
+		bool is_dropped = is_sparse && (value == "null" || value == "\"\"" || value == "[]" || value == "{}");
+		text.resize(is_dropped ? member.begin : text.size());
+		is_first = is_dropped && member.is_first;
 	}
 	void OnOptionalPropertyBegin(const field_id_t id, const char *tag, bool present) override {
 		if (present) {
@@ -168,6 +177,15 @@ private:
 		text += '"';
 	}
 
+	// One that is being written: where it begins in the text, and where its value does.
+	struct Member {
+		idx_t begin;
+		idx_t value;
+		bool is_first;
+	};
+
+	const bool is_sparse;
+	vector<Member> members;
 	string text;
 	// Nothing stands before what comes next in its object, list or property.
 	bool is_first = true;
@@ -177,17 +195,22 @@ private:
 
 } // namespace lbx
 
-char *lbx_query_tree(duckdb_connection connection, const char *sql) {
+char *lbx_query_tree(duckdb_connection connection, const char *sql, lbx_tree_form form) {
 	using namespace duckdb;
 	try {
 		auto &own = *reinterpret_cast<Connection *>(connection);
 		auto state = lbx::DialectState::Of(*own.context);
-		auto statements = own.ExtractStatements(sql);
+		Parser parser(own.context->GetParserOptions());
+		parser.ParseQuery(sql);
+		auto &statements = parser.statements;
 		if (statements.size() != 1 || statements[0]->type != StatementType::SELECT_STATEMENT) {
 			return nullptr;
 		}
-		own.context->RunFunctionInTransaction([&]() { lbx::Translate(*own.context, *statements[0], state->dialect, state->order, true); }, false);
-		return strdup(("{\"error\":false,\"statements\":[" + lbx::TreeWriter::Of(statements[0]->Cast<SelectStatement>()) + "]}").c_str());
+		if (form == LBX_TREE_IN_DIALECT) {
+			own.context->RunFunctionInTransaction([&]() { lbx::Translate(*own.context, *statements[0], state->dialect, state->order, true); }, false);
+		}
+		auto tree = lbx::TreeWriter::Of(statements[0]->Cast<SelectStatement>(), form == LBX_TREE_SPARSE);
+		return strdup(("{\"error\":false,\"statements\":[" + tree + "]}").c_str());
 	} catch (const std::exception &) {
 		// The caller asks the engine what is wrong.
 		return nullptr;

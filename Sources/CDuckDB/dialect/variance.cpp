@@ -1,12 +1,26 @@
 // Spread: stddev, variance and their kinds. Of whole and decimal numbers PostgreSQL computes them exactly, as numeric; of reals by the sums that its
 // own algorithm keeps (Youngs and Cramer), whose last digits clients compare. And sums of intervals, which the engine lacks.
 #include "open_type.hpp"
+#include "rows.hpp"
 
 #include <cmath>
 
 namespace lbx {
 
 using namespace duckdb;
+
+// N * sum(x^2) - sum(x)^2, divided by N * N or, for a sample, by N * (N - 1).
+static OpenNumeric Divided(const OpenNumeric &spread, int64_t count, bool is_sample, bool is_root) {
+	if (spread.Sign() <= 0) {
+		return OpenNumeric();
+	}
+	auto variance = spread / (OpenNumeric::Whole(count) * OpenNumeric::Whole(count - is_sample));
+	return is_root ? SquareRootAt(variance, variance.scale) : variance;
+}
+
+OpenNumeric SpreadOf(int64_t count, const OpenNumeric &sum, const OpenNumeric &squares, bool is_sample, bool is_root) {
+	return sum.IsFinite() ? Divided(OpenNumeric::Whole(count) * squares - sum * sum, count, is_sample, is_root) : OpenNumeric::NaN();
+}
 
 namespace {
 
@@ -101,12 +115,7 @@ struct Exact : public Spread<IS_SAMPLE, IS_ROOT> {
 				(static_cast<long double>(state.real_squares) * state.count - static_cast<long double>(state.real_sum) * state.real_sum) / std::pow(10.0L, 2 * scale);
 			spread = OpenNumeric::Of(static_cast<double>(std::max(real, 0.0L)), 15);
 		}
-		if (spread.Sign() <= 0) {
-			target = Keep(data.result, OpenNumeric());
-			return;
-		}
-		auto variance = spread / (count * OpenNumeric::Whole(divisor));
-		target = Keep(data.result, IS_ROOT ? SquareRootAt(variance, variance.scale) : variance);
+		target = Keep(data.result, Divided(spread, state.count, IS_SAMPLE, IS_ROOT));
 	}
 };
 
@@ -266,6 +275,14 @@ void AddVariance(Functions &functions) {
 	AddSpread<true, false>(functions, "variance");
 	AddSpread<true, false>(functions, "var_samp");
 	AddSpread<false, false>(functions, "var_pop");
+	// For streams, which keep the count and the sums themselves.
+	functions.Add(Each("lbx_spread", {INT8, OpenType(), OpenType(), LogicalType::BOOLEAN, LogicalType::BOOLEAN}, OpenType(), [](const Row &row) -> std::optional<string> {
+		auto count = row.Get<int64_t>(0);
+		if (count <= row.Get<bool>(3)) {
+			return std::nullopt;
+		}
+		return SpreadOf(count, Stored(row.Get<string_t>(1)), Stored(row.Get<string_t>(2)), row.Get<bool>(3), row.Get<bool>(4)).Text();
+	}));
 	AddIntervals<false>(functions);
 	AddIntervals<true>(functions);
 }

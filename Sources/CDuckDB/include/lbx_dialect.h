@@ -32,8 +32,15 @@ duckdb_value lbx_numeric_value(const char *text, idx_t length);
 void lbx_connection_set_session(duckdb_connection connection, int32_t number);
 // duckdb_prepare in the connection's dialect, with the same errors.
 duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, duckdb_prepared_statement *statement);
-// The tree of one query as the connection's dialect has it, in the form of json_serialize_sql: malloc'ed; NULL for what is none, or cannot be read.
-char *lbx_query_tree(duckdb_connection connection, const char *sql);
+typedef enum {
+	// As the connection's dialect has it.
+	LBX_TREE_IN_DIALECT,
+	LBX_TREE_AS_WRITTEN,
+	// The same without members that are null or empty.
+	LBX_TREE_SPARSE,
+} lbx_tree_form;
+// The tree of one query, in the form of json_serialize_sql: malloc'ed; NULL for what is none, or cannot be read.
+char *lbx_query_tree(duckdb_connection connection, const char *sql, lbx_tree_form form);
 
 #ifdef __cplusplus
 }

@@ -1,5 +1,6 @@
 // One translation unit for the dialect: what becomes of a parsed tree. Reading DuckDB's headers takes ten times as long as compiling one of these files.
 #include "../dialect/call_shapes.cpp"
+#include "../dialect/column_names.cpp"
 #include "../dialect/comparisons.cpp"
 #include "../dialect/constants.cpp"
 #include "../dialect/dialect.cpp"
@@ -8,6 +9,7 @@
 #include "../dialect/moment_casts.cpp"
 #include "../dialect/moments.cpp"
 #include "../dialect/number_shapes.cpp"
+#include "../dialect/own_scales.cpp"
 #include "../dialect/readings.cpp"
 #include "../dialect/row_queries.cpp"
 #include "../dialect/series.cpp"

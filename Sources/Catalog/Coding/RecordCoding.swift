@@ -10,10 +10,17 @@ package protocol ControlRecordCoding: Sendable {
 }
 
 extension ColumnDefinition: ControlRecordCoding {
-    package var json: JSON { ["name": .string(name), "type": type.coded] }
+    package var json: JSON {
+        guard let declared else { return ["name": .string(name), "type": type.coded] }
+        return ["name": .string(name), "type": type.coded, "oid": .integer(Int64(declared.oid)), "modifier": .integer(Int64(declared.modifier))]
+    }
+
     package init?(json: JSON) {
         guard let name = json["name"]?.string, let type = json["type"].flatMap({ DataType(coded: $0) }) else { return nil }
         self.init(name, type)
+        if let oid = json["oid"]?.integer, let modifier = json["modifier"]?.integer {
+            declared = Declared(oid: UInt32(clamping: oid), modifier: Int32(clamping: modifier))
+        }
     }
 }
 

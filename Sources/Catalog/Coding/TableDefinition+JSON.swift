@@ -259,7 +259,7 @@ extension ViewDefinition {
     package var coded: JSON {
         [
             "id": id.coded, "schema": .string(schema), "name": .string(name), "sql": .string(sql),
-            "definition": .string(definition), "columns": .array(columns.map { ["name": .string($0.name), "type": $0.type.coded] }),
+            "definition": .string(definition), "columns": .array(columns.map(\.json)),
             "reads": .array(reads.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "materialized": .bool(isMaterialized), "partition": partition?.coded ?? .null,
             "checkOption": .optional(checkOption), "triggers": .array(triggers.map(\.coded)),
@@ -268,7 +268,7 @@ extension ViewDefinition {
 
     package init?(coded json: JSON) {
         guard let id = json.id("id"), let schema = json["schema"]?.string, let name = json["name"]?.string, let sql = json["sql"]?.string,
-            let columns = json.list("columns", Self.column), let owner = json["owner"]?.string,
+            let columns = json.list("columns", { ColumnDefinition(json: $0) }), let owner = json["owner"]?.string,
             let reads = json.list("reads", { $0.integer.flatMap { UInt32(exactly: $0) }.map { TableID($0) } }),
             let privileges = json.list("privileges", { PrivilegeGrant(coded: $0) })
         else { return nil }
@@ -281,11 +281,6 @@ extension ViewDefinition {
         guard let triggers = json.list("triggers", { TriggerDefinition(coded: $0) }) else { return nil }
         self.triggers = triggers
         partition = json["partition"].flatMap { PartitionDefinition(coded: $0) }
-    }
-
-    private static func column(_ json: JSON) -> ColumnDefinition? {
-        guard let name = json["name"]?.string, let type = json["type"].flatMap({ DataType(coded: $0) }) else { return nil }
-        return ColumnDefinition(name, type)
     }
 }
 

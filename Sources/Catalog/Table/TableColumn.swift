@@ -55,10 +55,14 @@ public enum TypeModifier: Sendable, Hashable {
     /// numeric(p, s) that no DECIMAL holds.
     case digits(precision: Int, scale: Int)
 
+    /// varchar without a length: no text is longer.
+    package static let anyLength = TypeModifier.length(1 << 30)
+
     /// pg_type's number and the modifier of a column of a type that is declared with this one; nil where the type tells them.
     package func postgres(_ type: DataType) -> (oid: UInt32, modifier: Int32)? {
         switch (self, type.base) {
-        case (.length(let length), .varchar): (1_043, Int32(length + 4))
+        case (.length(let length), .varchar): (1_043, self == .anyLength ? -1 : Int32(length + 4))
+        case (.length(let length), .list(.varchar)): (1_015, self == .anyLength ? -1 : Int32(length + 4))
         case (.fixedLength(let length), .varchar): (1_042, Int32(length + 4))
         case (.precision(let digits), .timestamp): (1_114, Int32(digits))
         case (.precision(let digits), .timestampTZ): (1_184, Int32(digits))

@@ -1,7 +1,7 @@
 // Batches made from values: for the few answers that are not an engine's (SHOW, EXPLAIN, system state).
 
 extension Batch {
-    /// Rows of columns of text, of a fixed width, or of lists of these. Other nested types, and values that do not fit their column, are a programmer's error.
+    /// Rows of columns of texts or bytes, of a fixed width, or of lists of these. Other nested types, and values that do not fit their column, are a programmer's error.
     /// Linear in rows and their text.
     public static func rows(_ rows: [[Value]], _ columns: [DataType.Field]) -> Batch {
         let memory = RowMemory()
@@ -63,15 +63,16 @@ private final class RowMemory: @unchecked Sendable {
             unsafe place.storeBytes(of: Int32(truncatingIfNeeded: number), as: Int32.self)
         case .double(let number) where type.base == .double: unsafe place.storeBytes(of: number, as: Double.self)
         case .timestampTZ(let micros): unsafe place.storeBytes(of: micros, as: Int64.self)
-        case .string(let text): unsafe store(text, place)
+        case .string(let text) where type.base == .bit: unsafe store(Value.bitBytes(text), place)
+        case .string(let text) where type.physicalWidth == 16: unsafe store(Array(text.utf8), place)
+        case .blob(let bytes): unsafe store(bytes, place)
         default:
             guard let bits = value.physicalBits(type.base) else { preconditionFailure("a batch of values cannot hold \(value) as \(type)") }
             unsafe withUnsafeBytes(of: bits) { unsafe place.copyMemory(from: $0.baseAddress!, byteCount: type.physicalWidth) }
         }
     }
 
-    private func store(_ text: String, _ place: UnsafeMutableRawPointer) {
-        let bytes = Array(text.utf8)
+    private func store(_ bytes: [UInt8], _ place: UnsafeMutableRawPointer) {
         unsafe place.storeBytes(of: UInt32(bytes.count), as: UInt32.self)
         if bytes.count <= 12 {
             unsafe bytes.withUnsafeBytes { unsafe copy($0, to: place + 4) }

@@ -12,7 +12,7 @@ package struct OpenNumeric {
     private var isNegative = false
     /// The lowest first, and the last one is not 0: zero has none.
     private var digits: [UInt8] = []
-    private var scale = 0
+    package private(set) var scale = 0
 
     /// From the text that a column holds.
     package init(_ text: String) {

@@ -1,6 +1,7 @@
 public import Base
 internal import CDuckDB
 internal import Glibc
+internal import Synchronization
 
 /// Whose meaning operators and functions have where DuckDB and PostgreSQL differ: division, sum and avg, dates, patterns, jsonb ..
 public enum SQLDialect: String, Sendable, Hashable {
@@ -27,8 +28,12 @@ extension Connection {
     /// One CREATE MACRO statement, whose body has PostgreSQL's meaning. The macro takes the place of one of its name.
     public func makeDialectMacro(_ statement: String) throws(LeibrixError) {
         let message = unsafe lbx_dialect_macro(handle, statement)
+        database.macroChanges.add(1, ordering: .releasing)
         if unsafe message != nil { throw unsafe .taken(message) }
     }
+
+    /// Changes with the instance's macros. The engine does not plan again for that: whoever keeps plans must.
+    public var macroVersion: Int { database.macroChanges.load(ordering: .acquiring) }
 
     /// What now() is in the engine's transactions from now on, in microseconds since 1970; 0 is when each of them begins.
     public func setMoment(_ micros: Int64) { unsafe lbx_connection_set_moment(handle, micros) }
@@ -53,9 +58,19 @@ extension Connection {
         unsafe lbx_connection_set_dialect(handle, dialect, order)
     }
 
-    /// The tree of one query as the connection's dialect has it, in the form of DuckDB's json_serialize_sql; nil for a text that is none.
-    public func tree(of sql: String) -> String? {
-        guard let text = unsafe lbx_query_tree(handle, sql) else { return nil }
+    public enum TreeForm: Sendable {
+        /// As the connection's dialect has it.
+        case inDialect
+        case asWritten
+        /// As it is written, without members that are null or empty.
+        case sparse
+    }
+
+    /// The tree of one query in the form of DuckDB's json_serialize_sql; nil for a text that is none.
+    public func tree(of sql: String, _ form: TreeForm = .inDialect) -> String? {
+        guard let text = unsafe lbx_query_tree(handle, sql, form == .inDialect ? LBX_TREE_IN_DIALECT : form == .sparse ? LBX_TREE_SPARSE : LBX_TREE_AS_WRITTEN) else {
+            return nil
+        }
         defer { unsafe free(text) }
         return unsafe String(cString: text)
     }

@@ -9,7 +9,7 @@ internal import Platform
 @safe
 public final class Connection: @unchecked Sendable {
     package let handle: duckdb_connection
-    private let database: Database
+    let database: Database
     /// The engine holds a lock of the connection's while it works for it, and may call back meanwhile.
     let watch = LockWatch()
 

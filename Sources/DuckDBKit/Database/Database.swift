@@ -1,5 +1,6 @@
 public import Base
 internal import CDuckDB
+internal import Synchronization
 
 /// How a DuckDB instance is opened.
 public struct DatabaseConfiguration: Sendable {
@@ -24,6 +25,8 @@ public struct DatabaseConfiguration: Sendable {
 @safe
 public final class Database: @unchecked Sendable {
     private var handle: duckdb_database?
+    /// How often macros were made or dropped.
+    let macroChanges = Atomic<Int>(0)
 
     public init(_ configuration: DatabaseConfiguration = .init()) throws(LeibrixError) {
         var settings = [

@@ -106,7 +106,9 @@ final class CatalogDescription: Sendable {
         return streams.objects.filter { $0.kind != .sink }.map { object in
             var relation = CatalogSnapshot.Relation(
                 schema: "public", name: object.name, kind: object.kind == .view ? .materialized : .foreign,
-                columns: (streams.columns(of: object.name) ?? []).map { .init($0.name, $0.type) },
+                columns: (streams.columns(of: object.name) ?? []).map { column in
+                    .init(object.declared.first { $0.field == column } ?? ColumnDefinition(column.name, column.type))
+                },
                 comment: object.kind.rawValue.lowercased(), definition: object.query)
             relation.owner = object.owner
             relation.privileges = object.privileges

@@ -65,7 +65,7 @@ struct TableDescription {
     private func relation(_ view: ViewDefinition) -> CatalogSnapshot.Relation {
         if let partition = view.partition, let table = catalog.table(partition.table) { return relation(view, partition, of: table) }
         var relation = CatalogSnapshot.Relation(
-            schema: view.schema, name: view.name, kind: view.isMaterialized ? .materialized : .view, columns: view.columns.map { .init($0.name, $0.type) },
+            schema: view.schema, name: view.name, kind: view.isMaterialized ? .materialized : .view, columns: view.columns.map { .init($0) },
             comment: view.comment,
             definition: " \(view.definition);")
         relation.oid = view.id.rawValue

@@ -251,6 +251,11 @@ public struct CatalogSnapshot: Sendable {
             self.isNotNull = isNotNull
             self.comment = comment
         }
+
+        package init(_ column: ColumnDefinition) {
+            self.init(column.name, column.type)
+            declared = column.declared.map { ($0.oid, $0.modifier) }
+        }
     }
 
     public struct Role: Sendable, Hashable {

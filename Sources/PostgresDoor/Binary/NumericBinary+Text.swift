@@ -18,7 +18,8 @@ extension NumericBinary {
         }
         guard !digits.isEmpty else {
             let name = String(decoding: plain, as: UTF8.self)
-            return put(groups: [], weight: 0, sign: specials.first { $0.name == name }?.sign ?? 0xC000, scale: 0, to: out)
+            // PostgreSQL sends a bit of an infinity's sign as its scale.
+            return put(groups: [], weight: 0, sign: specials.first { $0.name == name }?.sign ?? 0xC000, scale: name == "NaN" ? 0 : 32, to: out)
         }
         let whole = point ?? digits.count
         let scale = digits.count - whole

@@ -54,6 +54,8 @@ extension ScalarProgram {
             result = operation == .modulo ? x.truncatingRemainder(dividingBy: y) : x / y
         }
         guard !result.isInfinite || !x.isFinite || !y.isFinite else { throw LeibrixError(.outOfRange, "value out of range: overflow") }
+        let hasVanished = result == 0 && x != 0 && y != 0 && y.isFinite && (operation == .multiply || operation == .divide)
+        guard !hasVanished else { throw LeibrixError(.outOfRange, "value out of range: underflow") }
         return result
     }
 

@@ -13,7 +13,7 @@ public enum TextPart: Sendable, Hashable {
 extension SQLText {
     /// One text for the engine from several parts. Errors inside `source` parts are told in the client's text; others at
     /// the part before them. O(length).
-    public func composed(_ parts: [TextPart]) throws(LeibrixError) -> RewrittenSQL {
+    public func composed(_ parts: [TextPart], database: String = firstDatabase) throws(LeibrixError) -> RewrittenSQL {
         var pieces: [RewrittenSQL.Piece] = []
         var origin = 0
         // Of the whole text: the first part to ask finds them for all.
@@ -24,7 +24,7 @@ extension SQLText {
             case .parameter(let number): pieces.append(.parameter(number, origin: origin))
             case .source(let range):
                 var rewriter = Rewriter(self, range)
-                rewriter.qualifiers = qualifiers
+                (rewriter.database, rewriter.qualifiers) = (database, qualifiers)
                 try rewriter.run()
                 qualifiers = rewriter.qualifiers
                 pieces += rewriter.finish().pieces

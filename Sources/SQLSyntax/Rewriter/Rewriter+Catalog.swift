@@ -13,7 +13,7 @@ internal import Base
 
 extension Rewriter {
     private static let renamed = [
-        "json_agg": "json_group_array", "every": "bool_and", "json_object_agg": "json_group_object",
+        "json_agg": "json_group_array", "json_object_agg": "json_group_object",
     ]
     private static let setFunctions: Set<String> = Set(
         ["generate_series", "unnest", "generate_subscripts"]

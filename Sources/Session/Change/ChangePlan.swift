@@ -100,7 +100,10 @@ final class ChangePlan: Sendable {
         let hidden = Set(own.compactMap { $0 }.filter { $0 > 0 })
         var wanted: [Int: DataType] = [:]
         for plan in plans {
-            for (number, type) in plan.description.bindTypes where !hidden.contains(number) && wanted[number] == nil { wanted[number] = type }
+            for (number, type) in plan.description.bindTypes where !hidden.contains(number) && wanted[number] == nil {
+                // jsonb is bound as a text.
+                wanted[number] = plan.description.parameterTypes[number - 1].isJSONB ? .jsonb : type
+            }
         }
         let named = plans.flatMap(\.rewritten.parameters).filter { !hidden.contains($0) }
         let count = max(named.max() ?? 0, clientTypes.count)

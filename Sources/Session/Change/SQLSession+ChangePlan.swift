@@ -102,7 +102,7 @@ struct ChangePlanner {
     private var table: TableDefinition { writer.table }
 
     func described(_ parts: [TextPart], tag: String) async throws(LeibrixError) -> EnginePlan {
-        let composed = try parsed.text.composed(parts)
+        let composed = try parsed.text.composed(parts, database: session.server.configuration.database)
         do throws(LeibrixError) {
             return try await session.enginePlan(parsed, types, composed: composed, tag: tag)
         } catch {

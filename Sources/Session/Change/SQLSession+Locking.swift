@@ -82,7 +82,8 @@ extension SQLSession {
                 .notSupported, "FOR UPDATE needs a table in FROM", hint: "Name the table outside brackets.", position: query.clauses.first?.position)
         }
         let items = rowIDs.joined(separator: ", ")
-        let plan = try await enginePlan(parsed, types, composed: try parsed.text.composed(Self.parts(query, items, more: 0)), tag: "SELECT")
+        let composed = try parsed.text.composed(Self.parts(query, items, more: 0), database: server.configuration.database)
+        let plan = try await enginePlan(parsed, types, composed: composed, tag: "SELECT")
         return LockingPlan(
             parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: items)
     }
@@ -116,7 +117,7 @@ extension SQLSession {
             let attempt = try lock(batches, plan, tables, rowsMax: wanted)
             guard skips, case .done(let answer) = attempt, count(answer) < wanted else { return attempt }
             let before = count(batches)
-            let composed = try plan.parsed.text.composed(Self.parts(plan.query, plan.rowIDs, more: more))
+            let composed = try plan.parsed.text.composed(Self.parts(plan.query, plan.rowIDs, more: more), database: server.configuration.database)
             batches = try await rows(of: try await enginePlan(plan.parsed, plan.clientTypes, composed: composed, tag: "SELECT"), parameters, control)
             if count(batches) <= before { return attempt }
             more *= 8

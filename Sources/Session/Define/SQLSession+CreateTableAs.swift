@@ -35,7 +35,7 @@ extension SQLSession {
         if table.columns.map(\.type) != plan.description.columns.map(\.type.stored) {
             let writer = changeText(table, ChangeTarget(name: create.name, range: 0..<0), parsed)
             let parts = try writer.select(from: [.source(query)], Array(table.columns.indices), nil)
-            plan = try await enginePlan(parsed, [], composed: try parsed.text.composed(parts), tag: "SELECT")
+            plan = try await enginePlan(parsed, [], composed: try parsed.text.composed(parts, database: server.configuration.database), tag: "SELECT")
         }
         table.nextAttributeNumber = Int16(table.columns.count + 1)
         let made = table

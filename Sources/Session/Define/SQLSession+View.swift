@@ -3,6 +3,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Doorway
 internal import DuckDBKit
 internal import SQLSyntax
 internal import TableEngine
@@ -156,7 +157,7 @@ extension SQLSession {
                     .duplicateObject, "column \"\(name)\" specified more than once", hint: "Give each column a name of its own.", position: create.name.position,
                     sqlState: "42701")
             }
-            columns.append(ColumnDefinition(name, column.type == .null ? .varchar : column.type))
+            columns.append(ColumnDefinition(name, showing: column))
         }
         return columns
     }
@@ -168,12 +169,12 @@ extension SQLSession {
         let text = plan.text(session: describing()).sql
         let token = definitions == 0 ? 0 : try tableTransaction().scanToken
         let profile = profile
-        let references = try await tracked { (control) async throws(LeibrixError) in
+        let tree = try await tracked { (control) async throws(LeibrixError) in
             try await server.engine.withExecutor(profile, scanToken: token, control) { (executor) throws(LeibrixError) in
-                OutputQuestion.tree(text, executor.connection).flatMap(ViewText.references)
+                OutputQuestion.tree(text, executor.connection)
             }
         }
-        guard let references else {
+        guard let tree, let references = ViewText.references(in: tree) else {
             throw LeibrixError(
                 .notSupported, "this query cannot be made a view", hint: "Leave PIVOT, BETWEEN SYMMETRIC and DESCRIBE out.", position: create.name.position)
         }
@@ -193,13 +194,14 @@ extension SQLSession {
             let catalog = tableCatalog
             if let relation = schemas.lazy.compactMap({ catalog.lookup(schema: $0, engineName: reference.name) }).first { reads.insert(relation.id) }
         }
-        return (TwinNames.shown(Self.named(whole, plan.description.columns.map(\.name), columns.map(\.name))), reads.sorted())
+        let given = ViewText.hasStar(tree) ? plan.description.columns.map(\.name) : nil
+        return (TwinNames.shown(Self.named(whole, given, columns.map(\.name))), reads.sorted())
     }
 
-    /// The query with the view's names of its columns. By name where they tell the columns apart, so that a column that a table gets
-    /// later changes nothing; by place otherwise.
-    private static func named(_ sql: String, _ given: [String], _ wanted: [String]) -> String {
-        if Set(given.map { $0.lowercased() }).count == given.count {
+    /// The query with the view's names of its columns. By the names that are `given`, where they tell the columns apart, so that a column that a
+    /// table gets later changes nothing; by place otherwise.
+    private static func named(_ sql: String, _ given: [String]?, _ wanted: [String]) -> String {
+        if let given, Set(given.map { $0.lowercased() }).count == given.count {
             let list = zip(given, wanted).map { "lbx_view.\(sqlIdentifier($0)) AS \(sqlIdentifier($1))" }
             return "SELECT \(list.joined(separator: ", ")) FROM (\(sql)\n) AS lbx_view"
         }
@@ -218,5 +220,13 @@ extension SQLSession {
                 throw refuse("cannot change data type of view column \"\(before.name)\" from \(before.type.postgresName) to \(after.type.postgresName)")
             }
         }
+    }
+}
+
+extension ColumnDefinition {
+    /// A view's column for one of its query.
+    init(_ name: String, showing column: ResultColumn) {
+        self.init(name, column.type == .null ? .varchar : column.type)
+        declared = column.declared.map { Declared(oid: $0.oid, modifier: $0.modifier) }
     }
 }

@@ -22,6 +22,11 @@ struct ViewText {
         return walk.found.sorted { $0.location < $1.location }
     }
 
+    /// Whether the number of the query's columns may follow from that of a table's.
+    static func hasStar(_ tree: JSON) -> Bool {
+        tree["class"]?.string == "STAR" || (tree.array ?? tree.members?.map(\.value) ?? []).contains(where: hasStar)
+    }
+
     /// Puts a schema in front of names that have none. `schema` says which; nil leaves the name.
     static func qualified(_ sql: String, _ references: [Reference], _ schema: (Reference) throws(LeibrixError) -> String?) throws(LeibrixError) -> String {
         let bytes = Array(sql.utf8)

@@ -42,6 +42,7 @@ struct Describer {
         var casts: [Int: DataType] = [:]
         var plan = try planned(executor, casts)
         var types = self.types(of: plan)
+        let documents = numbers.filter { types[$0]??.isJSONB == true && clientType($0) == nil }
         var columns = plan.columns
         let isOpen = plan.columns == nil || types.values.contains { $0 == nil }
         if isOpen && !numbers.isEmpty {
@@ -59,7 +60,8 @@ struct Describer {
         let known = relations(sql, bindTypes, executor)
         let relations = known ?? []
         return Description(
-            parameterTypes: parameterTypes(bindTypes), bindTypes: bindTypes, columns: columns ?? [], casts: arrays.merging(casts) { $1 },
+            parameterTypes: parameterTypes(bindTypes.merging(documents.map { ($0, .jsonb) }) { $1 }), bindTypes: bindTypes, columns: columns ?? [],
+            casts: arrays.merging(casts) { $1 },
             relations: relations, named: named(sql, relations, executor), isCacheable: known != nil && isCacheable(relations),
             readsTables: known == nil ? !tableNames.isEmpty : readsTables(relations),
             output: output?.ask(executor.connection, engineText: sql))

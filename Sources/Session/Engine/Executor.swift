@@ -9,6 +9,8 @@ final class Executor: @unchecked Sendable {
     private var applied: ExecutionProfile?
     private var plans = LRUCache<PlanKey, CachedPlan>(countMax: SessionLimits.plansPerExecutorMax)
 
+    private var macroVersion = 0
+
     /// Plans that may hold the memory of their last run: the newest's query may still be the connection's.
     private var ran: [CachedPlan] = []
 
@@ -43,6 +45,10 @@ final class Executor: @unchecked Sendable {
     /// The plan for a text under the profile that is applied, made if need be. `isHit` tells whether it was there. A plan that was
     /// there runs over relations as they are, but says of its columns what was so when it was made: who describes asks for it anew.
     func plan(_ sql: String, isAnew: Bool = false) throws(LeibrixError) -> (plan: CachedPlan, isHit: Bool) {
+        if case let version = connection.macroVersion, version != macroVersion {
+            forgetPlans()
+            macroVersion = version
+        }
         let key = PlanKey(sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""))
         if !isAnew, let plan = plans.value(for: key) {
             note(plan)

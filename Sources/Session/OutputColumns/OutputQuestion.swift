@@ -30,13 +30,7 @@ struct OutputQuestion: Sendable {
     }
 
     /// The syntax tree of a query as the engine's parser sees it; nil when it cannot read it.
-    static func tree(_ sql: String, _ connection: Connection) -> JSON? {
-        let question = "SELECT json_serialize_sql(\(Value.string(sql).duckDBLiteral), skip_null := true, skip_empty := true)"
-        guard let tree = try? connection.rows(question).first?.first?.text, let json = try? JSON.parse(tree), json["error"] != .bool(true) else {
-            return nil
-        }
-        return json
-    }
+    static func tree(_ sql: String, _ connection: Connection) -> JSON? { connection.tree(of: sql, .sparse).flatMap { try? JSON.parse($0) } }
 }
 
 /// Answers by the shape of the query, and by what else they depend on.

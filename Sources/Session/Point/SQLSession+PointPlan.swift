@@ -96,17 +96,10 @@ extension SQLSession {
     private func trees(_ texts: [String]) async -> [Query]? {
         let profile = profile
         let serialized = try? await tracked { (control) async throws(LeibrixError) in
-            try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) -> [String] in
-                var answers: [String] = []
-                for text in texts {
-                    let rows = try executor.connection.rows("SELECT json_serialize_sql(CAST($1 AS VARCHAR))", [.string(text)])
-                    guard case .string(let answer)? = rows.first?.first else { throw LeibrixError(.internal, "a query was not serialized") }
-                    answers.append(answer)
-                }
-                return answers
+            try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in texts.compactMap { executor.connection.tree(of: $0, .asWritten) }
             }
         }
-        guard let serialized else { return nil }
+        guard let serialized, serialized.count == texts.count else { return nil }
         var trees: [Query] = []
         for text in serialized {
             guard let queries = try? Query.decode(serialized: text), queries.count == 1 else { return nil }

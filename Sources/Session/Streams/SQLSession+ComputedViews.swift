@@ -63,7 +63,7 @@ extension SQLSession {
     private static func concernsQuery(_ code: ErrorCode) -> Bool {
         [
             .streamNotSupported, .streamUnbounded, .streamUnboundedJoin, .streamJoin, .streamOverChanges, .streamName, .streamSyntax, .undefinedColumn,
-            .syntax, .notSupported,
+            .syntax, .notSupported, .typeMismatch, .undefinedFunction,
         ].contains(code)
     }
 

@@ -53,7 +53,11 @@ extension SQLSession {
             let name = try streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             if let notice = try await replacedComputed(create, parsed) { return [notice] }
-            let (object, query) = try stream(create, name, parsed)
+            var (object, query) = try stream(create, name, parsed)
+            // A query over sources is no SELECT, and their columns have no such types.
+            if create.isView, let plan = try? await enginePlan(parsed, [], range: create.query, tag: "SELECT") {
+                object.declared = plan.columns.filter { $0.declared != nil }.map { ColumnDefinition($0.name, showing: $0) }
+            }
             try checkLateName(create)
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return [try await computed(create, object, parsed, host, instead: error)]
@@ -217,7 +221,7 @@ extension SQLSession {
     }
 
     func field(_ column: CreateSource.Column, _ parsed: ParsedQuery) throws(LeibrixError) -> DataType.Field {
-        guard let type = try ColumnType(column.type), !type.isSerial, type.modifier == nil || type.type.isEarlierNumeric else {
+        guard let type = try ColumnType(column.type), !type.isSerial, type.modifier == nil || type.modifier == .anyLength || type.type.isEarlierNumeric else {
             throw LeibrixError(
                 .streamNotSupported, "a source's column cannot be of type \(parsed.text.string(column.type.range))",
                 hint: "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, DATE, TIME, TIMESTAMP and TIMESTAMPTZ can, without a length.",

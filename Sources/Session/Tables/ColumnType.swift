@@ -54,7 +54,7 @@ extension ColumnType {
             let digits = name.modifiers.first ?? 53
             guard (1...53).contains(digits) else { throw outOfRange("precision for type float must be between 1 and 53 bits", name) }
             return ColumnType(type: digits <= 24 ? .real : .double, modifier: nil)
-        case "character varying", "varchar", "nvarchar": return ColumnType(type: .varchar, modifier: try length(name).map(TypeModifier.length))
+        case "character varying", "varchar", "nvarchar": return ColumnType(type: .varchar, modifier: try length(name).map(TypeModifier.length) ?? .anyLength)
         case "character", "char", "bpchar", "nchar":
             let count = try length(name) ?? (name.name == "bpchar" ? nil : 1)
             return ColumnType(type: .varchar, modifier: count.map(TypeModifier.fixedLength))
@@ -120,7 +120,8 @@ extension TableColumn {
     /// The column's type as PostgreSQL writes it, for messages.
     var declaredType: String {
         switch (type.base, modifier) {
-        case (.varchar, .length(let length)?): "character varying(\(length))"
+        case (.varchar, .length(let length)?): modifier == .anyLength ? "character varying" : "character varying(\(length))"
+        case (.list(.varchar), .length(let length)?): modifier == .anyLength ? "character varying[]" : "character varying(\(length))[]"
         case (.varchar, .fixedLength(let length)?): "character(\(length))"
         case (.bit, .length(let length)?): "bit varying(\(length))"
         case (.bit, .fixedLength(let length)?): "bit(\(length))"

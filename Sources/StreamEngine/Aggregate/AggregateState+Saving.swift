@@ -36,7 +36,7 @@ extension AggregateState {
             let state = record.advanced(by: Int(primitive.offset))
             switch primitive.code {
             case .least, .greatest, .first, .last: saveValue(primitive.kind, state, &writer)
-            case .atLeast, .atGreatest:
+            case .atLeast, .atGreatest, .sumOpen:
                 saveValue(primitive.kind, state, &writer)
                 saveValue(primitive.byKind, state.advanced(by: Kernel.flagOffset(primitive.kind) + 8), &writer)
             case .tree: trees[Int(primitive.tree)].save(state.load(0, as: UInt.self), &writer)
@@ -58,7 +58,7 @@ extension AggregateState {
             let state = record.advanced(by: Int(primitive.offset))
             switch primitive.code {
             case .least, .greatest, .first, .last: try loadValue(primitive.kind, state, &reader, scratch)
-            case .atLeast, .atGreatest:
+            case .atLeast, .atGreatest, .sumOpen:
                 try loadValue(primitive.kind, state, &reader, scratch)
                 let second = state.advanced(by: Kernel.flagOffset(primitive.kind) + 8)
                 try loadValue(primitive.byKind, second, &reader, scratch)

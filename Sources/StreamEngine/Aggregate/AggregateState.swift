@@ -20,7 +20,7 @@ final class AggregateState {
     private let finalCount: Int
     /// Whether a record's bytes behind its first word are what is saved of it.
     let isFlat: Bool
-    private let heapScratch = TextScratch()
+    let heapScratch = TextScratch()
     private let joined: [(result: Int, texts: JoinedTexts)]
     private var joinedBytes: [UInt8] = []
     private var joinedNodes: [Memory] = []
@@ -104,7 +104,7 @@ final class AggregateState {
             let state = record.advanced(by: Int(primitive.offset))
             switch primitive.code {
             case .least, .greatest, .first, .last: Kernel.clear(primitive.kind, state, heap)
-            case .atLeast, .atGreatest:
+            case .atLeast, .atGreatest, .sumOpen:
                 Kernel.clear(primitive.kind, state, heap)
                 Kernel.clear(primitive.byKind, state.advanced(by: Kernel.flagOffset(primitive.kind) + 8), heap)
             case .tree:

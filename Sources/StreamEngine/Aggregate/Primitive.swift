@@ -8,6 +8,8 @@ struct Primitive: Hashable, Sendable {
         case sumInt, sumHuge, sumDouble
         /// Of DOUBLEs that may be taken back.
         case sumExact
+        /// Of numerics of any size: the result, and an `OpenSum`, both as texts.
+        case sumOpen
         case least(LaneKind), greatest(LaneKind)
         case first(LaneKind), last(LaneKind)
         /// The argument of the row whose second argument is least or greatest.
@@ -41,6 +43,7 @@ struct Primitive: Hashable, Sendable {
         case .sumInt, .sumHuge, .allTrue, .anyTrue, .bitAnd, .bitOr, .bitXor, .product: 16
         case .least(let kind), .greatest(let kind), .first(let kind), .last(let kind): max(kind.width, 8) + 8
         case .atLeast(let kind, let by), .atGreatest(let kind, let by): max(kind.width, 8) + max(by.width, 8) + 16
+        case .sumOpen: 48
         case .sumExact: ExactSum.stateBytes
         case .moments: 24
         case .powers: 40
@@ -52,7 +55,7 @@ struct Primitive: Hashable, Sendable {
     /// Whether its bytes are saved as they lie in the record.
     var isFlat: Bool {
         switch operation {
-        case .least, .greatest, .first, .last, .atLeast, .atGreatest, .tree, .pairTree: false
+        case .least, .greatest, .first, .last, .atLeast, .atGreatest, .tree, .pairTree, .sumOpen: false
         default: true
         }
     }
@@ -68,7 +71,7 @@ struct Primitive: Hashable, Sendable {
     /// Whether a row can be taken back.
     var isInvertible: Bool {
         switch operation {
-        case .rows, .count, .sumInt, .sumHuge, .sumDouble, .sumExact, .moments, .powers, .comoments, .tree, .pairTree: true
+        case .rows, .count, .sumInt, .sumHuge, .sumDouble, .sumExact, .sumOpen, .moments, .powers, .comoments, .tree, .pairTree: true
         default: false
         }
     }
@@ -78,7 +81,7 @@ struct Primitive: Hashable, Sendable {
 struct PlacedPrimitive: BitwiseCopyable, Sendable {
     enum Code: UInt8, BitwiseCopyable {
         case rows, count, sumInt, sumHuge, sumDouble, least, greatest, first, last, atLeast, atGreatest
-        case moments, powers, comoments, allTrue, anyTrue, bitAnd, bitOr, bitXor, product, distinctSketch, tree, sumExact
+        case moments, powers, comoments, allTrue, anyTrue, bitAnd, bitOr, bitXor, product, distinctSketch, tree, sumExact, sumOpen
     }
 
     var code: Code
@@ -100,6 +103,7 @@ struct PlacedPrimitive: BitwiseCopyable, Sendable {
         case .sumHuge: code = .sumHuge
         case .sumDouble: code = .sumDouble
         case .sumExact: code = .sumExact
+        case .sumOpen: (code, kinds) = (.sumOpen, (.text, .text))
         case .least(let kind): (code, kinds.0) = (.least, kind)
         case .greatest(let kind): (code, kinds.0) = (.greatest, kind)
         case .first(let kind): (code, kinds.0) = (.first, kind)

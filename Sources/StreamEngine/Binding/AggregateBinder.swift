@@ -57,11 +57,19 @@ struct AggregateBinder {
             if bound.isEmpty { bound = [.constant(.boolean(true), .boolean)] }
             bound[0] = .choose([.init(condition, bound[0])], otherwise: .null(bound[0].type), bound[0].type)
         }
-        let (final, type) = try make(call, bound, expression)
+        let (final, type) = if let made = try keyed(call, bound, expression) { made } else { try make(call, bound, expression) }
         layout.add(final)
         resultTypes.append(type)
         known[bare] = resultTypes.count - 1
         return (resultTypes.count - 1, type)
+    }
+
+    /// The number of a result that is one of the values of a group.
+    mutating func addAny(of scalar: Scalar) -> Int {
+        let lane = scalar.type.laneKind ?? .int
+        layout.add(retracts ? ofTree(.treeLeast, scalar) : Final(.value, place(.first(lane), scalar), lane: lane))
+        resultTypes.append(scalar.type)
+        return resultTypes.count - 1
     }
 
     private static let joins: Set<String> = ["string_agg", "group_concat", "listagg", "list", "array_agg"]
@@ -101,7 +109,8 @@ struct AggregateBinder {
         guard call.order.count <= 1 else { throw Binder.unsupported("\(call.name)() in the order of several values", expression, hint: "ORDER BY one of them.") }
         var kept = text
         if let filter = call.filter { kept = .choose([.init(try binder.boolean(filter), text)], otherwise: .null(.varchar), .varchar) }
-        let order = try call.order.first.map { (key) throws(LeibrixError) in try binder.bind(key.expression) } ?? value
+        let value = try binder.scope.key(value)
+        let order = try call.order.first.map { (key) throws(LeibrixError) in try binder.key(key.expression) } ?? value
         var final: Final
         if order == text {
             final = ofTree(.treeJoined, kept)
@@ -175,6 +184,25 @@ struct AggregateBinder {
         if let second { primitive.second = argument(second) }
         if distinct { primitive.distinctSet = layout.distinctSet(first) }
         return layout.place(primitive)
+    }
+
+    /// Aggregates of values that need a key; nil for others, and for those that do not look into a value.
+    private mutating func keyed(_ call: FunctionCall, _ bound: [Scalar], _ expression: Expression) throws(LeibrixError) -> (Final, DataType)? {
+        let scope = binder.scope
+        guard let first = bound.first, bound.contains(where: { scope.needsKey($0.type) }) else { return nil }
+        var byKey = call
+        switch (call.name, bound.count) {
+        case ("count", 1): return call.isDistinct ? number(call, [try scope.key(first)]) : nil
+        case ("any_value", 1), ("first", 1), ("last", 1): return nil
+        case ("sum", 1) where first.type == .numeric:
+            let value = call.isDistinct ? try scope.computed("system.pg_catalog.lbx_alike(c0)", [first]) : first
+            return (Final(.value, place(.sumOpen, value, distinct: call.isDistinct), lane: .text), .numeric)
+        case ("min", 1), ("max", 1): byKey.name = "arg_" + call.name
+        case ("arg_min", 2), ("min_by", 2), ("arg_max", 2), ("max_by", 2): break
+        default: throw Binder.unsupported("\(call.name)() of a value of type \(first.type)", expression)
+        }
+        let pair = [first, try scope.key(bound[bound.count - 1])]
+        return retracts ? try kept(byKey, pair, expression) : value(byKey, pair)
     }
 
     private mutating func make(

@@ -3,6 +3,17 @@ internal import Columnar
 internal import SQLPlanning
 
 extension Binder {
+    /// What the dialect has marked in a tree, to be looked at when its type is known; nil for other calls, and for what is the library's.
+    func marked(_ call: FunctionCall, _ expression: Expression) throws(LeibrixError) -> Scalar? {
+        guard call.arguments.count == 1, call.name == "lbx_scaled" || call.name == "lbx_distinct" else { return nil }
+        let plain = try bind(call.arguments[0])
+        // The argument of count(DISTINCT …): an exact stream makes its key itself.
+        if call.name == "lbx_distinct" { return scope.isExact || plain.type == plain.type.base ? plain : nil }
+        // Where numbers of different scales meet, the library gives each its own.
+        guard scope.isExact, plain.type.isFixedPoint, !plain.type.isInteger, let own = try foreign(expression), own.type == .numeric else { return plain }
+        return own
+    }
+
     /// An expression that the engine has no instructions for, evaluated by the library; nil where that has it neither. Throws for what is no value that a
     /// stream can hold: what stands around it may be one.
     func foreign(_ expression: Expression) throws(LeibrixError) -> Scalar? {

@@ -20,8 +20,14 @@ extension Binder {
         if call.name == "date_trunc", call.arguments.count == 2, try bind(call.arguments[1]).type.isTimestamp { return try bindCall(plain, expression) }
         var arguments: [Scalar] = []
         for argument in call.arguments { arguments.append(try bind(argument)) }
+        // The engine would compute with more digits than a real has.
+        if scope.isExact, arguments.contains(where: { $0.type == .real }) { throw Self.unsupported("\(call.name)() of a real", expression) }
         // Of floating numbers both mean the same.
         if ["sqrt", "ln", "log", "log10", "trunc"].contains(call.name), arguments.first?.type == .double { return try bindCall(plain, expression) }
+        // The engine's rules would fit a constant to the smallint beside it.
+        if call.isOperator || call.name == "mod", arguments.contains(where: { $0.type == .integer }) {
+            arguments = arguments.map { $0.type == .smallInt ? .cast($0, .integer, isTry: false) : $0 }
+        }
         if let scalar = Self.postgres(call.name, arguments) { return scalar }
         throw Self.unsupported("the function \(call.name)()", expression)
     }

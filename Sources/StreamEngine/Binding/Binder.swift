@@ -12,11 +12,18 @@ struct Binder {
 
     /// The smallest part of an expression that the engine cannot evaluate by itself is left to the library.
     func bind(_ expression: Expression) throws(LeibrixError) -> Scalar {
-        do throws(LeibrixError) { return try own(expression) } catch {
+        do throws(LeibrixError) {
+            let scalar = try own(expression)
+            if scope.isExact, scope.readsBytes(scalar) { throw Self.unsupported("this expression (\(Self.name(expression)))", expression) }
+            return scalar
+        } catch {
             guard error.code == .streamNotSupported || error.code == .undefinedFunction, let scalar = try foreign(expression) else { throw error }
             return scalar
         }
     }
+
+    /// What rows are grouped or ordered by for an expression.
+    func key(_ expression: Expression) throws(LeibrixError) -> Scalar { try scope.key(bind(expression)) }
 
     private func own(_ expression: Expression) throws(LeibrixError) -> Scalar {
         if let scalar = try special(expression) { return scalar }
@@ -45,6 +52,7 @@ struct Binder {
         case .cast(let inner, let type, let isTry): return try bindCast(inner, type, isTry, expression)
         case .call(let call):
             if let element = scope.elements[expression] { return element }
+            if let marked = try marked(call, expression) { return marked }
             let made = try bindCall(call, expression)
             if scope.hasOwnZone, Self.asksZone(made) { throw Self.unsupported("\(call.name)() of a TIMESTAMPTZ", expression) }
             return made
@@ -128,6 +136,8 @@ struct Binder {
     ) throws(LeibrixError) -> Scalar {
         var (a, b) = (try bind(left), try bind(right))
         (a, b) = (try zoned(a, left, beside: b), try zoned(b, right, beside: a))
+        // A join finds its keys in equalities.
+        if comparison == .equal, scope.needsKey(a.type) || scope.needsKey(b.type), a.hasColumns, b.hasColumns, let keys = try scope.keys(a, b) { (a, b) = keys }
         guard let scalar = Typing.comparison(Self.comparisons[comparison]!, a, b) else {
             throw mismatch("comparison", [a.type, b.type], expression)
         }
@@ -176,7 +186,9 @@ struct Binder {
     private func bindCast(_ inner: Expression, _ type: DataType, _ isTry: Bool, _ expression: Expression) throws(LeibrixError) -> Scalar {
         let scalar = try bind(inner)
         try checkZone([scalar.type, type], expression)
-        guard let cast = Typing.cast(scalar, to: type, isTry: isTry) else {
+        // Such a type has a canonical text, and only exact streams hold numerics of any size.
+        let isLibrarys = type == .numeric ? !scope.isExact : scalar.type != type && (scope.needsKey(type) || scope.needsKey(scalar.type))
+        guard !isLibrarys, let cast = Typing.cast(scalar, to: type, isTry: isTry) else {
             throw Self.unsupported("a cast from \(scalar.type) to \(type)", expression)
         }
         return cast

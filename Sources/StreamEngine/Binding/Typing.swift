@@ -7,6 +7,11 @@ enum Typing {
     /// A scalar as another type; nil where DuckDB has a cast and the engine does not, or neither has.
     static func cast(_ scalar: Scalar, to type: DataType, isTry: Bool = false) -> Scalar? {
         let from = scalar.type
+        if from != type, from == .numeric || type == .numeric {
+            if case .constant(.null, _) = scalar { return .null(type) }
+            // A numeric is the text of its digits.
+            return from.isFixedPoint ? .cast(scalar, type, isTry: isTry) : nil
+        }
         if from.base == type.base { return scalar }
         guard type.laneKind != nil else { return nil }
         if case .constant(.null, _) = scalar { return .null(type) }
@@ -58,6 +63,7 @@ enum Typing {
     /// The type two values meet in for comparisons, CASE, COALESCE; nil for pairs that do not go together.
     static func common(_ left: DataType, _ right: DataType) -> DataType? {
         let (a, b) = (left.base, right.base)
+        if left == .numeric || right == .numeric { return [left, right].allSatisfy { $0 == .numeric || $0.isFixedPoint || $0.base == .null } ? .numeric : nil }
         if a == b { return left }
         if a == .null { return right }
         if b == .null { return left }

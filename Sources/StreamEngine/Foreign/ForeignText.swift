@@ -16,7 +16,9 @@ struct ForeignText {
     mutating func sql(_ expression: Expression) throws(LeibrixError) -> String {
         if case .column(let names) = expression.kind, names.count == 1, hidden.contains(names[0].lowercased()) { return Self.quoted(names[0]) }
         if let scalar = try binder.special(expression) { return argument(scalar) }
+        if case .window = expression.kind, let numbered = binder.scope.elements[expression] { return argument(numbered) }
         switch expression.kind {
+        case .subquery(let subquery) where binder.scope.answers[subquery] != nil: return argument(try binder.bind(expression))
         case .column: return argument(try binder.bind(expression))
         case .constant(let value, let type): return try constant(value, type, expression)
         case .call(let call): return try self.call(call, expression)

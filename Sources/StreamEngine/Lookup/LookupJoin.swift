@@ -23,7 +23,7 @@ final class LookupJoin: Operator {
         let types = plan.definition.columns.map(\.type)
         program = ProgramCompiler.compile(plan.keys, inputTypes: child.types)
         residual = plan.residual.map { ProgramCompiler.compile([$0], inputTypes: child.types + types) }
-        asked = KeyBatch(plan.columns.map { types[$0] })
+        asked = KeyBatch(plan.keys.map(\.type))
         reader = ChunkReader(types)
         keys = arena.lane(Vector.self, count: plan.keys.count)
         leftCount = child.kinds.count

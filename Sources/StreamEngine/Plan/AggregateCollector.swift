@@ -47,6 +47,7 @@ final class AggregateCollector {
     private func special(_ expression: Expression) throws(LeibrixError) -> Scalar? {
         if case .call(let call) = expression.kind, AggregateBinder.names.contains(call.name) {
             if let guarded = try finite(call) { return guarded }
+            if let composed = try exact(call) { return composed }
             let (index, type) = try builder.add(call, expression)
             return .column(resultStart + index, type)
         }
@@ -71,6 +72,9 @@ final class AggregateCollector {
         if AggregateFinder.contains(expression) { return nil }
         if let scalar = try? input.bind(expression) {
             if let index = keys.firstIndex(of: scalar) { return .column(index, keys[index].type) }
+            if input.scope.needsKey(scalar.type), keys.contains(try input.scope.key(scalar)) {
+                return try bind(Expression(.call(FunctionCall("any_value", [expression]))))
+            }
             if absent.contains(scalar) { return .null(scalar.type) }
         }
         if case .column(let names) = expression.kind {
@@ -100,15 +104,41 @@ final class AggregateCollector {
         return try binder.bind(Expression(.conditional([branch], otherwise: Expression(.call(inner)))))
     }
 
+    /// Whether a spread is a sample's, and whether it is the root.
+    private static let spreads = [
+        "stddev": "true, true", "stddev_samp": "true, true", "stddev_pop": "false, true", "variance": "true, false", "var_samp": "true, false", "var_pop": "false, false",
+    ]
+
+    /// Means and spreads of exact numbers with PostgreSQL's digits: the library computes them from counts and sums. nil for other calls.
+    private func exact(_ call: FunctionCall) throws(LeibrixError) -> Scalar? {
+        let spread = call.isDistinct ? nil : Self.spreads[call.name]
+        guard input.scope.isExact, call.isPostgres, call.arguments.count == 1, call.name == "avg" || spread != nil,
+            case let type = try input.bind(call.arguments[0]).type, type.isFixedPoint || type == .numeric
+        else { return nil }
+        func part(_ name: String, _ argument: Expression) throws(LeibrixError) -> Scalar {
+            var other = call
+            (other.name, other.arguments) = (name, [argument])
+            return try bind(Expression(.call(other)))
+        }
+        let parts = [try part("sum", call.arguments[0]), try part("count", call.arguments[0])]
+        let sum = "CAST(c0 AS \(DataType.numeric))"
+        guard let spread else { return try input.scope.computed("system.pg_catalog.\"/\"(\(sum), CAST(nullif(c1, 0) AS \(DataType.numeric)))", parts) }
+        let number = Expression(.cast(call.arguments[0], .numeric, isTry: false))
+        var square = FunctionCall("*", [number, number])
+        square.schema = call.schema
+        return try input.scope.computed("system.pg_catalog.lbx_spread(c1, \(sum), c2, \(spread))", parts + [try part("sum", Expression(.call(square)))])
+    }
+
     /// GROUPING(a, b): a bit a key, 1 where it is not in the set.
     private func grouping(_ asked: [Expression]) throws(LeibrixError) -> Scalar {
         var bits: Int64 = 0
         for key in asked {
             let scalar = try input.bind(key)
-            guard keys.contains(scalar) || absent.contains(scalar) else {
+            let isPresent = keys.contains(try input.scope.key(scalar))
+            guard isPresent || absent.contains(scalar) else {
                 throw LeibrixError(.grouping, "the arguments of GROUPING are keys of GROUP BY", hint: "Add it to GROUP BY.", position: key.location.map { $0 + 1 })
             }
-            bits = bits << 1 | (keys.contains(scalar) ? 0 : 1)
+            bits = bits << 1 | (isPresent ? 0 : 1)
         }
         return .constant(.integer(bits), .bigInt)
     }

@@ -232,7 +232,7 @@ struct JoinConditions {
     mutating func addKey(_ leftColumn: Int, _ rightColumn: Int) throws(LeibrixError) {
         let boundary = left.columns.count
         let sides = (Scalar.column(leftColumn, left.columns[leftColumn].type), Scalar.column(boundary + rightColumn, right.columns[rightColumn].type))
-        guard let equal = Typing.comparison(.equal, sides.0, sides.1) else {
+        guard let (a, b) = try binder.scope.keys(sides.0, sides.1), let equal = Typing.comparison(.equal, a, b) else {
             throw LeibrixError(.typeMismatch, "USING columns of types \(sides.0.type) and \(sides.1.type)")
         }
         addPart(equal)

@@ -52,7 +52,7 @@ struct OverCollector {
 
     private mutating func partition(_ window: WindowCall, _ location: Int?) throws(LeibrixError) {
         var keys: [Scalar] = []
-        for key in window.partitions { keys.append(try binder.bind(key)) }
+        for key in window.partitions { keys.append(try binder.key(key)) }
         guard plan.functions.isEmpty || plan.keys == keys else { throw refusal("window functions over two partitionings", "Put one into a subquery.", location) }
         plan.keys = keys
     }

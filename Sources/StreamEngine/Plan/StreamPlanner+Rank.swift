@@ -59,7 +59,7 @@ extension StreamPlanner {
             guard case .window(let window) = expression.kind, let rank = Self.ranks[window.call.name], !isInTimeOrder(window, relation) else { continue }
             let binder = Binder(relation.scope)
             var keys: [Scalar] = []
-            for key in window.partitions { keys.append(try binder.bind(key)) }
+            for key in window.partitions { keys.append(try binder.key(key)) }
             var order: [TopPlan.Order] = []
             for key in window.order { order.append(try self.order(key, relation)) }
             if let first {

@@ -144,7 +144,7 @@ extension StreamPlanner {
                 if let known = windowCall, known.spec != window.spec { throw refusal("GROUP BY two windows", nil, code: .streamWindow, key.location) }
                 windowCall = window
             } else {
-                scalars.append(try binder.bind(key))
+                scalars.append(try binder.key(key))
             }
         }
         let bound = windowCall == nil ? boundKey(scalars, relation) : nil

@@ -50,7 +50,7 @@ extension StreamPlanner {
         if !isNegated, comparison == .equal, case .call(let row) = operand.kind, row.name == "row", row.arguments.count == asked.outputs.count {
             return try joined(left, asked, kind, location) { (parts) throws(LeibrixError) in
                 for (argument, output) in zip(row.arguments, asked.outputs) {
-                    guard let (a, b) = Typing.unify(try Binder(left.scope).bind(argument), output) else {
+                    guard let (a, b) = try left.scope.keys(try Binder(left.scope).bind(argument), output) else {
                         throw LeibrixError(.typeMismatch, "\(output.type) of the subquery cannot be compared", hint: "CAST one of them.", position: location.map { $0 + 1 })
                     }
                     parts.addKeys(a, b)
@@ -64,13 +64,13 @@ extension StreamPlanner {
         let subject = try Binder(left.scope).bind(operand)
         let mismatch = LeibrixError(
             .typeMismatch, "\(subject.type) and \(value.type) of the subquery cannot be compared", hint: "CAST one of them.", position: location.map { $0 + 1 })
+        guard let (a, b) = try left.scope.keys(subject, value) else { throw mismatch }
         guard comparison == .equal else {
-            guard let test = Typing.comparison(Binder.comparisons[comparison]!, subject, value.moved { $0 + boundary }) else { throw mismatch }
+            guard let test = Typing.comparison(Binder.comparisons[comparison]!, a, b.moved { $0 + boundary }) else { throw mismatch }
             // ALL fails by a comparison that is not true, be it unknown.
             let failing = Scalar.choose([.init(.call(.isNotNull, [test], .boolean), test)], otherwise: .constant(.boolean(true), .boolean), .boolean)
             return try joined(left, asked, kind, location) { (parts) throws(LeibrixError) in parts.addPart(isNegated ? failing : test) }
         }
-        guard let (a, b) = Typing.unify(subject, value) else { throw mismatch }
         let result = try joined(left, asked, kind, location) { (parts) throws(LeibrixError) in parts.addKeys(a, b) }
         guard isNegated else { return result }
         let one = Scalar.constant(.integer(1), .bigInt)
@@ -154,7 +154,9 @@ extension StreamPlanner {
         right.columns = right.columns.map { Scope.Column(relation: "\u{1}", name: "\u{1}", type: $0.type, isHidden: true) }
         var parts = JoinConditions(left, right, findsTimes: false)
         for key in answer.keys {
-            guard let (a, b) = Typing.unify(key.outer, key.inner) else { throw LeibrixError(.typeMismatch, "\(key.outer.type) and \(key.inner.type) cannot be compared", hint: "CAST one of them.") }
+            guard let (a, b) = try left.scope.keys(key.outer, key.inner) else {
+                throw LeibrixError(.typeMismatch, "\(key.outer.type) and \(key.inner.type) cannot be compared", hint: "CAST one of them.")
+            }
             parts.addKeys(a, b)
         }
         return try joined(left, right, .left, isASOF: false, parts, nil)

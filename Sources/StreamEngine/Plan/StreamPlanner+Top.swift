@@ -50,9 +50,9 @@ extension StreamPlanner {
         let scalar: Scalar
         if case .constant(.integer(let number), _) = key.expression.kind {
             guard number >= 1, number <= relation.columns.count else { throw LeibrixError(.syntax, "ORDER BY position \(number) is not in select list") }
-            scalar = .column(Int(number) - 1, relation.columns[Int(number) - 1].type)
+            scalar = try relation.scope.key(.column(Int(number) - 1, relation.columns[Int(number) - 1].type))
         } else {
-            scalar = try Binder(relation.scope).bind(key.expression)
+            scalar = try Binder(relation.scope).key(key.expression)
         }
         guard !scalar.type.isOpaque else { throw refusal("an order of values of type \(scalar.type)", "Order by something that is in them.", key.expression.location) }
         // DuckDB's default: NULLs last, whichever the direction.
@@ -91,7 +91,7 @@ extension StreamPlanner {
         else { throw refusal("this QUALIFY", "QUALIFY row_number() OVER (PARTITION BY k ORDER BY v DESC) <= 10", qualify.location) }
         let binder = Binder(relation.scope)
         var keys: [Scalar] = []
-        for key in window.partitions { keys.append(try binder.bind(key)) }
+        for key in window.partitions { keys.append(try binder.key(key)) }
         var order: [TopPlan.Order] = []
         for key in window.order { order.append(try self.order(key, relation)) }
         return try top(relation, keys, order, comparison == .less ? number - 1 : number, qualify.location)

@@ -51,5 +51,5 @@ enum TextFunction: UInt8, BitwiseCopyable {
     case concat, lower, upper, length, substring, trim, trimLeft, trimRight, contains, startsWith, endsWith, like, replace, splitPart, position, json, hash
 }
 enum TimeFunction: UInt8, BitwiseCopyable {
-    case floorMultiple, truncateMonths, truncateWeek, part, addMonths, hash
+    case floorMultiple, truncateMonths, truncateWeek, part, addMonths, hash, finite, infinite
 }

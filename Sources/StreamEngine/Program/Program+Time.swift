@@ -22,10 +22,28 @@ extension Program {
         case .addMonths:
             mergeNulls(instruction, count)
             let b = registers[Int(instruction.b)]
-            for row in 0..<count { out.ints[row] = movedMonths(a.ints[row], Int(truncatingIfNeeded: b.ints[row])) }
+            for row in 0..<count {
+                let moved = movedMonths(a.ints[row], Int(Int32(truncatingIfNeeded: b.ints[row])))
+                if moved == nil { fail(row, .overflow, instruction) }
+                out.ints[row] = moved ?? 0
+            }
+        case .finite:
+            copyNulls(instruction, count)
+            for row in 0..<count { out.ints[row] = a.ints[row].magnitude < UInt64(instruction.aux) ? a.ints[row] : 0 }
+        case .infinite: restoreInfinity(instruction, count)
         case .hash:
             registers[Int(instruction.out)].hasNulls = false
             for row in 0..<count { out.ints[row] = a.isNull(row) ? 0 : Int64(bitPattern: mixHash(UInt64(bitPattern: a.ints[row]))) }
+        }
+    }
+
+    private func restoreInfinity(_ instruction: Instruction, _ count: Int) {
+        let (result, moment, out) = (registers[Int(instruction.a)], registers[Int(instruction.b)], registers[Int(instruction.out)])
+        copyNulls(instruction, count)
+        for row in 0..<count {
+            let isFinite = moment.ints[row].magnitude < UInt64(instruction.aux)
+            out.ints[row] = isFinite ? result.ints[row] : moment.ints[row].signum() * instruction.aux2
+            if !isFinite, instruction.aux2 == 0 { setNull(row, instruction, count) }
         }
     }
 
@@ -34,23 +52,23 @@ extension Program {
     private func truncatedMonths(_ micros: Int64, _ months: Int) -> Int64 {
         let (year, month, _) = Civil.date(floorDivide(micros, dayMicros))
         let first = (month - 1) / months * months + 1
-        return Civil.days(year, months == 12 ? 1 : first, 1) * dayMicros
+        return Civil.days(year, months == 12 ? 1 : first, 1) &* dayMicros
     }
 
-    /// The same day some months on, or the month's last.
-    private func movedMonths(_ micros: Int64, _ months: Int) -> Int64 {
+    /// The same day some months on, or the month's last; nil beyond what a timestamp holds.
+    private func movedMonths(_ micros: Int64, _ months: Int) -> Int64? {
         let days = floorDivide(micros, dayMicros)
         let (year, month, day) = Civil.date(days)
         let total = year * 12 + month - 1 + months
         let newYear = Int(floorDivide(Int64(total), 12))
         let newMonth = total - newYear * 12 + 1
         let newDay = min(day, Civil.daysInMonth(newYear, newMonth))
-        return Civil.days(newYear, newMonth, newDay) * dayMicros + (micros - days * dayMicros)
+        return Int64(exactly: Int128(Civil.days(newYear, newMonth, newDay)) * Int128(dayMicros) + Int128(micros &- days &* dayMicros))
     }
 
     private func part(_ micros: Int64, _ unit: Int) -> Int64 {
         let days = floorDivide(micros, dayMicros)
-        let rest = micros - days * dayMicros
+        let rest = micros &- days &* dayMicros
         switch unit {
         case 0: return rest % 60_000_000
         case 1: return rest % 60_000_000 / 1_000

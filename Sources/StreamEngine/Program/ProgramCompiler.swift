@@ -53,6 +53,7 @@ struct ProgramCompiler {
     }
 
     private mutating func compile(_ scalar: Scalar, _ guarded: Int) -> Int {
+        if let whole = scalar.keepingInfinity { return compile(whole, guarded) }
         let key = Key(scalar: scalar, guarded: guarded)
         if let place = known[key] ?? known[Key(scalar: scalar, guarded: -1)] { return place }
         let place: Int
@@ -106,6 +107,8 @@ struct ProgramCompiler {
         if let text = Self.texts[function] { return callText(text, places, type, guarded) }
         switch function {
         case .floorMultiple, .dateTrunc, .datePart, .addMonths: return callTime(function, arguments, places, guarded)
+        case .finite: return emit(.time(.finite), .int, places[0], guarded: guarded, aux: type.infinity ?? 0)
+        case .infinite: return emit(.time(.infinite), .int, places[0], places[1], guarded: guarded, aux: arguments[1].type.infinity ?? 0, aux2: type.infinity ?? 0)
         case .reinterpret: return places[0]
         case .moreText(let text): return callMoreText(text, arguments, places, type, guarded)
         case .regex(let regex):

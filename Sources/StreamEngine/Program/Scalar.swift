@@ -27,6 +27,12 @@ indirect enum Scalar: Hashable, Sendable {
 
     static func null(_ type: DataType) -> Scalar { .constant(.null, type) }
 
+    var hasColumns: Bool {
+        var found = false
+        eachColumn { _ in found = true }
+        return found
+    }
+
     /// Calls `body` for every column in it.
     func eachColumn(_ body: (Int) -> Void) {
         switch self {
@@ -74,6 +80,8 @@ enum ScalarFunction: Hashable, Sendable {
     case dateTrunc(CalendarUnit)
     case datePart(CalendarUnit)
     case addMonths
+    /// A moment, or 0 for an infinite one. A result that was computed of that, and the moment: where it was infinite, so is the result, or NULL if it is a number.
+    case finite, infinite
     /// A 64-bit value as it is, under another type (BIGINT milliseconds and timestamps after scaling).
     case reinterpret
     case hash

@@ -28,7 +28,10 @@ extension DataType {
     public var carried: DataType { isList ? .varchar : self }
 
     /// Whether the engine only holds values of the type, and the library orders and computes them.
-    var isOpaque: Bool { isList || base == .interval }
+    var isOpaque: Bool { isList || base == .interval || self == .numeric }
+
+    /// Whole and decimal numbers of a fixed size.
+    var isFixedPoint: Bool { isNumeric && !isFloating }
 
     /// The least and greatest value of an integer type that lies in a 64-bit lane.
     var integerRange: ClosedRange<Int64>? {

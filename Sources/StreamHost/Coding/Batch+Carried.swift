@@ -1,4 +1,4 @@
-// Rows of tables as streams have them: texts of JSON in the place of lists, decimals in that of numerics of any size.
+// Columns as streams have them: texts of JSON in the place of lists and, for all but exact ones, decimals in that of numerics of any size.
 internal import Base
 internal import Columnar
 internal import Connectors
@@ -6,32 +6,40 @@ internal import DuckDBKit
 internal import StreamEngine
 
 extension Batch {
-    /// The batch itself where it has neither, with the columns' places. A column with a number that a stream does not hold is left out.
-    func carried(_ places: [Int]) -> (Batch, places: [Int]) {
-        guard columns.contains(where: { $0.type.isList || $0.type == .numeric }) else { return (self, places) }
-        var (kept, made, keptPlaces) = ([Column](), [Batch](), [Int]())
-        for (place, column) in zip(places, columns) {
-            guard column.type.isList || column.type == .numeric else {
-                kept.append(column)
-                keptPlaces.append(place)
-                continue
-            }
-            let isList = column.type.isList
-            let values = (0..<rowCount).map { isList ? column.value(at: $0).listText : column.value(at: $0).streamedNumber }
-            guard !values.contains(where: { $0 == nil }) else { continue }
-            let batch = Batch.rows(values.map { [$0 ?? .null] }, [DataType.Field("", column.type.followed.carried)])
-            made.append(batch)
-            kept.append(batch.columns[0])
-            keptPlaces.append(place)
+    var withListsAsTexts: Batch {
+        converted {
+            $1.type.isList ? .varchar : nil
+        } by: {
+            $0.listText
+        } ?? self
+    }
+
+    /// Texts of numerics as decimals, where `types` has one. nil where such a decimal cannot hold a value.
+    func withDecimals(_ types: [DataType]) -> Batch? {
+        converted { place, column in
+            column.type.base == .varchar && types[place] == DataType.numeric.followed ? types[place] : nil
+        } by: {
+            $0.streamedNumber
         }
-        return (Batch(rowCount: rowCount, columns: kept, owner: Owners(self, made)), keptPlaces)
+    }
+
+    /// With other values in the columns that `type` gives a type for; nil where there is none for one of them.
+    private func converted(_ type: (Int, Column) -> DataType?, by value: (Value) -> Value?) -> Batch? {
+        var (kept, made) = (columns, [Batch]())
+        for (place, column) in columns.enumerated() {
+            guard let type = type(place, column) else { continue }
+            let rows = (0..<rowCount).compactMap { value(column.value(at: $0)).map { [$0] } }
+            guard rows.count == rowCount else { return nil }
+            made.append(Batch.rows(rows, [DataType.Field("", type)]))
+            kept[place] = made[made.count - 1].columns[0]
+        }
+        return made.isEmpty ? self : Batch(rowCount: rowCount, columns: kept, owner: Owners(made + [self]))
     }
 
     private final class Owners {
-        private let batch: Batch
-        private let lists: [Batch]
+        private let batches: [Batch]
 
-        init(_ batch: Batch, _ lists: [Batch]) { (self.batch, self.lists) = (batch, lists) }
+        init(_ batches: [Batch]) { self.batches = batches }
     }
 }
 
@@ -61,7 +69,7 @@ extension Value {
 extension LeibrixError {
     static var notStreamed: LeibrixError {
         LeibrixError(
-            .outOfRange, "a numeric of its tables is NaN, infinite or has more than 28 digits before the point",
-            hint: "Change the row and REFRESH MATERIALIZED VIEW, or let the query read another column.")
+            .outOfRange, "a numeric is NaN, infinite or has more than 28 digits before the point",
+            hint: "Streams and sinks cannot hold it: change the row, or cast the column to text. Materialized views over tables can.")
     }
 }

@@ -13,6 +13,8 @@ public struct QueryMeaning: Sendable, Hashable {
     public var timeZone: String
     /// Schemas in which names without one are looked for, in their order.
     public var searchPath: [String]
+    /// Whether its values are a SELECT's to the last digit, as those of a view over tables are. Other streams compute with numbers of a fixed size, which is faster.
+    var isExact = false
 
     public init(text: String, dialect: SQLDialect, dayOrder: DayOrder, timeZone: String, searchPath: [String]) {
         (self.text, self.dialect, self.dayOrder, self.timeZone, self.searchPath) = (text, dialect, dayOrder, timeZone, searchPath)
@@ -23,7 +25,7 @@ extension QueryMeaning {
     var json: JSON {
         [
             "text": .string(text), "dialect": .string(dialect.rawValue), "days": .string(dayOrder.rawValue), "zone": .string(timeZone),
-            "path": .array(searchPath.map { .string($0) }),
+            "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact),
         ]
     }
 
@@ -33,10 +35,13 @@ extension QueryMeaning {
             let days = json["days"]?.string.flatMap(DayOrder.init(rawValue:)), let zone = json["zone"]?.string, let path = json["path"]?.array
         else { return nil }
         self.init(text: text, dialect: dialect, dayOrder: days, timeZone: zone, searchPath: path.compactMap(\.string))
+        isExact = json["exact"] == .bool(true)
     }
 }
 
 extension StreamObject {
+    var isExact: Bool { meaning?.isExact ?? false }
+
     /// Schemas in which its query's names are looked for.
     var searchPath: [String] { meaning?.searchPath ?? ["public"] }
 }

@@ -24,6 +24,7 @@ extension StreamObject {
         if let table { members.append(.init("table", .array(table.map { .string($0) }))) }
         if !tables.isEmpty { members.append(.init("tables", .array(tables.map(\.json)))) }
         if !lookups.isEmpty { members.append(.init("lookups", .array(lookups.map(\.json)))) }
+        if !declared.isEmpty { members.append(.init("declared", .array(declared.map(\.json)))) }
         if !asked.isEmpty { members.append(.init("asked", .array(asked.map { .string($0) }))) }
         if !key.isEmpty { members.append(.init("key", .array(key.map { .string($0) }))) }
         if let eventTime { members.append(.init("event_time", eventTime.json)) }
@@ -62,6 +63,7 @@ extension StreamObject {
         connector = json["connector"]?.string
         format = json["format"]?.string
         table = json["table"]?.array?.compactMap(\.string)
+        declared = json["declared"]?.array?.compactMap { ColumnDefinition(json: $0) } ?? []
         asked = json["asked"]?.array?.compactMap(\.string) ?? []
         key = json["key"]?.array?.compactMap(\.string) ?? []
         privileges = json["privileges"]?.array?.compactMap { PrivilegeGrant(coded: $0) } ?? []

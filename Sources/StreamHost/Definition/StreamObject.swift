@@ -39,6 +39,8 @@ public struct StreamObject: Sendable, Hashable {
     public var query: String?
     /// nil: the query is read as DuckDB reads it, in UTC. Streams made by releases that had no more go on so: what they have added up is of that meaning.
     public var meaning: QueryMeaning?
+    /// Those of a view's columns whose types were declared with more than the stream knows of them.
+    package var declared: [ColumnDefinition] = []
     public var emit: EmitMode?
     public var latenessMicros: Int64 = 0
     /// Tables that the query follows.

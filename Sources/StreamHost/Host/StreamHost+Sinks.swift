@@ -41,10 +41,11 @@ extension StreamHost {
         context.hasChanges = changes != .append
         grant(&context)
         context.tableFormats = configuration.tableFormats
+        let columns = columns.map { DataType.Field($0.name, $0.type.followed) }
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: columns)
         let sink = try configuration.connectors.makeSink(spec, context)
         let path = configuration.directory.map { "\($0)/host/sink-\(object.number).state" }
-        return ConnectorWriter(sink, path: path, disk: configuration.disk, fault: configuration.fault)
+        return ConnectorWriter(sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
     }
 
     func startSink(_ object: StreamObject) {

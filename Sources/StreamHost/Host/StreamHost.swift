@@ -165,16 +165,17 @@ public final class StreamHost: @unchecked Sendable {
 
     /// What evaluates a stream's expressions that the engine has no instructions for.
     func library(_ object: StreamObject) -> EngineFunctions {
-        let key = "\(object.name)\u{1}\(object.meaning?.timeZone ?? "")"
-        return libraries.withLock { libraries in
-            if let known = libraries[key] { return known }
-            let made = EngineFunctions(database, refusals, timeZone: object.meaning?.timeZone)
-            libraries[key] = made
+        libraries.withLock { libraries in
+            if let known = libraries[Self.libraryKey(object)] { return known }
+            let made = EngineFunctions(database, refusals, timeZone: object.meaning?.timeZone, isExact: object.isExact)
+            libraries[Self.libraryKey(object)] = made
             return made
         }
     }
 
-    func dropLibrary(_ object: StreamObject) { libraries.withLock { libraries in libraries["\(object.name)\u{1}\(object.meaning?.timeZone ?? "")"] = nil } }
+    func dropLibrary(_ object: StreamObject) { libraries.withLock { $0[Self.libraryKey(object)] = nil } }
+
+    private static func libraryKey(_ object: StreamObject) -> String { "\(object.name)\u{1}\(object.meaning?.timeZone ?? "")\u{1}\(object.isExact)" }
 
     /// Makes views readable under their names, now and when they are made.
     public func attach(_ catalog: RelationCatalog) throws(LeibrixError) {

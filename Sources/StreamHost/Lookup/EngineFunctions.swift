@@ -12,9 +12,10 @@ final class EngineFunctions: FunctionLibrary {
     private let refusals: FunctionRefusals
     /// Whose TIMESTAMPTZ it reads and writes; nil: the instance's.
     private let timeZone: String?
+    let isExact: Bool
 
-    init(_ database: Database, _ refusals: FunctionRefusals, timeZone: String? = nil) {
-        (self.database, self.refusals, self.timeZone) = (database, refusals, timeZone)
+    init(_ database: Database, _ refusals: FunctionRefusals, timeZone: String? = nil, isExact: Bool = false) {
+        (self.database, self.refusals, self.timeZone, self.isExact) = (database, refusals, timeZone, isExact)
     }
 
     private let last = Lock<String?>(nil)
@@ -27,14 +28,14 @@ final class EngineFunctions: FunctionLibrary {
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression {
         try refusals.check(functions)
         let made = try queried(sql, types)
-        // Streams compute with decimals. Checkpoints hold quotients with 16 digits behind the point.
-        if made.type == .numeric { return try queried("CAST(\(sql) AS \(sql.contains("/") ? .decimal(width: 38, scale: 16) : made.type.followed))", types) }
+        // Other streams compute with decimals. Checkpoints hold quotients with 16 digits behind the point.
+        if made.type == .numeric, !isExact { return try queried("CAST(\(sql) AS \(sql.contains("/") ? .decimal(width: 38, scale: 16) : made.type.followed))", types) }
         // A list goes as JSON.
-        return made.type.isList ? try queried("CAST(to_json(\(sql)) AS VARCHAR)", types, as: made.type.followed) : made
+        return made.type.isList ? try queried("CAST(to_json(\(sql)) AS VARCHAR)", types, as: isExact ? made.type : made.type.followed) : made
     }
 
     private func queried(_ sql: String, _ types: [DataType], as type: DataType? = nil) throws(LeibrixError) -> QueriedExpression {
-        try QueriedExpression(Engine(database: database, timeZone: timeZone), "SELECT \(sql) AS v FROM \(Self.rows(types))", types, as: type) { [weak self] error in
+        try QueriedExpression(Engine(database: database, timeZone: timeZone), "SELECT \(sql) AS v FROM \(rows(types))", types, as: type) { [weak self] error in
             self?.last.withLock { $0 = error.message }
         }
     }
@@ -47,12 +48,12 @@ final class EngineFunctions: FunctionLibrary {
     func elements(_ sql: [String], _ types: [DataType], functions: [String]) throws(LeibrixError) -> (columns: [DataType], source: any LookupSource) {
         try refusals.check(functions)
         let list = sql.enumerated().map { "unnest(\($0.element)) AS u\($0.offset)" }.joined(separator: ", ")
-        let made = try QueriedExpression(Engine(database: database, timeZone: timeZone), "SELECT i, \(list) FROM \(Self.rows(types))", types)
+        let made = try QueriedExpression(Engine(database: database, timeZone: timeZone), "SELECT i, \(list) FROM \(rows(types))", types)
         return (Array(made.columns.dropFirst()), QueriedElements(made))
     }
 
     /// One row for each of the parameter's elements, in their order.
-    private static func rows(_ types: [DataType]) -> String {
+    private func rows(_ types: [DataType]) -> String {
         let columns = types.enumerated().map { place, type in
             let values = "unnest(CAST($\(place + 2) AS \(name(type.carried))[]))"
             return (type.isList ? "CAST(CAST(\(values) AS JSON) AS \(type))" : values) + " AS c\(place)"
@@ -62,9 +63,9 @@ final class EngineFunctions: FunctionLibrary {
 }
 
 extension EngineFunctions {
-    /// JSON has functions of its own; other names of types are not everybody's.
-    private static func name(_ type: DataType) -> DataType {
-        if case .alias(let name, _) = type, ["json", "jsonb"].contains(name.lowercased()) { return type }
+    /// JSON has functions of its own. Other names of types are known where they come from tables.
+    private func name(_ type: DataType) -> DataType {
+        if case .alias(let name, _) = type, isExact || ["json", "jsonb"].contains(name.lowercased()) { return type }
         return type.base
     }
 }

@@ -1,4 +1,5 @@
 internal import Base
+internal import Columnar
 internal import Connectors
 internal import Platform
 internal import StreamEngine
@@ -7,13 +8,15 @@ internal import StreamEngine
 /// and token in one step, then the rows are shown.
 final class ConnectorWriter: SinkWriter, @unchecked Sendable {
     private let sink: ConnectedSink
+    private let types: [DataType]
     private let path: String?
     private let disk: any Disk
     private let fault: @Sendable (String) -> Void
 
     /// `path` is of the file that keeps the position; nil where nothing survives.
-    init(_ sink: ConnectedSink, path: String?, disk: any Disk, fault: @escaping @Sendable (String) -> Void) {
+    init(_ sink: ConnectedSink, types: [DataType], path: String?, disk: any Disk, fault: @escaping @Sendable (String) -> Void) {
         self.sink = sink
+        self.types = types
         self.path = path
         self.disk = disk
         self.fault = fault
@@ -33,7 +36,9 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
     }
 
     func write(_ entries: [OutputEntry], through position: Int64) throws(LeibrixError) {
-        for entry in entries { try sink.write(entry.batch, weights: entry.weights) }
+        let batches = entries.compactMap { $0.batch.withDecimals(types) }
+        guard batches.count == entries.count else { throw .notStreamed }
+        for (batch, entry) in zip(batches, entries) { try sink.write(batch, weights: entry.weights) }
         fault("sink-written")
         let token = try sink.preCommit(Int(position))
         fault("sink-prepared")

@@ -62,14 +62,19 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
                     .streamSchema, "table \"\(table.name)\" has no column \"\(column.name)\"", hint: "Name the stream's columns as the table's: SELECT x AS \"…\".")
             }
             let wanted = table.columns[place].type.base
-            let fits = table.columns[place].type == .numeric ? Self.isExact(column.type) : wanted == column.type.base || Self.widens(column.type.base, wanted)
-            guard fits else {
+            guard Self.fits(column.type, table.columns[place].type) else {
                 throw LeibrixError(
                     .streamSchema, "column \"\(column.name)\" of table \"\(table.name)\" is \(wanted), the stream's is \(column.type)",
                     hint: "CAST it in the stream.")
             }
         }
         return table.columns.map { column in columns.firstIndex { $0.name.lowercased() == column.name.lowercased() } }
+    }
+
+    private static func fits(_ from: DataType, _ to: DataType) -> Bool {
+        if from == .numeric, case .decimal = to.base { return true }
+        if from == .numeric { return to.base == .varchar || to.base == .double }
+        return to == .numeric ? isExact(from) : from.base == to.base || widens(from.base, to.base)
     }
 
     private static func isExact(_ type: DataType) -> Bool { if case .decimal = type.base { true } else { wholeRange(type.base) != nil } }
@@ -104,6 +109,7 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
         var scale: UInt8 = 0
         switch value {
         case .real(let real): return column.type.base == .double ? .double(Double(real)) : value
+        case .string(let text): return try stored(numeric: text, column)
         case .integer(let whole): number = Int128(whole)
         case .hugeInt(let whole): number = whole
         case .decimal(let digits, _, let own): (number, scale) = (digits, own)
@@ -122,7 +128,15 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
         }
     }
 
-    private static func outOfRange(_ number: Int128, _ column: TableColumn) -> LeibrixError {
+    /// A text as it is, unless the column is of numbers: then it is a numeric, which is rounded as an INSERT would.
+    private static func stored(numeric text: String, _ column: TableColumn) throws(LeibrixError) -> Value {
+        if column.type.base == .double { return .double(Double(text) ?? .nan) }
+        guard case .decimal(let width, let scale) = column.type.base else { return .string(text) }
+        guard let digits = OpenNumeric(text).decimal(width: Int(width), scale: Int(scale)) else { throw outOfRange(text, column) }
+        return .decimal(digits, width: width, scale: scale)
+    }
+
+    private static func outOfRange(_ number: some CustomStringConvertible, _ column: TableColumn) -> LeibrixError {
         LeibrixError(
             .outOfRange, "\(number) is out of range for column \"\(column.name)\" of type \(column.type)",
             hint: "DROP the sink, and write into a table with a wider column.")

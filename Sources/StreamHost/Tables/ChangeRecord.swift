@@ -3,6 +3,7 @@
 //   i64 micros · u64 object that it is for, 0: all that follow · u64 commit · u64 position of the feed behind it
 //   then each run of rows, in their order:
 //   u32 table · u8 1 came, 0 went · u32 rows · u16 columns, each: u16 place · u32 bytes · the column as in BatchCoding
+//   The highest bit of a place says that the column is of texts, as a numeric is whatever its readers make of it. Without it the column has the readers' type.
 //
 // And who follows from then on (kind 5), when a stream has caught up with the others:
 //
@@ -20,7 +21,7 @@ struct ChangedRows: Sendable {
     var table: UInt32
     var isAdded: Bool
     var rowCount: Int
-    /// By place in the table. Without those that have a number which streams do not hold.
+    /// By place in the table.
     var columns: [Int: Column]
     /// Keeps the columns' memory.
     var owner: any AnyObject & Sendable
@@ -30,7 +31,7 @@ struct ChangedRows: Sendable {
     }
 
     init(_ table: UInt32, isAdded: Bool, _ rows: Batch, _ places: [Int]) {
-        let (batch, places) = rows.carried(places)
+        let batch = rows.withListsAsTexts
         self.table = table
         self.isAdded = isAdded
         rowCount = batch.rowCount
@@ -38,12 +39,11 @@ struct ChangedRows: Sendable {
         owner = batch
     }
 
-    func has(_ input: TableInput) -> Bool { input.places.allSatisfy { columns[$0] != nil } }
-
-    /// The columns that a stream wants; nil where one is not there.
+    /// The columns that a stream wants; nil where one is not there, or has values that the stream does not hold.
     func batch(_ input: TableInput) -> Batch? {
-        let wanted = input.places.compactMap { columns[$0] }
-        return wanted.count == input.places.count ? Batch(rowCount: rowCount, columns: wanted, owner: owner) : nil
+        let (wanted, types) = (input.places.compactMap { columns[$0] }, input.columns.map(\.type.carried))
+        guard wanted.count == types.count, let batch = Batch(rowCount: rowCount, columns: wanted, owner: owner).withDecimals(types) else { return nil }
+        return zip(batch.columns, types).allSatisfy { $0.type.base == $1.base } ? batch : nil
     }
 }
 
@@ -79,6 +79,7 @@ struct ChangeRecord {
     var commit: UInt64
     var position: UInt64
     var rows: [ChangedRows]
+    private static let textMark: UInt16 = 0x8000
 
     /// With the columns at `places` of each table; none of a table that is not in there.
     func encoded(_ places: [UInt32: [Int]]) -> [UInt8] {
@@ -94,7 +95,7 @@ struct ChangeRecord {
             let there = wanted.compactMap { place in run.columns[place].map { (place, $0) } }
             bytes.append(integer: UInt16(there.count))
             for (place, column) in there {
-                bytes.append(integer: UInt16(place))
+                bytes.append(integer: UInt16(place) | (column.type.base == .varchar ? Self.textMark : 0))
                 let start = bytes.count
                 bytes.append(integer: UInt32(0))
                 BatchCoding.append(column, rows: run.rowCount, to: &bytes)
@@ -121,11 +122,12 @@ struct ChangeRecord {
             var places: [Int] = []
             var columns = ColumnReader(rows: count)
             for _ in 0..<Int(try payload.integer(UInt16.self, at: &offset)) {
-                let place = Int(try payload.integer(UInt16.self, at: &offset))
+                let marked = try payload.integer(UInt16.self, at: &offset)
+                let place = Int(marked & ~Self.textMark)
                 let end = Int(try payload.integer(UInt32.self, at: &offset)) + offset
                 guard end <= payload.count else { throw .damagedRows }
                 if let type = types[table]?[place] {
-                    try columns.read(payload, offset, type)
+                    try columns.read(payload, offset, marked & Self.textMark == 0 ? type : .varchar)
                     places.append(place)
                 }
                 offset = end

@@ -148,9 +148,12 @@ extension StreamHost {
             object.meaning?.dialect = .duckDB
             (parsed, serialized) = try parser.parse(object)
         }
-        if tables.allSatisfy(\.isAsked) { return }
+        let follows = !tables.allSatisfy(\.isAsked)
+        let isExact = object.meaning?.dialect == .postgres && object.kind == .view && follows || named.contains { self.object($0)?.isExact == true }
+        object.meaning?.isExact = isExact
+        guard follows else { return }
         let words = try MentionedNames(serialized: serialized)
-        object.tables = try tables.filter { !$0.isAsked }.map { (made) throws(LeibrixError) in try Self.input(made.table, words) }
+        object.tables = try tables.filter { !$0.isAsked }.map { (made) throws(LeibrixError) in try Self.input(made.table, words, isExact: isExact) }
     }
 
     private static func lookup(_ table: TableDefinition) -> LookupInput {
@@ -165,10 +168,11 @@ extension StreamHost {
         return LookupInput(schema: "public", name: name, table: nil, columns: columns.filter { $0.type.canStream && !$0.type.isList })
     }
 
-    private static func input(_ table: TableDefinition, _ mentioned: MentionedNames) throws(LeibrixError) -> TableInput {
+    private static func input(_ table: TableDefinition, _ mentioned: MentionedNames, isExact: Bool) throws(LeibrixError) -> TableInput {
         var input = TableInput(id: table.id.rawValue, schema: table.schema, name: table.name, columns: [], places: [])
         func add(_ place: Int) {
-            input.columns.append(DataType.Field(table.columns[place].name, table.columns[place].type.followed))
+            let column = table.columns[place]
+            input.columns.append(DataType.Field(column.name, isExact ? column.type : column.type.followed))
             input.places.append(place)
         }
         for (place, column) in table.columns.enumerated() where mentioned.contains(column.name) {

@@ -230,10 +230,10 @@ extension StreamHost.State {
         objects.values.filter { number == 0 ? following.members.contains($0.number) : $0.number == number }.sorted { $0.number < $1.number }
     }
 
-    /// Whose columns have a number in a record that streams do not hold.
+    /// Whose columns have a value in a record that they do not hold.
     func refusing(_ record: ChangeRecord) -> [Int64] {
         following(record.object).filter { object in
-            object.tables.contains { input in record.rows.contains { $0.table == input.id && !$0.has(input) } }
+            object.tables.contains { input in record.rows.contains { $0.table == input.id && $0.batch(input) == nil } }
         }.map(\.number)
     }
 

@@ -42,7 +42,7 @@ struct Agreement {
         }
     }
 
-    private static func answer(_ connection: PostgresConnection, _ statement: GeneratedStatement, isBinary: Bool) throws -> Answer {
+    static func answer(_ connection: PostgresConnection, _ statement: GeneratedStatement, isBinary: Bool) throws -> Answer {
         do {
             let (result, types) = try run(connection, statement, isBinary: isBinary)
             let rows = result.rows.sorted { ordered($0, $1) }
@@ -58,7 +58,7 @@ struct Agreement {
         return (try connection.execute("", statement.parameters, binaryResults: isBinary), described.parameters)
     }
 
-    private static func ordered(_ one: [[UInt8]?], _ other: [[UInt8]?]) -> Bool {
+    static func ordered(_ one: [[UInt8]?], _ other: [[UInt8]?]) -> Bool {
         for (left, right) in zip(one, other) where left != right {
             guard let left, let right else { return left == nil }
             return left.lexicographicallyPrecedes(right)

@@ -5,12 +5,8 @@ import Testing
 
 @Suite(.enabled(if: PostgresServer.isInstalled, "PostgreSQL 15 is not installed")) struct AgreementTests {
     private static let environment = ProcessInfo.processInfo.environment
-    static let isSoak = environment["LEIBRIX_SOAK"] != nil
     /// Statements over one set of tables.
     static let length = 40
-    static let count = environment["LEIBRIX_QUERIES"].flatMap { Int($0) } ?? (isSoak ? 20_000 : 600)
-    /// LEIBRIX_SEED repeats a run. `make test` asks the same statements each time; the soak asks others.
-    static let seed = environment["LEIBRIX_SEED"].flatMap { UInt64($0) } ?? (isSoak ? UInt64(Date().timeIntervalSince1970) : 1)
 
     private struct Servers {
         let postgres: PostgresServer
@@ -43,7 +39,7 @@ import Testing
 
     /// Statements over the tables of a seed, until one of them leaves the tables different.
     private func differences(_ seed: UInt64, _ agreement: Agreement, answered: inout Int) throws -> [String] {
-        var generator = StatementGenerator(seed: seed, leavingOut: Restriction.names)
+        var generator = StatementGenerator(seed: seed, leavingOut: Restriction.left)
         if let difference = try prepare(&generator, seed, agreement) { return [difference] }
         var found: [String] = []
         for number in 0..<Self.length {
@@ -59,15 +55,15 @@ import Testing
     @Test func generatedStatementsMeanTheSame() throws {
         let servers = try Servers()
         let agreement = try servers.connect()
-        print("LEIBRIX_SEED=\(Self.seed) LEIBRIX_QUERIES=\(Self.count)")
+        var run = SeedRun("statements", short: 600, long: 20_000)
         var differences: [String] = []
-        var answered = 0
-        var seed = Self.seed
-        while answered < Self.count && differences.count < 20 {
-            differences += try self.differences(seed, agreement, answered: &answered)
-            seed += 1
+        while !run.isOver && differences.count < 20 {
+            var answered = 0
+            differences += try self.differences(run.seed, agreement, answered: &answered)
+            try run.advance(by: max(answered, 1), isClean: differences.isEmpty)
         }
-        #expect(differences.isEmpty, "\(differences.count) of \(answered) differ:\n\(differences.joined(separator: "\n"))")
+        print("generated statements: \(run.summary)")
+        #expect(differences.isEmpty, "\(differences.count) of \(run.done) differ:\n\(differences.joined(separator: "\n"))")
     }
 
     /// Every production by itself, without restrictions: what still differs, and which restrictions are needed no longer.
@@ -75,7 +71,8 @@ import Testing
         let servers = try Servers()
         let agreement = try servers.connect()
         var differing: [String: String] = [:]
-        for seed in Self.seed..<Self.seed + 8 {
+        let first = SeedRun("survey", short: 0, long: 0).seed
+        for seed in first..<first + 8 {
             var generator = StatementGenerator(seed: seed, leavingOut: [])
             guard try prepare(&generator, seed, agreement) == nil else { continue }
             for (productions, isAggregate) in [(Productions.expressions.values.joined(), false), (Productions.aggregates.values.joined(), true)] {

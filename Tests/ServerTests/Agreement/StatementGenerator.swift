@@ -38,6 +38,8 @@ struct StatementGenerator {
     var statement = GeneratedStatement(sql: "")
     var isBound = false
     private var depthMax = 2
+    /// Whether a query is made for a view: without parameters, and with a name for each column.
+    private var isForView = false
 
     init(seed: UInt64, leavingOut left: Set<String>) {
         random = SeededRandom(seed: seed)
@@ -147,7 +149,7 @@ struct StatementGenerator {
     /// `table` is what columns are of, as a.
     mutating func begin(_ table: Table?) {
         statement = GeneratedStatement(sql: "")
-        isBound = random.chance(40)
+        isBound = random.chance(40) && !isForView
         scope = table?.columns.map { ("a.\($0.name)", $0.kind) } ?? []
     }
 
@@ -160,8 +162,15 @@ struct StatementGenerator {
         return statement
     }
 
-    mutating func next() -> GeneratedStatement {
-        if random.chance(35), let change = nextChange() { return change }
+    mutating func next() -> GeneratedStatement { (random.chance(35) ? nextChange() : nil) ?? nextQuery() }
+
+    mutating func nextView() -> GeneratedStatement {
+        isForView = true
+        defer { isForView = false }
+        return nextQuery()
+    }
+
+    private mutating func nextQuery() -> GeneratedStatement {
         let shape = random.pick(Productions.queries.filter { !left.contains($0) })
         let first = random.pick(tables)
         let second = random.pick(tables)
@@ -177,8 +186,10 @@ struct StatementGenerator {
     private mutating func list(_ kinds: [SQLKind], depth: Int? = nil) -> String {
         var parts: [String] = []
         for kind in kinds { parts.append(expression(kind, depth: depth ?? depthMax)) }
-        return parts.joined(separator: ", ")
+        return items(parts)
     }
+
+    private func items(_ parts: [String]) -> String { parts.enumerated().map { isForView ? "\($1) AS c\($0)" : $1 }.joined(separator: ", ") }
 
     private mutating func kinds(_ count: Int, from all: [SQLKind]) -> [SQLKind] { (0..<count).map { _ in random.pick(all) } }
 
@@ -218,8 +229,8 @@ struct StatementGenerator {
         var parts: [String] = []
         for _ in 0...random.below(3) { parts.append(filled(random.pick(calls), depth: 1)) }
         let condition = filter()
-        guard random.chance(70) || hasCondition else { return "SELECT \(parts.joined(separator: ", ")) FROM \(source)\(condition)" }
+        guard random.chance(70) || hasCondition else { return "SELECT \(items(parts)) FROM \(source)\(condition)" }
         let having = hasCondition ? " HAVING count(*) > \(random.below(3))" : ""
-        return "SELECT \(expression(random.pick(Self.discrete), depth: 1)) AS k, \(parts.joined(separator: ", ")) FROM \(source)\(condition) GROUP BY 1\(having)"
+        return "SELECT \(expression(random.pick(Self.discrete), depth: 1)) AS k, \(items(parts)) FROM \(source)\(condition) GROUP BY 1\(having)"
     }
 }

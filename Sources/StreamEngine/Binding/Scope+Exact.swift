@@ -1,0 +1,46 @@
+// Views over tables give what their SELECT gives. Equal numerics, intervals and jsonb may have different bytes, and bytes do not sort as they do. The engine
+// holds such values as they are; it groups, joins and orders them by keys that the library makes, and leaves all computing with them to the library.
+internal import Base
+internal import Columnar
+
+extension Scope {
+    var isExact: Bool { library?.isExact ?? false }
+
+    /// Whether the bytes of a value say too little about its equality and order.
+    func needsKey(_ type: DataType) -> Bool {
+        guard isExact else { return false }
+        if case .alias = type { return type != .json }
+        return type.isOpaque
+    }
+
+    /// A value whose bytes are equal and sort as this one's values do; NULL for NULL.
+    func key(_ scalar: Scalar) throws(LeibrixError) -> Scalar {
+        needsKey(scalar.type) ? try computed("CASE WHEN c0 IS NOT NULL THEN system.pg_catalog.lbx_order_key(c0) END", [scalar]) : scalar
+    }
+
+    /// The keys of two values in their common type; nil where they have none, or only the library could make it.
+    func keys(_ left: Scalar, _ right: Scalar) throws(LeibrixError) -> (Scalar, Scalar)? {
+        guard let (a, b) = Typing.unify(left, right), a.type == b.type || !needsKey(a.type) && !needsKey(b.type) else { return nil }
+        return (try key(a), try key(b))
+    }
+
+    /// `sql` over c0, c1, … as the library evaluates it.
+    func computed(_ sql: String, _ arguments: [Scalar]) throws(LeibrixError) -> Scalar {
+        guard let library else { throw LeibrixError(.internal, "an exact stream has no library") }
+        let made = try library.expression(sql, arguments.map(\.type), functions: [])
+        return .call(.foreign(ForeignCall(sql: sql, expression: made)), arguments, made.type)
+    }
+
+    /// Whether one of the engine's own instructions would look into a value that needs a key.
+    func readsBytes(_ scalar: Scalar) -> Bool {
+        switch scalar {
+        case .column, .constant, .call(.foreign, _, _): false
+        case .cast(let inner, _, _): needsKey(inner.type) || readsBytes(inner)
+        case .call(.isNull, let arguments, _), .call(.isNotNull, let arguments, _): arguments.contains(where: readsBytes)
+        case .call(_, let arguments, _): arguments.contains { needsKey($0.type) || readsBytes($0) }
+        case .choose(let branches, let otherwise, let type):
+            branches.contains { readsBytes($0.condition) }
+                || (branches.map(\.value) + [otherwise]).contains { readsBytes($0) || $0.type != type && (needsKey(type) || needsKey($0.type)) }
+        }
+    }
+}
