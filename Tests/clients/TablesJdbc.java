@@ -51,6 +51,19 @@ public class TablesJdbc {
                     equal(p.executeBatch().length, 100);
                 }
             });
+            check("setDate, which sends a zone behind the day", () -> {
+                s.execute("CREATE TABLE jd_days (day date PRIMARY KEY)");
+                try (PreparedStatement put = c.prepareStatement("INSERT INTO jd_days VALUES (?)"); PreparedStatement get = c.prepareStatement("SELECT day FROM jd_days WHERE day = ?")) {
+                    java.util.Calendar india = java.util.Calendar.getInstance(java.util.TimeZone.getTimeZone("Asia/Kolkata"));
+                    java.sql.Date day = new java.sql.Date(java.time.OffsetDateTime.parse("2024-02-29T00:00+05:30").toInstant().toEpochMilli());
+                    put.setDate(1, day, india);
+                    equal(put.executeUpdate(), 1);
+                    get.setDate(1, day, india);
+                    ResultSet found = get.executeQuery();
+                    equal(found.next(), true);
+                    equal(found.getString(1), "2024-02-29");
+                }
+            });
             check("generated keys", () -> {
                 try (PreparedStatement p = c.prepareStatement("INSERT INTO jd (name) VALUES (?)", Statement.RETURN_GENERATED_KEYS)) {
                     p.setString(1, "k");

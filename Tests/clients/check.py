@@ -31,3 +31,13 @@ def equal(got, want):
 def done():
     print(f"{passed} passed, {failures} failed")
     sys.exit(1 if failures else 0)
+
+
+def new_database(port, name):
+    """An empty database of this name."""
+    import psycopg
+
+    with psycopg.connect(f"host=127.0.0.1 port={port} user=admin dbname=leibrix", autocommit=True) as server:
+        server.execute(f"DROP DATABASE IF EXISTS {name}")
+        server.execute(f"CREATE DATABASE {name}")
+    return name
