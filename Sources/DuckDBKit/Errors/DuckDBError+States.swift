@@ -18,6 +18,7 @@ private struct ErrorRule {
     }
 
     static let all: [ErrorRule] = [
+        .init("must not end with escape character", .invalidValue, "22025", "LIKE pattern must not end with escape character"),
         .init("WHERE clause cannot contain aggregates", .grouping, nil, "aggregate functions are not allowed in WHERE"),
         .init("GROUP BY clause cannot contain aggregates", .grouping, nil, "aggregate functions are not allowed in GROUP BY"),
         .init("aggregate function calls cannot be nested", .grouping),
