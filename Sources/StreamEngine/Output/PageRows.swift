@@ -29,7 +29,17 @@ public struct PageRows: ~Copyable {
     /// An integer, date (days), time or timestamp (microseconds).
     @inline(__always) public func integer(_ column: Int, _ row: Int) -> Int64 { columns[column].integer(first &+ row) }
 
-    @inline(__always) public func double(_ column: Int, _ row: Int) -> Double { columns[column].double(first &+ row) }
+    /// A number of any type: a mean of whole numbers is a numeric.
+    @inline(__always)
+    public func double(_ column: Int, _ row: Int) -> Double {
+        columns[column].layout == .double || columns[column].layout == .float ? columns[column].double(first &+ row) : inexact(column, row)
+    }
+
+    @inline(never)
+    private func inexact(_ column: Int, _ row: Int) -> Double {
+        if columns[column].layout == .text { return Double(text(column, row)) ?? .nan }
+        return Double(huge: hugeInteger(column, row)) / Double(huge: powerOfTen(page.types[column].decimalShape?.scale ?? 0))
+    }
 
     public func boolean(_ column: Int, _ row: Int) -> Bool { columns[column].data.load(first + row, as: UInt8.self) != 0 }
 
