@@ -207,6 +207,23 @@ internal import Testing
 
 /// Rows by ports and listeners.
 @Suite struct PortTests {
+    @Test func aMeanIsReadAsADouble() async throws {
+        let db = try await Leibrix.open()
+        try await db.execute("CREATE SOURCE counts (n INTEGER); CREATE TABLE kept (n integer)")
+        try await db.execute("CREATE STREAM of_source AS SELECT avg(n) AS mean FROM counts")
+        try await db.execute("CREATE MATERIALIZED VIEW of_table AS SELECT avg(n) AS mean FROM kept")
+        for (input, name) in [("counts", "of_source"), ("kept", "of_table")] {
+            let (means, heard) = AsyncStream.makeStream(of: Double.self)
+            let listener = try db.listen(name) { rows in
+                for row in 0..<rows.count where rows.weight(row) > 0 && !rows.isNull(0, row) { heard.yield(rows.double(0, row)) }
+            }
+            try await db.execute("INSERT INTO \(input) VALUES (3), (3)")
+            #expect(await means.first { _ in true } == 3)
+            listener.cancel()
+        }
+        await db.shutdown()
+    }
+
     @Test func rowsGoThroughOnOneThread() async throws {
         let db = try await Leibrix.open()
         try await db.execute("CREATE SOURCE ticks (symbol VARCHAR, price DOUBLE, quantity INTEGER); CREATE STREAM dear AS SELECT symbol, price * quantity AS paid FROM ticks WHERE price >= 90")

@@ -13,7 +13,8 @@ from check import check, done, equal, new_database
 
 FILES = {
     "setup.cfg": "[tool:pytest]\npython_files = test_*.py\n[sqla_testing]\nrequirement_cls = sqlalchemy.testing.requirements:SuiteRequirements\nprofile_file = profiles.txt\n",
-    "conftest.py": "from sqlalchemy.testing.plugin.pytestplugin import *\n",
+    # Its set-up asks for the extensions citext and hstore, which no test of this suite uses.
+    "conftest.py": "from sqlalchemy.testing.plugin.pytestplugin import *\nfrom sqlalchemy.dialects.postgresql import provision\nprovision._extensions.clear()\n",
     "test_suite.py": "from sqlalchemy.testing.suite import *\n",
 }
 
