@@ -89,14 +89,16 @@ extension AggregateState {
     ) throws(LeibrixError) {
         let scratch = TextScratch()
         let row = KeyRow(layout.keyKinds)
-        for _ in 0..<(try reader.integer()) {
-            try row.read(&reader)
-            scratch.reset()
-            let isMine = row.belongs(layout.partition, reader)
-            let record = isMine ? row.record(in: table) : table.trash
-            guard let record else { throw Self.full }
-            try loadStates(record, &reader, scratch)
-            if isMine { try body(record) } else { releaseTexts(record) }
+        try table.fill { () throws(LeibrixError) in
+            for _ in 0..<(try reader.integer()) {
+                try row.read(&reader)
+                scratch.reset()
+                let isMine = row.belongs(layout.partition, reader)
+                let record = isMine ? row.record(in: table) : table.trash
+                guard let record else { throw Self.full }
+                try loadStates(record, &reader, scratch)
+                if isMine { try body(record) } else { releaseTexts(record) }
+            }
         }
         for set in distinctSets { try load(set, &reader) }
         table.trash.zero(count: table.stride)

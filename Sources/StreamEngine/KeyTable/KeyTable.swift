@@ -46,6 +46,8 @@ final class KeyTable {
     /// Records ever used since the last reset.
     private(set) var used = 0
     private var freeRecord = -1
+    /// While records are made without their slots.
+    private var isFilling = false
     let limit: Int
     /// Set while the table's pages are written away.
     var snapshot: TableSnapshot?
@@ -270,6 +272,27 @@ final class KeyTable {
 
     // MARK: inserting
 
+    /// Runs `body`, which brings no key twice. In a table that is empty before, the slots are written afterwards: at their final size, and each
+    /// fetched ahead, where one key after the other would wait for memory.
+    func fill(_ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
+        guard used == 0 else { return try body() }
+        isFilling = true
+        defer {
+            isFilling = false
+            var size = mask + 1
+            while count * 2 > size { size *= 2 }
+            unsafe slots.base.deallocate()
+            unsafe slots = Lane(.allocate(capacity: size))
+            slots.fill(0, count: size)
+            mask = size - 1
+            for number in 0..<used {
+                slots.prefetch(Int(record(min(number + Self.prefetchRows, used - 1)).load(0, as: UInt32.self)) & mask)
+                put(slot: UInt64(record(number).load(0, as: UInt32.self)) << 32 | UInt64(number + 1))
+            }
+        }
+        try body()
+    }
+
     @inline(never)
     private func insertInt(_ tag: UInt32, _ key: Int64, _ isWhole: inout Bool) -> Memory {
         guard let record = take(tag) else {
@@ -310,7 +333,7 @@ final class KeyTable {
     /// A zeroed record that its slot points to; nil at the limit.
     private func take(_ tag: UInt32) -> Memory? {
         if count >= limit { return nil }
-        if (count + 1) * 2 > mask + 1 { grow() }
+        if (count + 1) * 2 > mask + 1, !isFilling { grow() }
         var number = freeRecord
         if number >= 0 {
             freeRecord = Int(record(number).load(8, as: Int64.self))
@@ -325,7 +348,7 @@ final class KeyTable {
         let record = record(number)
         record.zero(count: stride)
         record.store(tag, at: 0)
-        put(slot: UInt64(tag) << 32 | UInt64(number + 1))
+        if !isFilling { put(slot: UInt64(tag) << 32 | UInt64(number + 1)) }
         count += 1
         return record
     }

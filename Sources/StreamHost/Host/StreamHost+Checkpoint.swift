@@ -112,6 +112,7 @@ extension StreamHost {
             parts.append((3, object.number, saved.durable, bytes))
         }
         var bytes: [UInt8] = []
+        bytes.reserveCapacity(parts.reduce(8) { $0 + 21 + $1.bytes.count })
         bytes.append(integer: UInt32(parts.count))
         for part in parts {
             bytes.append(part.kind)
