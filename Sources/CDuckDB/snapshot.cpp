@@ -1,4 +1,5 @@
 #include "snapshot.hpp"
+#include "char_type.hpp"
 
 #include "duckdb/common/extension_type_info.hpp"
 #include "duckdb/common/string_util.hpp"
@@ -95,11 +96,7 @@ static LogicalType EngineType(const LogicalType &given) {
 	if (!StringUtil::StartsWith(name, CHAR_TYPE_NAME)) {
 		return given;
 	}
-	auto type = LogicalType::VARCHAR_COLLATION(CHAR_COLLATION);
-	auto info = make_uniq<ExtensionTypeInfo>();
-	info->modifiers.emplace_back(Value::INTEGER(std::stoi(name.substr(strlen(CHAR_TYPE_NAME)))));
-	type.SetExtensionInfo(std::move(info));
-	return type;
+	return CharType::Of(std::stoi(name.substr(strlen(CHAR_TYPE_NAME))));
 }
 
 shared_ptr<Snapshot> Snapshot::Make(const lbx_relation &relation) {

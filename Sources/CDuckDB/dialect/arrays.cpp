@@ -304,6 +304,13 @@ void AddArrays(ClientContext &context, Functions &functions) {
 	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::LIST(LogicalType::ANY), BindArrayCast, -1);
 	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::STRUCT({{"any", LogicalType::ANY}}), BindArrayCast, -1);
 	AddShapes(functions);
+	functions.Add(Planned("lbx_flat", 1, [](FunctionBindExpressionInput &input) {
+		auto array = std::move(input.children[0]);
+		while (array->return_type.id() == LogicalTypeId::LIST && ListType::GetChildType(array->return_type).id() == LogicalTypeId::LIST) {
+			array = EngineCall(input.context, "flatten", Arguments(std::move(array)));
+		}
+		return array;
+	}));
 	functions.Macro("array_positions(a, e) AS list_filter(generate_series(1, len(a)), lambda i: a[i] IS NOT DISTINCT FROM e)::INTEGER[]");
 	functions.Macro("array_replace(a, x, y) AS list_transform(a, lambda e: CASE WHEN e IS NOT DISTINCT FROM x THEN y ELSE e END)");
 	functions.Macro("array_to_string(a, d) AS lbx_joined(a, d, NULL), (a, d, n) AS lbx_joined(a, d, n)");

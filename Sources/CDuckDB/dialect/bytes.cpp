@@ -1,24 +1,58 @@
 // Functions of bytea, and string_agg where the engine's own does not do: for bytea, and with a delimiter a row.
-#include "rows.hpp"
+#include "bytes.hpp"
 
 namespace lbx {
 
 using namespace duckdb;
 
-namespace {
-
-// No bytea is as long as the bounds of this.
 int64_t CountIn(const Row &row, idx_t column) {
 	return std::clamp<int64_t>(row.Get<int64_t>(column), INT32_MIN, INT32_MAX);
 }
 
-// From the byte `start`, from 1; what lies before the first counts towards the length.
-string Section(std::string_view bytes, int64_t start, int64_t length = int64_t(1) << 40) {
+string Section(std::string_view bytes, int64_t start, int64_t length) {
 	if (length < 0) {
 		Fail(failures::INVALID_VALUE, "22011", "negative substring length not allowed");
 	}
 	auto first = std::clamp<int64_t>(start - 1, 0, bytes.size());
 	return string(bytes.substr(first, std::max<int64_t>(start - 1 + length - first, 0)));
+}
+
+string Overlaid(std::string_view whole, std::string_view part, const Row &row) {
+	int64_t start = CountIn(row, 2);
+	int64_t length = row.Count() > 3 ? CountIn(row, 3) : static_cast<int64_t>(part.size());
+	return Section(whole, 1, start - 1) + string(part) + Section(whole, start + length);
+}
+
+namespace {
+
+template <bool AT_START, bool AT_END>
+string TrimmedBytes(const Row &row) {
+	auto bytes = row.Text(0);
+	bytes.remove_prefix(AT_START ? std::min(bytes.find_first_not_of(row.Text(1)), bytes.size()) : 0);
+	return string(AT_END ? bytes.substr(0, bytes.find_last_not_of(row.Text(1)) + 1) : bytes);
+}
+
+// A value as the protocol's binary format has it.
+template <class T>
+string Sent(const Row &row) {
+	auto value = row.Get<T>(0);
+	string bytes(const_char_ptr_cast(&value), sizeof(T));
+	std::reverse(bytes.begin(), bytes.end());
+	return bytes;
+}
+
+void AddSends(Functions &functions, const LogicalType &bytea) {
+	functions.Add(Each("int2send", {LogicalType::SMALLINT}, bytea, Sent<int16_t>));
+	functions.Add(Each("int4send", {INT4}, bytea, Sent<int32_t>));
+	functions.Add(Each("int8send", {INT8}, bytea, Sent<int64_t>));
+	functions.Add(Each("float4send", {LogicalType::FLOAT}, bytea, Sent<float>));
+	functions.Add(Each("float8send", {LogicalType::DOUBLE}, bytea, Sent<double>));
+	// The engine keeps the highest bit flipped.
+	functions.Add(Each("uuid_send", {LogicalType::UUID}, bytea, [](const Row &row) {
+		auto bytes = Sent<hugeint_t>(row);
+		bytes[0] ^= 0x80;
+		return bytes;
+	}));
 }
 
 // The second argument, as a place among the bytes or bits of the first.
@@ -107,15 +141,15 @@ void AddBytes(Functions &functions) {
 		functions.Add(Each(name, {bytea, INT8}, bytea, [](const Row &row) { return Section(row.Text(0), CountIn(row, 1)); }));
 		functions.Add(Each(name, {bytea, INT8, INT8}, bytea, [](const Row &row) { return Section(row.Text(0), CountIn(row, 1), CountIn(row, 2)); }));
 	}
-	auto overlaid = [](const Row &row) {
-		int64_t start = CountIn(row, 2);
-		int64_t length = row.Count() > 3 ? CountIn(row, 3) : static_cast<int64_t>(row.Text(1).size());
-		return Section(row.Text(0), 1, start - 1) + row.Copy(1) + Section(row.Text(0), start + length);
-	};
+	auto overlaid = [](const Row &row) { return Overlaid(row.Text(0), row.Text(1), row); };
 	functions.Add(Each("overlay", {bytea, bytea, INT8}, bytea, overlaid));
 	functions.Add(Each("overlay", {bytea, bytea, INT8, INT8}, bytea, overlaid));
 	functions.Add(Each("position", {bytea, bytea}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).find(row.Text(1)) + 1); }));
 	AddPlaces(functions, bytea);
+	AddSends(functions, bytea);
+	functions.Overload(Each("trim", {bytea, bytea}, bytea, TrimmedBytes<true, true>));
+	functions.Overload(Each("ltrim", {bytea, bytea}, bytea, TrimmedBytes<true, false>));
+	functions.Overload(Each("rtrim", {bytea, bytea}, bytea, TrimmedBytes<false, true>));
 	functions.Replace(Each("bit_length", {bytea}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).size() * 8); }));
 	functions.Replace(Each("bit_count", {bytea}, INT8, [](const Row &row) {
 		int64_t count = 0;

@@ -28,6 +28,12 @@ static void Spread(FunctionExpression &call) {
 			call.children.push_back(Text(""));
 		}
 		name = "array_to_string";
+	} else if (StringUtil::EndsWith(name, "_build_array") && call.children.empty()) {
+		call.children.push_back(std::move(array));
+		if (name == "jsonb_build_array") {
+			call.children[0] = Wrapped("lbx_json_agg", std::move(call.children[0]));
+		}
+		name = name == "jsonb_build_array" ? "lbx_jsonb" : "lbx_json_agg";
 	} else if (StringUtil::Contains(name, "_extract_path") && call.children.size() == 1) {
 		call.children[0] = make_uniq<CastExpression>(StringUtil::StartsWith(name, "jsonb") ? JsonbType() : LogicalType::JSON(), std::move(call.children[0]));
 		name = StringUtil::EndsWith(name, "_text") ? "`~>>" : "`~>";
@@ -71,11 +77,26 @@ static void ShapePairs(vector<Tree> &arguments) {
 	}
 }
 
+// In x - NULL the unknown has the type of x.
+static void TypeNull(vector<Tree> &operands) {
+	for (idx_t i = 0; i < 2; i++) {
+		if (operands[i]->Equals(ConstantExpression(Value())) && operands[1 - i]->GetExpressionClass() != ExpressionClass::CONSTANT) {
+			auto typed = make_uniq<CaseExpression>();
+			typed->case_checks.push_back({make_uniq<ConstantExpression>(Value::BOOLEAN(false)), operands[1 - i]->Copy()});
+			typed->else_expr = std::move(operands[i]);
+			operands[i] = std::move(typed);
+		}
+	}
+}
+
 void ShapeArguments(FunctionExpression &call) {
 	auto &name = call.function_name;
 	auto &arguments = call.children;
 	if (arguments.empty()) {
 		return;
+	}
+	if (name == "-" && arguments.size() == 2) {
+		TypeNull(arguments);
 	}
 	if (arguments.back()->GetAlias() == VARIADIC) {
 		Spread(call);
@@ -85,6 +106,13 @@ void ShapeArguments(FunctionExpression &call) {
 		ShapeRowType(arguments[0]);
 	} else if (name == "unnest" && arguments.size() == 1) {
 		ShapePairs(arguments);
+	} else if (name == "enum_range" && arguments.size() == 2) {
+		name = "enum_range_boundary";
+	} else if (StringUtil::StartsWith(name, "jsonb_path_") && arguments.size() == 3 && arguments[2]->GetAlias() == "silent") {
+		arguments.insert(arguments.begin() + 2, Text("{}"));
+		arguments[2]->SetAlias("vars");
+	} else if (name == "timezone" && arguments.size() == 2 && ConstantText(*arguments[1])) {
+		arguments[1] = make_uniq<CastExpression>(LogicalType::TIMESTAMP_TZ, std::move(arguments[1]));
 	} else if (name == "json_object" && (arguments.size() == 1 || IsArray(*arguments[0]) || CallOf(*arguments[0], "array_agg"))) {
 		name = "lbx_json_object";
 	} else if ((name.size() == 1 && strchr("+-*/%", name[0])) || (name == "||" && ConstantText(*arguments[0]))) {
@@ -102,7 +130,19 @@ static void ShapeDelimiter(string &name, const vector<Tree> &arguments) {
 	}
 }
 
+// An array has elements, however many dimensions it has. Functions that give lists of lists mean them so.
+static void ShapeElements(FunctionExpression &call) {
+	auto kind = call.children.size() == 1 ? call.children[0]->GetExpressionType() : ExpressionType::INVALID;
+	bool is_cast = kind == ExpressionType::OPERATOR_CAST && call.children[0]->Cast<CastExpression>().child->GetExpressionClass() != ExpressionClass::PARAMETER;
+	if (kind == ExpressionType::COLUMN_REF || kind == ExpressionType::ARRAY_CONSTRUCTOR || is_cast) {
+		call.children[0] = Wrapped("lbx_flat", std::move(call.children[0]));
+	}
+}
+
 void ShapeOverRows(Tree &expression) {
+	if (auto call = CallOf(*expression, "unnest")) {
+		ShapeElements(*call);
+	}
 	if (auto call = CallOf(*expression, "string_agg")) {
 		ShapeDelimiter(call->function_name, call->children);
 	}

@@ -1,4 +1,5 @@
 // Casts: their constants as PostgreSQL reads them, written so that the engine does. What is invalid stays as it is, and the engine says so.
+#include "json.hpp"
 #include "moments.hpp"
 #include "open_type.hpp"
 #include "rows.hpp"
@@ -204,6 +205,20 @@ static bool ShapePrecision(Tree &expression) {
 	return true;
 }
 
+// bit(n): the engine's type has no length. Its parser makes bit(1) of a plain BIT, which is what any bit string is cast to.
+static bool ShapeBits(Tree &expression) {
+	auto &cast = expression->Cast<CastExpression>();
+	auto named = NamedType(cast.cast_type);
+	if (!named || !StringUtil::CIEquals(named->GetTypeName(), "bit") || named->GetChildren().size() != 1 || named->GetChildren()[0]->ToString() == "1") {
+		return false;
+	}
+	auto width = named->GetChildren()[0]->Copy();
+	auto value = ConstantText(*cast.child) ? make_uniq<CastExpression>(TEXT, std::move(cast.child)) : std::move(cast.child);
+	Replace(expression, "lbx_fitted_bits", std::move(value));
+	expression->Cast<FunctionExpression>().children.push_back(std::move(width));
+	return true;
+}
+
 void ShapeCast(Tree &expression, lbx_day_order order) {
 	auto &cast = expression->Cast<CastExpression>();
 	if (cast.try_cast) {
@@ -216,7 +231,7 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL") {
 		return Replace(expression, "lbx_numeric", std::move(cast.child));
 	}
-	if (ShapeDigits(expression) || ShapePrecision(expression)) {
+	if (ShapeDigits(expression) || ShapeBits(expression) || ShapePrecision(expression)) {
 		return;
 	}
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL[]") {
@@ -254,7 +269,9 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 		}
 		return;
 	}
-	if (ConstantText(*cast.child)) {
+	if (auto text = ConstantText(*cast.child); text && NamedType(cast.cast_type) && StringUtil::CIEquals(NamedType(cast.cast_type)->GetTypeName(), "json")) {
+		Json::Parse(*text); // The engine takes NaN, and a comma before a bracket.
+	} else if (text) {
 		ShapeConstant(cast, type, order);
 	}
 }
@@ -273,6 +290,7 @@ void AddTypes(ClientContext &context, Catalog &catalog) {
 	for (auto name : {VARCHAR_TYPE, CHAR_TYPE, "jsonpath"}) {
 		AddType(context, catalog, name, LogicalType::VARCHAR, [](BindLogicalTypeInput &) { return LogicalType(LogicalType::VARCHAR); });
 	}
+	AddType(context, catalog, "varbit", LogicalType::BIT, [](BindLogicalTypeInput &) { return LogicalType(LogicalType::BIT); });
 	AddType(context, catalog, FLOAT_TYPE, LogicalType::FLOAT, nullptr);
 	AddType(context, catalog, OPEN_TYPE, OpenType(), nullptr);
 }

@@ -308,6 +308,7 @@ private:
 		}
 		if (!keeps_sets) {
 			ShapeScales(node);
+			ShapeDistinct(node);
 		}
 		for (auto &modifier : node.modifiers) {
 			if (modifier->type == ResultModifierType::ORDER_MODIFIER) {

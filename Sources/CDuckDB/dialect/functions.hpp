@@ -67,6 +67,8 @@ void AddMoments(ClientContext &context, Functions &functions);
 void AddFields(Functions &functions);
 void AddRounding(Functions &functions);
 void AddBytes(Functions &functions);
+void AddBits(Functions &functions);
+void AddHashes(Functions &functions);
 void AddOpenOperators(Functions &functions);
 void AddOpenFunctions(Functions &functions);
 void AddOwnScales(Functions &functions);

@@ -60,6 +60,8 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddDigests(functions);
 			AddRounding(functions);
 			AddBytes(functions);
+			AddBits(functions);
+			AddHashes(functions);
 			AddTruncation(functions);
 			AddMomentCasts(context);
 			AddJsonbType(context, Catalog::GetSystemCatalog(context));

@@ -161,6 +161,12 @@ private:
 			order = static_cast<int>(a.kind) - static_cast<int>(b.kind);
 		} else if (a.kind != b.kind || a.kind >= Json::ARRAY) {
 			return Truth::UNKNOWN;
+		} else if (a.kind == Json::STRING && a.keys.size() + b.keys.size() > 0) {
+			auto known = CompareMoments(a, b);
+			if (!known) {
+				return Truth::UNKNOWN;
+			}
+			order = *known;
 		} else if (a.kind == Json::STRING) {
 			order = a.text.compare(b.text);
 		} else {
@@ -280,7 +286,13 @@ private:
 	void Method(const PathNode &node, const Json &item, Items &found) {
 		auto &name = node.text;
 		if (name == "type") {
-			found.push_back(Json::String(item.TypeName()));
+			found.push_back(Json::String(item.kind == Json::STRING && !item.keys.empty() ? item.keys[0] : item.TypeName()));
+		} else if (name == "datetime") {
+			auto moment = item.kind == Json::STRING ? MomentOf(item.text, node.value.ToPlain()) : std::nullopt;
+			if (!moment) {
+				throw PathError{node.value.kind == Json::STRING && item.kind == Json::STRING ? "22007" : "22031", "datetime format is not recognized: " + item.ToText()};
+			}
+			found.push_back(*moment);
 		} else if (name == "size") {
 			if (item.kind != Json::ARRAY && is_strict) {
 				Complain("22039", "jsonpath item method .size() can only be applied to an array");

@@ -18,7 +18,7 @@ struct PathNode {
 
 	Kind kind = ROOT;
 	string text; // of a member, variable, method or pattern
-	Json value;  // of a literal
+	Json value;  // of a literal, or the pattern of .datetime()
 	RegexFlags flags; // of a pattern
 	std::shared_ptr<PathNode> left;
 	std::shared_ptr<PathNode> right;
@@ -31,6 +31,11 @@ struct PathNode {
 		return kind >= EQUAL;
 	}
 };
+
+// .datetime([pattern]); nothing for a text that is no such moment.
+std::optional<Json> MomentOf(const string &text, const std::optional<string> &pattern);
+// Of two strings, of which .datetime() made one at least; nothing where they have no order.
+std::optional<int> CompareMoments(const Json &left, const Json &right);
 
 struct JsonPath {
 	bool is_strict = false;

@@ -322,12 +322,17 @@ private:
 			Invalid();
 		}
 		if (!is_quoted && Take("(")) {
-			static const char *const methods[] = {"type", "size", "double", "ceiling", "floor", "abs", "keyvalue"};
+			static const char *const methods[] = {"type", "size", "double", "ceiling", "floor", "abs", "keyvalue", "datetime"};
 			bool is_known = std::any_of(std::begin(methods), std::end(methods), [&](const char *name) { return node->text == name; });
 			if (!is_known) {
-				Fail("LBX-0002", "0A000", "jsonpath method ." + node->text + "() is not supported\nThere are type, size, double, ceiling, floor, abs and keyvalue.");
+				Fail("LBX-0002", "0A000",
+				     "jsonpath method ." + node->text + "() is not supported\nThere are type, size, double, ceiling, floor, abs, keyvalue and datetime.");
 			}
 			node->kind = PathNode::METHOD;
+			if (node->text == "datetime" && Take("\"")) {
+				at--;
+				node->value = Json::String(Quoted());
+			}
 			Expect(")");
 		}
 		return node;

@@ -187,21 +187,65 @@ string JoinedDocuments(const Row &row) {
 	return document.Text();
 }
 
-void AddDocuments(Functions &functions) {
-	functions.Add(Each("lbx_join_tsvector", {TSVECTOR, TSVECTOR}, TSVECTOR, JoinedDocuments));
-	functions.Add(Each("setweight", {TSVECTOR, TEXT}, TSVECTOR, [](const Row &row) {
-		auto weight = row.Text(1).empty() ? string::npos : string("DCBA").find(StringUtil::CharacterToUpper(row.Text(1)[0]));
-		if (weight == string::npos) {
-			Fail(failures::INVALID_OPTION, "22023", "unrecognized weight: \"" + row.Copy(1) + "\"\nThere are A, B, C and D.");
+// setweight(document, weight [, the lexemes that get it])
+string Weighted(const Row &row) {
+	auto weight = row.Text(1).empty() ? string::npos : string("DCBA").find(StringUtil::CharacterToUpper(row.Text(1)[0]));
+	if (weight == string::npos) {
+		Fail(failures::INVALID_OPTION, "22023", "unrecognized weight: \"" + row.Copy(1) + "\"\nThere are A, B, C and D.");
+	}
+	auto document = Document::Read(row.Text(0));
+	auto chosen = Document::Read(row.Text(row.Count() > 2 ? 2 : 0));
+	for (auto &[lexeme, places] : document.lexemes) {
+		for (auto &place : places) {
+			place.second = chosen.lexemes.count(lexeme) ? weight : place.second;
 		}
-		auto document = Document::Read(row.Text(0));
-		for (auto &entry : document.lexemes) {
-			for (auto &place : entry.second) {
-				place.second = weight;
+	}
+	return document.Text();
+}
+
+// One lexeme, or a list of them, as a document without positions.
+void RunLexemes(DataChunk &input, ExpressionState &state, Vector &result) {
+	auto body = [&](const Row &row) {
+		auto given = input.GetValue(0, row.row);
+		Document document;
+		for (auto &lexeme : given.type().id() == LogicalTypeId::LIST ? ListValue::GetChildren(given) : vector<Value>{given}) {
+			if (!lexeme.IsNull() && !lexeme.ToString().empty()) {
+				document.lexemes[lexeme.ToString()];
 			}
 		}
 		return document.Text();
+	};
+	RunRows(input, result, body, false, &state);
+}
+
+void AddDocuments(Functions &functions) {
+	functions.Add(Each("lbx_join_tsvector", {TSVECTOR, TSVECTOR}, TSVECTOR, JoinedDocuments));
+	functions.Add(Each("lbx_weighted", {TSVECTOR, TEXT}, TSVECTOR, Weighted));
+	functions.Add(Each("lbx_weighted", {TSVECTOR, TEXT, TSVECTOR}, TSVECTOR, Weighted));
+	functions.Macro("setweight(v, w) AS lbx_weighted(v, w), (v, w, lexemes) AS lbx_weighted(v, w, lbx_lexemes(lexemes))");
+	functions.Add(Each("lbx_without", {TSVECTOR, TSVECTOR}, TSVECTOR, [](const Row &row) {
+		auto document = Document::Read(row.Text(0));
+		for (auto &entry : Document::Read(row.Text(1)).lexemes) {
+			document.lexemes.erase(entry.first);
+		}
+		return document.Text();
 	}));
+	functions.Add(ScalarFunction("lbx_document", {LogicalType::ANY}, TSVECTOR, RunLexemes));
+	functions.Macro("lbx_lexemes(a) AS lbx_document(a::VARCHAR[])");
+	functions.Macro("array_to_tsvector(a) AS lbx_lexemes(a)");
+	functions.Macro("ts_delete(v, lexemes) AS lbx_without(v, lbx_document(lexemes))");
+	functions.Add(Each("lbx_filtered", {TSVECTOR, TEXT}, TSVECTOR, [](const Row &row) {
+		Document kept;
+		for (auto &[lexeme, places] : Document::Read(row.Text(0)).lexemes) {
+			for (auto [position, weight] : places) {
+				if (row.Text(1).find("DCBA"[weight]) != string::npos) {
+					kept.Add(lexeme, position, weight);
+				}
+			}
+		}
+		return kept.Text();
+	}));
+	functions.Macro("ts_filter(v, weights) AS lbx_filtered(v, upper(array_to_string(weights::VARCHAR[], '')))");
 	functions.Add(Each("strip", {TSVECTOR}, TSVECTOR, [](const Row &row) {
 		auto document = Document::Read(row.Text(0));
 		for (auto &entry : document.lexemes) {
@@ -261,6 +305,13 @@ void AddSearch(ClientContext &context, Functions &functions) {
 		auto rest = "j::" + type + "::VARCHAR, kinds::jsonb::VARCHAR)";
 		functions.Macro(type + "_to_tsvector(j, kinds) AS lbx_json_document(" + rest + ", (c, j, kinds) AS lbx_json_document(c, " + rest);
 	}
+	functions.Macro("tsquery_phrase(a, b, distance := 1) AS lbx_phrase(a, b, distance)");
+	functions.Add(Each("lbx_phrase", {TSQUERY, TSQUERY, INT4}, TSQUERY, [](const Row &row) {
+		if (row.Get<int32_t>(2) < 0 || row.Get<int32_t>(2) > Document::POSITION_MAX + 1) {
+			Fail(failures::INVALID_OPTION, "22023", "distance in phrase operator must be an integer value between zero and 16384 inclusive");
+		}
+		return Search::Joined(Search::PHRASE, Search::Read(row.Text(0)), Search::Read(row.Text(1)), row.Get<int32_t>(2)).Text();
+	}));
 	functions.Add(Each("numnode", {TSQUERY}, INT4, [](const Row &row) { return Nodes(Search::Read(row.Text(0))); }));
 	AddDocuments(functions);
 	AddSearchOperators(functions);

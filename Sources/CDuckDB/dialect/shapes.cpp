@@ -56,6 +56,21 @@ void PlaceNulls(vector<OrderByNode> &orders) {
 	}
 }
 
+void ShapeDistinct(QueryNode &node) {
+	auto &modifiers = node.modifiers;
+	if (modifiers.empty() || modifiers[0]->type != ResultModifierType::DISTINCT_MODIFIER ||
+	    (modifiers.size() > 1 && modifiers[1]->type == ResultModifierType::ORDER_MODIFIER)) {
+		return;
+	}
+	auto order = make_uniq<OrderModifier>();
+	for (auto &key : modifiers[0]->Cast<DistinctModifier>().distinct_on_targets) {
+		order->orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, key->Copy());
+	}
+	if (!order->orders.empty()) {
+		modifiers.insert(modifiers.begin() + 1, std::move(order));
+	}
+}
+
 static bool IsSimple(const ParsedExpression &expression) {
 	auto kind = expression.GetExpressionClass();
 	return kind == ExpressionClass::COLUMN_REF || kind == ExpressionClass::CONSTANT || kind == ExpressionClass::STAR || kind == ExpressionClass::PARAMETER;

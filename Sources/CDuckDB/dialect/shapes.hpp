@@ -52,6 +52,8 @@ void ShapeSymmetric(Tree &expression);
 void ShapeWindow(duckdb::WindowExpression &call);
 // NULL is the largest value wherever PostgreSQL sorts.
 void PlaceNulls(duckdb::vector<duckdb::OrderByNode> &orders);
+// DISTINCT ON without ORDER BY gives its rows in the order of its keys, and programs count on it.
+void ShapeDistinct(duckdb::QueryNode &node);
 // x ~ p, which the rewriter writes as a match of the whole text.
 void ShapeMatch(Tree &expression);
 // -2147483648 is an integer: the engine's parser looks at the digits alone.

@@ -1,4 +1,5 @@
 // Functions over text that DuckDB lacks or has with another meaning.
+#include "../char_type.hpp"
 #include "binding.hpp"
 #include "rows.hpp"
 
@@ -289,11 +290,11 @@ static Bound BindOctets(FunctionBindExpressionInput &input) {
 	while (child->GetExpressionClass() == ExpressionClass::BOUND_CAST) {
 		child = child->Cast<BoundCastExpression>().child.get();
 	}
-	auto type = child->return_type;
-	if (type.id() != LogicalTypeId::VARCHAR || !type.HasExtensionInfo() || type.GetExtensionInfo()->modifiers.empty()) {
+	auto declared = CharType::LengthOf(child->return_type);
+	if (!declared) {
 		return nullptr;
 	}
-	Bound length = make_uniq<BoundConstantExpression>(Value::BIGINT(type.GetExtensionInfo()->modifiers[0].value.GetValue<int64_t>()));
+	Bound length = make_uniq<BoundConstantExpression>(Value::BIGINT(*declared));
 	auto padded = OwnCall(input.context, "rpad", Arguments(std::move(input.children[0]), std::move(length)));
 	return OwnCall(input.context, "octet_length", Arguments(std::move(padded)));
 }

@@ -4,6 +4,7 @@
 // here is to put them together. `types` are those from before that cast: they tell numbers from texts, and moments.
 #include "values.hpp"
 
+#include "../char_type.hpp"
 #include "json.hpp"
 #include "open_type.hpp"
 
@@ -49,6 +50,9 @@ bool IsNative(const LogicalType &type) {
 		return false;
 	}
 	switch (type.id()) {
+	// The cast of an inet to text adds the mask.
+	case LogicalTypeId::VARCHAR:
+		return type.GetAlias() == "inet";
 	case LogicalTypeId::BOOLEAN:
 	case LogicalTypeId::FLOAT:
 	case LogicalTypeId::DOUBLE:
@@ -128,6 +132,12 @@ string Leaf(const Values &values, idx_t place) {
 	}
 }
 
+// A character(n) is shown with its blanks.
+string Filled(const LogicalType &type, string text) {
+	auto length = CharType::LengthOf(type);
+	return length ? text.append(std::max<int64_t>(*length - CountCharacters(text), 0), ' ') : text;
+}
+
 void AppendItem(string &result, const string &item, bool is_record) {
 	bool is_word = !is_record && StringUtil::CIEquals(item, "null");
 	if (!item.empty() && !is_word && item.find_first_of(is_record ? "(),\"\\ \t\n\r" : "{},\"\\ \t\n\r") == string::npos) {
@@ -181,7 +191,7 @@ std::optional<string> WrittenText(const LogicalType &type, const Values &values,
 		}
 		return "(" + result + ")";
 	}
-	return Leaf(values, place);
+	return Filled(type, Leaf(values, place));
 }
 
 // '2024-01-01 02:00:00-08' as "2024-01-01T02:00:00-08:00".
@@ -195,7 +205,7 @@ static string IsoText(string text, bool has_zone) {
 	return text;
 }
 
-string WrittenJson(const LogicalType &type, const Values &values, idx_t row) {
+string WrittenJson(const LogicalType &type, const Values &values, idx_t row, const char *comma) {
 	auto place = values.unified.sel->get_index(row);
 	if (!values.unified.validity.RowIsValid(place)) {
 		return "null";
@@ -204,7 +214,7 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row) {
 	if (type.id() == LogicalTypeId::LIST) {
 		auto entry = UnifiedVectorFormat::GetData<list_entry_t>(values.unified)[place];
 		for (idx_t i = 0; i < entry.length; i++) {
-			result += (i == 0 ? "" : ",") + WrittenJson(ListType::GetChildType(type), values.children[0], entry.offset + i);
+			result += (i == 0 ? "" : comma) + WrittenJson(ListType::GetChildType(type), values.children[0], entry.offset + i);
 		}
 		return "[" + result + "]";
 	}
@@ -212,11 +222,11 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row) {
 		auto &fields = StructType::GetChildTypes(type);
 		for (idx_t i = 0; i < fields.size(); i++) {
 			auto name = fields[i].first.empty() ? "f" + std::to_string(i + 1) : fields[i].first;
-			result += (i == 0 ? "" : ",") + Json::String(name).ToText() + ":" + WrittenJson(fields[i].second, values.children[i], place);
+			result += (i == 0 ? "" : comma) + Json::String(name).ToText() + ":" + WrittenJson(fields[i].second, values.children[i], place);
 		}
 		return "{" + result + "}";
 	}
-	auto text = Leaf(values, place);
+	auto text = Filled(type, Leaf(values, place));
 	if (IsJson(type)) {
 		return text;
 	}
@@ -292,7 +302,8 @@ static void AddAny(Functions &functions, const string &name, const LogicalType &
 }
 
 static std::optional<string> Json1(const vector<LogicalType> &types, const vector<Values> &values, idx_t row) {
-	auto json = WrittenJson(types[0], values[0], row);
+	bool is_pretty = values.size() > 1 && WrittenText(types[1], values[1], row) == "t";
+	auto json = WrittenJson(types[0], values[0], row, is_pretty ? ",\n " : ",");
 	bool is_null = !values[0].unified.validity.RowIsValid(values[0].unified.sel->get_index(row));
 	return is_null ? std::optional<string>() : json;
 }
@@ -303,6 +314,9 @@ static std::optional<string> Object(const vector<LogicalType> &types, const vect
 	}
 	string result;
 	for (idx_t i = 0; i < values.size(); i += 2) {
+		if (types[i].IsNested() && !IsOpen(types[i]) || IsJson(types[i])) {
+			Fail(failures::INVALID_OPTION, "22023", "key value must be scalar, not array, composite, or json\nCast it to text.");
+		}
 		auto key = WrittenText(types[i], values[i], row);
 		if (!key) {
 			Fail(failures::INVALID_OPTION, "22023", "null value not allowed for object key");
@@ -480,6 +494,8 @@ void AddValues(Functions &functions) {
 	for (auto name : {"to_json", "array_to_json", "row_to_json"}) {
 		AddAny<Json1>(functions, name, json);
 	}
+	AddAny<Json1>(functions, "array_to_json", json, 2);
+	AddAny<Json1>(functions, "row_to_json", json, 2);
 	AddAny<Canonical<Json1>>(functions, "to_jsonb", jsonb);
 	AddAny<Object>(functions, "json_build_object", json, 0, true);
 	AddAny<Array>(functions, "json_build_array", json, 0, true);
