@@ -44,14 +44,15 @@ extension PostgresConnection {
     }
 
     /// Writes the rows where they are few; false with the first batch left in the portal.
-    private func writeNow(_ portal: Portal<Session>, _ execution: Session.Execution) throws(LeibrixError) -> Bool {
+    func writeNow(_ portal: Portal<Session>, _ execution: Session.Execution) throws(LeibrixError) -> Bool {
         while true {
             switch try execution.poll() {
             case .end: return true
             case .unknown: return false
             case .batch(let batch):
                 if batch.rowCount == 0 { continue }
-                guard batch.rowCount <= DirectRows.rowsMax, DirectRows.append(batch, portal.formats, to: output) else {
+                let isSmall = batch.rowCount <= DirectRows.rowsMax && output.count < DoorLimits.outputBytes
+                guard isSmall, context.isUsual, DirectRows.append(batch, portal.formats, to: output) else {
                     portal.batch = batch
                     portal.row = 0
                     return false
@@ -67,7 +68,7 @@ extension PostgresConnection {
         portal.rowsSent = 0
     }
 
-    private func syncNow() -> Bool {
+    func syncNow() -> Bool {
         guard let session else { return false }
         if session.transactionStatus == .idle, !closePortalsNow() { return false }
         guard session.endImplicitTransactionNow(failed: false) else { return false }
@@ -86,7 +87,7 @@ extension PostgresConnection {
                 recoder?.recode(output)
                 recoder = ClientEncoding(value).map { OutputRecoder($0) }
             }
-            output.parameterStatus(name, value)
+            if !FormatContext.unannounced.contains(name) { output.parameterStatus(name, value) }
         }
     }
 

@@ -19,9 +19,14 @@ extension PostgresConnection {
             try await drain(portal)
             await complete(portal)
         case .rows(let columns):
-            _ = try await begin(portal)
+            let isNew = portal.execution == nil
+            let execution = try await begin(portal)
             if describes { output.rowDescription(columns, portal.formats) }
-            if try await sendRows(portal, rowsMax: rowsMax, layout: .dataRows) { return output.portalSuspended() }
+            if isNew, rowsMax == 0, let execution, try writeNow(portal, execution) {
+                portal.isFinished = true
+            } else if try await sendRows(portal, rowsMax: rowsMax, layout: .dataRows) {
+                return output.portalSuspended()
+            }
             await complete(portal)
         case .copyOut(let format, let columns):
             try refuseRerun(portal)

@@ -17,6 +17,7 @@ extension PostgresConnection {
             try await report(failure: error)
             failed = true
         }
+        if !failed, syncNow() { return }
         if session.transactionStatus == .idle { await closePortals() }
         await endImplicitTransaction(session, failed: failed)
         await absorb()
@@ -35,7 +36,7 @@ extension PostgresConnection {
             let portal = Portal<Session>(statement: statement, parameters: [], formats: formats)
             running = portal
             try await run(portal, rowsMax: 0, describes: true)
-            await portal.close()
+            if !portal.closeNow() { await portal.close() }
             return true
         } catch {
             await running?.close()

@@ -6,6 +6,7 @@ internal import Reactor
 
 extension Cells {
     func renderText(_ index: Int, _ source: Column, from start: Int, _ context: FormatContext) {
+        guard context.isUsual else { return renderAnyText(index, source, from: start, context) }
         switch source.type.base {
         case .boolean:
             unsafe fill(index, source, from: start, slot: 1, as: UInt8.self) { value, out in
@@ -67,9 +68,12 @@ extension Cells {
                 let (months, days, micros) = Packed.interval($0)
                 return unsafe IntervalText.write(months: months, days: days, micros: micros, style: style, to: $1)
             }
-        default:
-            let text = ValueText(context: context)
-            fillGrowing(index, source, from: start) { row, arena in text.append(source, row, to: arena) }
+        default: renderAnyText(index, source, from: start, context)
         }
+    }
+
+    private func renderAnyText(_ index: Int, _ source: Column, from start: Int, _ context: FormatContext) {
+        let text = ValueText(context: context)
+        fillGrowing(index, source, from: start) { row, arena in text.append(source, row, to: arena) }
     }
 }

@@ -4,6 +4,7 @@
 // Most stored doubles are short decimals. Those are found without a general algorithm: if a whole number m < 10^15 and a
 // power 10^k exist with m / 10^k == value, division being correctly rounded makes m's digits read back as the value, and no
 // other decimal of at most 15 digits does. The rest take their digits from Swift's description, which is shortest too.
+internal import Platform
 
 enum FloatText {
     static let slot = 32
@@ -17,6 +18,12 @@ enum FloatText {
     static func real(_ value: Float, to out: Bytes) -> Int {
         if let used = unsafe special(Double(value), to: out) { return used }
         return unsafe general(value.description, exponentFrom: 6, to: out)
+    }
+
+    /// With at most so many digits, as extra_float_digits below 1 asks.
+    static func rounded(_ value: Double, digits: Int, to out: Bytes) -> Int {
+        if let used = unsafe special(value, to: out) { return used }
+        return unsafe general(value.scientific(digits: max(digits, 1)), exponentFrom: max(digits, 1), to: out)
     }
 
     private static func special(_ value: Double, to out: Bytes) -> Int? {

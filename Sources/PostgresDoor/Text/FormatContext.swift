@@ -9,6 +9,15 @@ struct FormatContext: Sendable {
     var zone: TimeZone = .utc
     var intervalStyle = IntervalStyle.postgres
     var escapesBytea = false
+    var dateStyle: DateStyle?
+    /// Digits that floating-point numbers lose; nil writes those that they need.
+    var floatDigitsLess: Int?
+
+    /// Whether the writers that know no settings of dates and numbers will do.
+    var isUsual: Bool { dateStyle == nil && floatDigitsLess == nil }
+
+    /// Settings that the session reports to the door, and PostgreSQL to no client.
+    static let unannounced = ["bytea_output", "extra_float_digits"]
 
     /// Takes notice of a reported setting.
     mutating func apply(_ name: String, _ value: String) {
@@ -16,6 +25,8 @@ struct FormatContext: Sendable {
         case "timezone": zone = TimeZone(named: value) ?? zone
         case "intervalstyle": intervalStyle = IntervalStyle(setting: value) ?? intervalStyle
         case "bytea_output": escapesBytea = value.lowercased() == "escape"
+        case "datestyle": dateStyle = DateStyle(setting: value)
+        case "extra_float_digits": floatDigitsLess = Int(value).flatMap { $0 > 0 ? nil : -$0 }
         default: break
         }
     }

@@ -68,19 +68,20 @@ enum TemporalText {
     static func timestamp(_ micros: Int64, offset: Int32? = nil, to out: Bytes) -> Int {
         if micros == .max { return unsafe constant("infinity", to: out) }
         if micros <= -Int64.max { return unsafe constant("-infinity", to: out) }
-        let local = micros &+ Int64(offset ?? 0) &* 1_000_000
-        var days = local / dayMicros
-        var rest = local - days * dayMicros
-        if rest < 0 {
-            rest += dayMicros
-            days -= 1
-        }
-        let civil = CivilDate(daysSinceEpoch: Int(days))
+        let (days, rest) = split(micros &+ Int64(offset ?? 0) &* 1_000_000)
+        let civil = CivilDate(daysSinceEpoch: days)
         var used = unsafe day(civil, to: out)
         unsafe out[used] = UInt8(ascii: " ")
         unsafe used += 1 + time(rest, to: out + used + 1)
         if let offset { unsafe used += zone(offset, to: out + used) }
         return civil.year > 0 ? used : used + (unsafe constant(" BC", to: out + used))
+    }
+
+    /// Microseconds since 1970 as days, and microseconds since midnight.
+    @inline(__always)
+    static func split(_ micros: Int64) -> (days: Int, time: Int64) {
+        let (days, rest) = micros.quotientAndRemainder(dividingBy: dayMicros)
+        return rest < 0 ? (Int(days) - 1, rest + dayMicros) : (Int(days), rest)
     }
 
     static func timeTZ(_ micros: Int64, offset: Int32, to out: Bytes) -> Int {

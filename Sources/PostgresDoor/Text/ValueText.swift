@@ -9,6 +9,7 @@ struct ValueText {
 
     /// Appends a value that is not NULL.
     func append(_ column: Column, _ row: Int, to out: ByteBuffer) {
+        if let style = context.dateStyle, let text = styled(column, row, style) { return out.append(text) }
         switch column.type.base {
         case .varchar:
             guard let range = RangeCoding(zoned: column.type) else { return out.append(bytes: column.bytes(at: row)) }
@@ -25,14 +26,34 @@ struct ValueText {
         }
     }
 
+    private func styled(_ column: Column, _ row: Int, _ style: DateStyle) -> String? {
+        switch column.type.base {
+        case .date: return style.date(column.load(row, as: Int32.self))
+        case .timestamp, .timestampSeconds, .timestampMillis, .timestampNanos: return style.timestamp(column.timestampMicros(row))
+        case .timestampTZ:
+            let micros = column.load(row, as: Int64.self)
+            guard micros.magnitude < Int64.max else { return nil }
+            let offset = context.zone.offset(atMicros: micros)
+            let name =
+                context.zone.abbreviation(atMicros: micros)
+                ?? (unsafe String(unsafeUninitializedCapacity: TemporalText.slot) { unsafe TemporalText.zone(offset, to: $0.baseAddress!) })
+            return style.timestamp(micros &+ Int64(offset) * 1_000_000, zone: name)
+        default: return nil
+        }
+    }
+
     /// Types of a bounded width.
     private func fixed(_ column: Column, _ row: Int, to out: Bytes) -> Int {
         switch column.type.base {
         case .boolean:
             unsafe out[0] = column.load(row, as: UInt8.self) != 0 ? UInt8(ascii: "t") : UInt8(ascii: "f")
             return 1
-        case .real: return unsafe FloatText.real(column.load(row, as: Float.self), to: out)
-        case .double: return unsafe FloatText.double(column.load(row, as: Double.self), to: out)
+        case .real:
+            let value = column.load(row, as: Float.self)
+            return unsafe context.floatDigitsLess.map { unsafe FloatText.rounded(Double(value), digits: 6 - $0, to: out) } ?? FloatText.real(value, to: out)
+        case .double:
+            let value = column.load(row, as: Double.self)
+            return unsafe context.floatDigitsLess.map { unsafe FloatText.rounded(value, digits: 15 - $0, to: out) } ?? FloatText.double(value, to: out)
         case .decimal(let width, let scale): return unsafe DecimalPoint(scale: scale, width: width).text(wide: column.unscaled(row), to: out)
         case .hugeInt: return unsafe Digits.signed(column.load(row, as: Int128.self), to: out)
         case .unsignedHugeInt: return unsafe Digits.unsigned(column.load(row, as: UInt128.self), to: out)

@@ -39,15 +39,20 @@ package struct TimeZone: Sendable {
         }
     }
 
-    /// The instant of a local time: of two the earlier offset's, as PostgreSQL has it; of none as if before the change.
+    /// What the zone calls its time at an instant, as CET or CEST; nil for a plain offset.
+    package func abbreviation(atMicros micros: Int64) -> String? {
+        switch source {
+        case .fixed(let offset): offset == 0 ? "UTC" : nil
+        case .rules(let rules): rules.abbreviation(at: Self.seconds(micros))
+        }
+    }
+
+    /// The instant of a local time. One that occurs twice is the later; one that does not occur is read as if before the change.
     package func instant(localMicros micros: Int64) -> Int64 {
         if micros == .max || micros <= -Int64.max { return micros }
-        let early = offset(atMicros: micros &- 86_400_000_000)
-        let candidate = micros &- Int64(early) &* 1_000_000
-        if offset(atMicros: candidate) == early { return candidate }
-        let late = offset(atMicros: micros &+ 86_400_000_000)
-        let other = micros &- Int64(late) &* 1_000_000
-        return offset(atMicros: other) == late ? other : candidate
+        let after = offset(atMicros: micros &+ 86_400_000_000)
+        let candidate = micros &- Int64(after) &* 1_000_000
+        return offset(atMicros: candidate) == after ? candidate : micros &- Int64(offset(atMicros: micros &- 86_400_000_000)) &* 1_000_000
     }
 
     private static func seconds(_ micros: Int64) -> Int64 {

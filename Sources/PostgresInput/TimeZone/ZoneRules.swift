@@ -3,8 +3,9 @@ internal import Base
 
 struct ZoneRules: Sendable {
     private let times: [Int64]
+    /// From the beginning, and from each of `times` on.
     private let offsets: [Int32]
-    private let first: Int32
+    private let names: [String]
     private let footer: PosixRule?
 
     init?(_ bytes: [UInt8]) {
@@ -16,31 +17,35 @@ struct ZoneRules: Sendable {
         guard bytes.count >= end, two.types > 0 else { return nil }
         let typesAt = start + two.times * 9
         func offset(_ type: Int) -> Int32 { Int32(truncatingIfNeeded: Self.integer(bytes, typesAt + type * 6, 4)) }
-        var times: [Int64] = []
-        var offsets: [Int32] = []
-        for index in 0..<two.times {
-            let type = Int(bytes[start + two.times * 8 + index])
-            guard type < two.types else { return nil }
-            times.append(Self.integer(bytes, start + index * 8, 8))
-            offsets.append(offset(type))
+        let lettersAt = typesAt + two.types * 6
+        func name(_ type: Int) -> String {
+            String(decoding: bytes[lettersAt..<lettersAt + two.characters].dropFirst(Int(bytes[typesAt + type * 6 + 5])).prefix { $0 != 0 }, as: UTF8.self)
         }
-        self.times = times
-        self.offsets = offsets
-        first = offset(0)
+        let types = [0] + bytes[(start + two.times * 8)..<typesAt].map(Int.init)
+        guard types.allSatisfy({ $0 < two.types }) else { return nil }
+        times = (0..<two.times).map { Self.integer(bytes, start + $0 * 8, 8) }
+        offsets = types.map(offset)
+        names = types.map(name)
         let text = bytes[end...].dropFirst().prefix { $0 != 10 }
         footer = PosixRule(String(decoding: text, as: UTF8.self))
     }
 
     func offset(at seconds: Int64) -> Int32 {
-        guard let last = times.last else { return footer?.offset(at: seconds) ?? first }
-        if seconds >= last, let footer { return footer.offset(at: seconds) }
+        if seconds >= times.last ?? .min, let footer { return footer.offset(at: seconds) }
+        return offsets[period(at: seconds)]
+    }
+
+    /// Behind the last change the rule goes on with the names that were used last.
+    func abbreviation(at seconds: Int64) -> String? { offsets[...period(at: seconds)].lastIndex(of: offset(at: seconds)).map { names[$0] } }
+
+    private func period(at seconds: Int64) -> Int {
         var low = 0
         var high = times.count
         while low < high {
             let middle = (low + high) / 2
             if times[middle] <= seconds { low = middle + 1 } else { high = middle }
         }
-        return low == 0 ? first : offsets[low - 1]
+        return low
     }
 
     // MARK: - Layout

@@ -47,6 +47,8 @@ struct SessionSettings: Sendable {
         return made
     }
 
+    mutating func forgetDerived() { derived = nil }
+
     func isOn(_ name: String) -> Bool { value(name) == "on" }
 
     /// The value, or `undefinedObject` with the nearest name.
@@ -92,7 +94,7 @@ struct SessionSettings: Sendable {
             // PostgreSQL compares encodings by their letters and digits alone; asyncpg sends the name with its quotes.
             let isEncoding = name == "client_encoding"
             let plain = isEncoding ? values.map { $0.filter { $0.isLetter || $0.isNumber } } : values
-            let value = try definition.canonical(plain, zones: defaults.zones)
+            let value = try definition.canonical(plain, zones: defaults.zones, current: self.value(name))
             return isEncoding ? Self.encodings[value] ?? value.uppercased() : value
         } catch {
             var error = error
@@ -105,7 +107,7 @@ struct SessionSettings: Sendable {
     private static let encodings = [
         "unicode": "UTF8", "iso88591": "LATIN1", "iso88592": "LATIN2", "iso885915": "LATIN9", "windows1250": "WIN1250", "windows1251": "WIN1251",
         "windows1252": "WIN1252",
-        "win": "WIN1251",
+        "win": "WIN1251", "sqlascii": "SQL_ASCII",
     ]
 
     private func checkCount(_ name: String) throws(LeibrixError) {

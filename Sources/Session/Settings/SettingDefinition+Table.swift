@@ -7,23 +7,28 @@ extension SettingDefinition {
     /// By their letters and digits alone, as they are compared.
     private static let encodings = [
         "utf8", "unicode", "latin1", "iso88591", "latin2", "iso88592", "latin9", "iso885915", "win1250", "windows1250", "win1251", "windows1251", "win",
-        "win1252", "windows1252",
+        "win1252", "windows1252", "sqlascii",
     ]
 
     private static let client: [SettingDefinition] = [
         .init("application_name", .text, "", reported: true, "Reporting", "Name shown in leibrix.sessions."),
         .init("client_encoding", .choice(encodings), "UTF8", reported: true, "Client", "Encoding of the client's texts."),
         .init("client_min_messages", .choice(["debug5", "debug4", "debug3", "debug2", "debug1", "debug", "log", "notice", "warning", "error"]), "notice", "Client", "The least severe notices to send."),
-        .init("datestyle", .dateStyle, "ISO, MDY", reported: true, "Client", "How dates are written: ISO."),
+        .init("datestyle", .dateStyle, "ISO, MDY", reported: true, "Client", "How dates are written, and the order of day, month and year in those that are read."),
         .init("intervalstyle", .choice(["postgres", "postgres_verbose", "iso_8601", "sql_standard"]), "postgres", reported: true, "Client", "How intervals are written."),
         .init("timezone", .timeZone, "UTC", reported: true, "Client", "Zone in which timestamps with time zone are computed and shown."),
-        .init("extra_float_digits", .integer(1...3, unit: ""), "1", "Client", "Floating-point numbers are written with the digits they need."),
-        .init("bytea_output", .choice(["hex"]), "hex", "Client", "How binary strings are written."),
+        .init(
+            "extra_float_digits", .integer(-15...3, unit: ""), "1", reported: true, "Client",
+            "Above 0 floating-point numbers are written with the digits they need; otherwise with 15, or 6, and this many."),
+        .init("bytea_output", .choice(["hex", "escape"]), "hex", reported: true, "Client", "How binary strings are written."),
         .init("xmloption", .choice(["content"]), "content", "Client", "There are no XML values."),
         .init("search_path", .list, "\"$user\", public", "Client", "Schemas in which unqualified names are looked up."),
         .init("standard_conforming_strings", .choice(["on"]), "on", reported: true, "Client", "Backslashes in '…' are ordinary."),
         .init("escape_string_warning", .boolean, "on", "Client", "Plain strings never treat backslashes as escapes, so nothing is warned of."),
         .init("backslash_quote", .choice(["safe_encoding"]), "safe_encoding", "Client", "\\' is accepted in E'…' strings."),
+        .init(
+            "default_text_search_config", .choice(["pg_catalog.english", "english"]), "pg_catalog.english", "Client",
+            "The language of text search where a call names none."),
         .init("lc_messages", .choice(["c", "en_us.utf-8"]), "C", "Client", "Language of messages."),
         .init("lc_monetary", .choice(["c"]), "C", "Client", "Format of money."),
         .init("lc_numeric", .choice(["c"]), "C", "Client", "Format of numbers."),
@@ -75,6 +80,7 @@ extension SettingDefinition {
         .init("session_authorization", .fixed, "", reported: true, "Server", "The session's user."),
         .init("role", .fixed, "none", "Server", "Roles are not switched."),
         .init("max_connections", .fixed, "", "Server", "Sessions at a time."),
+        .init("max_prepared_transactions", .fixed, "0", "Server", "There is no two-phase commit."),
         .init("max_identifier_length", .fixed, "255", "Server", "Bytes of a name."),
         .init("max_index_keys", .fixed, "32", "Server", "Columns of an index."),
         .init("block_size", .fixed, "8192", "Server", "Bytes of a page, as clients compute with it."),

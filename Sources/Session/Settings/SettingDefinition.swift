@@ -54,7 +54,7 @@ struct SettingDefinition: Sendable {
 
 extension SettingDefinition {
     /// The value as it is kept and shown. Throws `invalidOption` with what the setting takes.
-    func canonical(_ values: [String], zones: TimeZoneNames) throws(LeibrixError) -> String {
+    func canonical(_ values: [String], zones: TimeZoneNames, current: String? = nil) throws(LeibrixError) -> String {
         guard values.joined().utf8.count <= SessionLimits.settingBytesMax else {
             throw LeibrixError(.limitExceeded, "the value of \"\(name)\" is longer than \(SessionLimits.settingBytesMax) bytes")
         }
@@ -79,7 +79,7 @@ extension SettingDefinition {
                 throw invalid(value, hint: zones.suggestion(value) ?? "Use a name like UTC or Europe/Paris.")
             }
             return zone
-        case .dateStyle: return try dateStyle(value)
+        case .dateStyle: return try dateStyle(value, current: current ?? initial)
         case .fixed:
             throw LeibrixError(.invalidOption, "parameter \"\(name)\" cannot be changed", sqlState: "55P02")
         case .text, .list: return value
@@ -122,19 +122,17 @@ extension SettingDefinition {
         return abs(result) < 1e15 ? Int(result) : nil
     }
 
-    /// Dates are written as ISO 8601; the order of day and month is kept for clients that read it back.
-    private func dateStyle(_ value: String) throws(LeibrixError) -> String {
-        var order = "MDY"
-        for part in value.split(whereSeparator: { $0 == "," || $0 == " " }).map({ $0.lowercased() }) {
-            switch part {
-            case "iso", "default": break
-            case "mdy", "us", "noneuro", "noneuropean": order = "MDY"
-            case "dmy", "euro", "european": order = "DMY"
-            case "ymd": order = "YMD"
-            default: throw invalid(value, hint: "Only the ISO style is supported.")
-            }
+    /// A style, an order or both: what is not said stays, but for German's order.
+    private func dateStyle(_ value: String, current: String) throws(LeibrixError) -> String {
+        let styles = ["iso": "ISO", "sql": "SQL", "postgres": "Postgres", "german": "German"]
+        let orders = ["mdy": "MDY", "us": "MDY", "noneuro": "MDY", "noneuropean": "MDY", "dmy": "DMY", "euro": "DMY", "european": "DMY", "ymd": "YMD"]
+        let words = value.split { $0 == "," || $0 == " " }.map { $0.lowercased() }
+        let (style, order) = (Set(words.compactMap { styles[$0] }), Set(words.compactMap { orders[$0] }))
+        guard style.count <= 1, order.count <= 1, words.allSatisfy({ $0 == "default" || styles[$0] != nil || orders[$0] != nil }) else {
+            throw invalid(value, hint: "Use one of ISO, SQL, Postgres and German, and one of MDY, DMY and YMD.")
         }
-        return "ISO, \(order)"
+        let before = words.contains("default") ? initial : current
+        return "\(style.first ?? String(before.prefix { $0 != "," })), \(order.first ?? (style.first == "German" ? "DMY" : String(before.suffix(3))))"
     }
 
     private static func quotedIfNeeded(_ name: String) -> String {

@@ -21,8 +21,8 @@ struct TimeZoneNames: Sendable {
     /// `gmt-02:00`, `utc+3`, `<+03>-3`
     private static func hoursWest(_ text: String) -> Int? {
         let offset = text.hasPrefix("<") ? text.drop { $0 != ">" }.dropFirst() : text.drop { $0.isLetter }
-        guard let sign = offset.first, sign == "+" || sign == "-" else { return nil }
-        let parts = offset.dropFirst().split(separator: ":", omittingEmptySubsequences: false)
+        let sign = offset.first
+        let parts = offset.dropFirst(sign == "+" || sign == "-" ? 1 : 0).split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count <= 2, parts.dropFirst().allSatisfy({ $0 == "00" }), parts[0].count <= 2, parts[0].allSatisfy(\.isNumber), let hours = Int(parts[0])
         else { return nil }
         return sign == "-" ? -hours : hours
