@@ -72,7 +72,7 @@ internal import Testing
     @Test func readsCursorsAndCopies() throws {
         guard case .cursor(.declare(let name, let binary, let scroll, let hold, let query)) = try parse(
             "DECLARE \"srv\" NO SCROLL CURSOR WITH HOLD FOR select 1") else { Issue.record("not a cursor"); return }
-        #expect(name.name == "srv" && !binary && !scroll && hold && query == 45..<53)
+        #expect(name.name == "srv" && !binary && scroll == false && hold && query == 45..<53)
         #expect(try parse("FETCH FORWARD ALL FROM \"srv\"") == .cursor(.fetch(Identifier("srv", position: 24), .forward(nil))))
         #expect(try parse("FETCH -2 c") == .cursor(.fetch(Identifier("c", position: 10), .backward(2))))
         guard case .copy(let copy) = try parse("COPY public.t (a, b) TO STDOUT CSV HEADER DELIMITER AS ';'") else { Issue.record("not a copy"); return }

@@ -81,7 +81,7 @@ internal import Testing
         ("CREATE TABLE t (a int) INHERITS (b)", "0A000"), ("CREATE TABLE t (a int NOT NULL NULL)", "42601"),
         ("CREATE TABLE t (a int CHECK (a > 0) DEFERRABLE)", "0A000"), ("CREATE TABLE t (a int,)", "42601"), ("CREATE TABLE t (a int) WITH (x = 1)", "22023"),
         ("INSERT INTO t (a", "42601"), ("INSERT t VALUES (1)", "42601"), ("UPDATE t WHERE a = 1", "42601"), ("DELETE t", "42601"),
-        ("UPDATE t SET a.b = 2", "0A000"), ("UPDATE t SET a[] = 2", "42601"), ("INSERT INTO t (a[1]) VALUES (2)", "0A000"),
+        ("UPDATE t SET a. = 2", "42601"), ("UPDATE t SET a[] = 2", "42601"), ("INSERT INTO t (a[1]) VALUES (2)", "0A000"),
         ("INSERT INTO t VALUES (1) ON CONFLICT DO UPDATE SET a = 1", "42601"), ("UPDATE t SET (a, b) = (1, 2, 3)", "42601"),
         ("SELECT DISTINCT a FROM t FOR UPDATE", "0A000"), ("MERGE INTO t USING s ON a = b", "42601"),
     ])

@@ -39,6 +39,14 @@ import Testing
         #expect(try await self.lines(session, "EXPLAIN (ANALYZE, SUMMARY off, TIMING off) " + sql).allSatisfy { !$0.contains("Time:") && !$0.contains("time=") })
     }
 
+    @Test func asYAMLAndXML() async throws {
+        let session = try await filled()
+        let yaml = try await lines(session, "EXPLAIN (FORMAT yaml) UPDATE t SET n = 0 WHERE v = 'a<b'").joined()
+        #expect(yaml.hasPrefix("- Plan: \n    Node Type: \"Update\"\n") && yaml.contains("\n    Plans: \n      - Node Type: "), "\(yaml)")
+        let xml = try await lines(session, "EXPLAIN (FORMAT XML) SELECT * FROM t WHERE v < 'v7'").joined()
+        #expect(xml.contains("\n  <Query>\n    <Plan>\n      <Node-Type>") && xml.contains("&lt;") && xml.hasSuffix("</Query>\n</explain>"), "\(xml)")
+    }
+
     @Test func asJSON() async throws {
         let session = try await filled()
         let joined = try await plan(session, "EXPLAIN (ANALYZE, FORMAT json) SELECT a.v FROM t a LEFT JOIN t b ON a.id = b.n")
@@ -64,7 +72,7 @@ import Testing
         #expect(try await session.run("SELECT tags FROM t WHERE id = 0") == [])
     }
 
-    @Test(arguments: ["EXPLAIN (WAL) SELECT 1", "EXPLAIN (NOPE) SELECT 1", "EXPLAIN (FORMAT yaml) SELECT 1"])
+    @Test(arguments: ["EXPLAIN (WAL) SELECT 1", "EXPLAIN (NOPE) SELECT 1", "EXPLAIN (FORMAT csv) SELECT 1"])
     func refusals(_ sql: String) async throws {
         let error = await (try Fixture(rows: 3).session()).failure(sql)
         #expect(error?.hint != nil && error?.position != nil)

@@ -84,4 +84,37 @@ internal import Testing
         #expect(try await a.run("SELECT * FROM mine") == [])
         #expect(await admin.failure("REVOKE CONNECT ON DATABASE leibrix FROM a")?.code == .notSupported)
     }
+
+    @Test func aFunctionMayLendItsOwnersRights() async throws {
+        let fixture = try Fixture()
+        let admin = try fixture.session()
+        try await admin.run(
+            """
+            CREATE TABLE secret (x int); INSERT INTO secret VALUES (7); CREATE USER ana PASSWORD 'x';
+            CREATE FUNCTION told() RETURNS text SECURITY DEFINER LANGUAGE sql AS 'SELECT x || current_user || session_user FROM secret';
+            CREATE FUNCTION failing() RETURNS int SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT x / 0 FROM secret); END $$
+            """)
+        let ana = try session("ana", fixture)
+        #expect(try await ana.run("SELECT told(), current_user") == [["7adminana", "ana"]])
+        #expect(await ana.failure("SELECT failing()")?.sqlState == "22012")
+        #expect(await ana.failure("SELECT * FROM secret")?.sqlState == "42501")
+        #expect(await ana.failure("ALTER FUNCTION told() SECURITY INVOKER")?.sqlState == "42501")
+        // Nobody gives a function away to get the rights of who has it then.
+        try await ana.run("CREATE FUNCTION mine() RETURNS int SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT x FROM secret); END $$")
+        #expect(await ana.failure("ALTER FUNCTION mine() OWNER TO admin")?.sqlState == "42501")
+        #expect(await ana.failure("SELECT mine()")?.sqlState == "42501")
+        try await admin.run("ALTER FUNCTION told() SECURITY INVOKER")
+        #expect(await ana.failure("SELECT told()")?.sqlState == "42501")
+    }
+
+    @Test func aViewAsksItsReader() async throws {
+        let fixture = try Fixture()
+        let admin = try fixture.session()
+        try await admin.run("CREATE USER ana PASSWORD 'x'; CREATE VIEW me AS SELECT current_user AS name; GRANT SELECT ON me TO ana")
+        let ana = try session("ana", fixture)
+        for _ in 0..<3 {
+            #expect(try await admin.run("SELECT * FROM me") == [["admin"]])
+            #expect(try await ana.run("SELECT * FROM me") == [["ana"]])
+        }
+    }
 }

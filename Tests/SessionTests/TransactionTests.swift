@@ -86,7 +86,10 @@ internal import Testing
         #expect(try await session.run("FETCH NEXT FROM c") == [[4_004]])
         #expect(try await session.run("FETCH ALL FROM c").count == 996)
         #expect(try await session.run("FETCH c") == [])
-        #expect(await session.failure("FETCH BACKWARD 1 FROM c")?.sqlState == "55000")
+        #expect(try await session.run("FETCH BACKWARD 2 FROM c") == [[5_000], [4_999]])
+        // What it would have to remember is too much.
+        try await session.run("DECLARE wide CURSOR FOR SELECT repeat('x', 2000) || n FROM numbers; MOVE ALL IN wide")
+        #expect(await session.failure("FETCH BACKWARD 1 FROM wide")?.sqlState == "55000")
         try await session.run("ROLLBACK")
         #expect(await session.failure("FETCH c")?.sqlState == "34000")
     }

@@ -19,9 +19,9 @@ internal import Testing
         #expect(try await session.run("SELECT x, y, n FROM w ORDER BY x") == [[1, 5, 1], [2, 5, 2]])
         #expect(await session.failure("CREATE VIEW u AS SELECT 1 AS a, 2 AS a")?.sqlState == "42701")
         #expect(await session.failure("CREATE VIEW u AS SELECT $1::int")?.sqlState == "42P02")
-        #expect(await session.failure("CREATE VIEW u AS SELECT current_user")?.code == .notSupported)
+        #expect(await session.failure("CREATE VIEW u AS SELECT pg_backend_pid()")?.code == .notSupported)
         #expect(await session.failure("CREATE VIEW u AS DELETE FROM t")?.code == .syntax)
-        #expect(await session.failure("INSERT INTO v VALUES (1)")?.sqlState == "55000")
+        #expect(await session.failure("INSERT INTO w VALUES (1)")?.sqlState == "55000")
         #expect(await session.failure("DROP TABLE v")?.message == "\"v\" is not a table")
     }
 

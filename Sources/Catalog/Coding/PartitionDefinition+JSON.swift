@@ -1,11 +1,21 @@
 internal import Base
+internal import Columnar
 
 extension Partitioning {
-    var coded: JSON { ["strategy": .string(strategy.rawValue), "columns": .array(columns.map { .integer(Int64($0)) })] }
+    var coded: JSON {
+        [
+            "strategy": .string(strategy.rawValue), "columns": .array(columns.map { .integer(Int64($0)) }),
+            "expressions": .array(expressions.map { ["sql": .string($0.sql), "type": $0.type.coded] }),
+        ]
+    }
 
     init?(coded json: JSON) {
         guard let strategy = json["strategy"]?.string.flatMap({ Strategy(rawValue: $0) }), let columns = json["columns"]?.array else { return nil }
         self.init(strategy, columns: columns.compactMap { $0.integer.flatMap { Int16(exactly: $0) } })
+        for key in json["expressions"]?.array ?? [] {
+            guard let sql = key["sql"]?.string, let type = key["type"].flatMap({ DataType(coded: $0) }) else { return nil }
+            expressions.append(Key(sql: sql, type: type))
+        }
     }
 }
 

@@ -98,7 +98,7 @@ extension TableColumn {
             "attribute": .integer(Int64(attributeNumber)), "name": .string(name), "type": type.coded,
             "modifier": modifier?.coded ?? .null, "notNull": .bool(isNotNull), "default": .optional(defaultSQL),
             "generated": .optional(generatedSQL), "identity": identity?.coded ?? .null, "comment": .optional(comment),
-            "userType": userType?.coded ?? .null,
+            "userType": userType?.coded ?? .null, "collation": .optional(collation),
         ]
     }
 
@@ -111,6 +111,7 @@ extension TableColumn {
             isNotNull: json.flag("notNull"), defaultSQL: json["default"]?.string, generatedSQL: json["generated"]?.string,
             identity: json["identity"].flatMap { ColumnIdentity(coded: $0) }, comment: json["comment"]?.string)
         userType = json.id("userType")
+        collation = json["collation"]?.string
     }
 }
 
@@ -180,7 +181,7 @@ extension ForeignKey {
         [
             "id": id.coded, "name": .string(name), "columns": columns.coded, "references": referencedTable.coded,
             "referencedColumns": referencedColumns.coded, "onDelete": .string(onDelete.rawValue), "onUpdate": .string(onUpdate.rawValue),
-            "deferrable": .bool(isDeferrable), "deferred": .bool(isDeferred), "notValidated": .bool(!isValidated),
+            "deferrable": .bool(isDeferrable), "deferred": .bool(isDeferred), "notValidated": .bool(!isValidated), "matchFull": .bool(isMatchFull),
         ]
     }
 
@@ -195,6 +196,7 @@ extension ForeignKey {
             onUpdate: onUpdate)
         isDeferrable = json.flag("deferrable")
         isDeferred = json.flag("deferred")
+        isMatchFull = json.flag("matchFull")
         isValidated = !json.flag("notValidated")
     }
 }
@@ -219,10 +221,12 @@ extension IndexDefinition {
 
 extension IndexDefinition.Key {
     fileprivate var coded: JSON {
-        switch part {
-        case .column(let number): ["column": .integer(Int64(number)), "descending": .bool(isDescending), "nullsFirst": .bool(nullsFirst)]
-        case .expression(let sql): ["expression": .string(sql), "descending": .bool(isDescending), "nullsFirst": .bool(nullsFirst)]
-        }
+        let own: JSON.Member =
+            switch part {
+            case .column(let number): .init("column", .integer(Int64(number)))
+            case .expression(let sql): .init("expression", .string(sql))
+            }
+        return .object([own, .init("descending", .bool(isDescending)), .init("nullsFirst", .bool(nullsFirst)), .init("class", .optional(operatorClass))])
     }
 
     fileprivate init?(coded json: JSON) {
@@ -233,6 +237,7 @@ extension IndexDefinition.Key {
         } else {
             return nil
         }
+        operatorClass = json["class"]?.string
     }
 }
 
@@ -335,6 +340,7 @@ extension FunctionDefinition {
             "id": id.coded, "schema": .string(schema), "name": .string(name), "returns": result.coded, "body": .string(body), "macro": .string(macro),
             "arguments": .array(parameters.map(\.coded)), "owner": .string(owner), "language": .string(language), "statements": .bool(runsStatements),
             "columns": .array(columns.map(\.coded)), "set": .bool(returnsSet), "strict": .bool(isStrict), "procedure": .bool(isProcedure),
+            "definer": .bool(isDefiner),
             "volatility": .string(volatility), "comment": .optional(comment),
             "settings": .array(settings.sorted { $0.key < $1.key }.map { .array(([$0.key] + $0.value).map { .string($0) }) }),
         ]
@@ -351,6 +357,7 @@ extension FunctionDefinition {
         runsStatements = json.flag("statements")
         returnsSet = json.flag("set")
         isStrict = json.flag("strict")
+        isDefiner = json.flag("definer")
         isProcedure = json.flag("procedure")
         volatility = json["volatility"]?.string ?? volatility
         comment = json["comment"]?.string

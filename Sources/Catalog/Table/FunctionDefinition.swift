@@ -48,6 +48,8 @@ public struct FunctionDefinition: Sendable, Hashable {
     public var returnsSet = false
     public var isStrict = false
     public var isProcedure = false
+    /// SECURITY DEFINER: it runs with its owner's rights.
+    public var isDefiner = false
     /// IMMUTABLE, STABLE or VOLATILE
     public var volatility = "VOLATILE"
     /// What holds while it runs.

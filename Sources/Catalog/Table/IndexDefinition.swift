@@ -15,6 +15,8 @@ public struct IndexDefinition: Sendable, Hashable {
         public var isDescending: Bool
         /// As it was written or is the rule: first where descending.
         public var nullsFirst: Bool
+        /// As it was named. Texts are ordered by their bytes, which is what the classes for patterns ask for.
+        public var operatorClass: String?
 
         public init(_ part: Part, isDescending: Bool = false, nullsFirst: Bool? = nil) {
             self.part = part

@@ -1,17 +1,35 @@
 // Partitions. All rows are the partitioned table's own: one set of row groups, one index a key, whatever the number of partitions. A partition is a name for
 // those of its bound, which the zone maps find, so that moving a row from one to another is an UPDATE like any other and a key is unique over all of them.
+public import Columnar
 
 /// PARTITION BY: how the rows of a table, or those of a partition, are divided.
 public struct Partitioning: Sendable, Hashable {
     public enum Strategy: String, Sendable, Hashable { case range, list, hash }
 
+    /// A value of a row that tells its partition.
+    public struct Key: Sendable, Hashable {
+        public var sql: String
+        public var type: DataType
+
+        public init(sql: String, type: DataType) { (self.sql, self.type) = (sql, type) }
+    }
+
     public var strategy: Strategy
-    /// Attribute numbers.
+    /// Attribute numbers; 0 stands for the next of `expressions`.
     public var columns: [Int16]
+    public var expressions: [Key] = []
 
     public init(_ strategy: Strategy, columns: [Int16]) {
         self.strategy = strategy
         self.columns = columns
+    }
+
+    /// `quoted` writes the name of a column.
+    public func keys(of table: TableDefinition, quoted: (String) -> String) -> [Key] {
+        var expressions = expressions[...]
+        return columns.compactMap { number in
+            number == 0 ? expressions.popFirst() : table.position(ofAttribute: number).map { Key(sql: quoted(table.columns[$0].name), type: table.columns[$0].type) }
+        }
     }
 }
 

@@ -19,6 +19,8 @@ public struct TableColumn: Sendable, Hashable {
     public var comment: String?
     /// The type that CREATE TYPE made, where the column was declared with one; `type` holds its labels.
     public var userType: TableID?
+    /// C or POSIX, where one was named. Both are the order that all texts have.
+    public var collation: String?
 
     public init(
         attributeNumber: Int16, name: String, type: DataType, modifier: TypeModifier? = nil, isNotNull: Bool = false,

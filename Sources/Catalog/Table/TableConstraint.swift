@@ -57,6 +57,8 @@ public struct ForeignKey: Sendable, Hashable {
     public var isDeferrable = false
     /// INITIALLY DEFERRED
     public var isDeferred = false
+    /// MATCH FULL: its columns are all NULL, or none is.
+    public var isMatchFull = false
     /// False after NOT VALID: rows that were there may reference nothing.
     public var isValidated = true
 

@@ -46,7 +46,10 @@ struct TableDescription {
     }
 
     private func division(_ partitioning: Partitioning, _ table: TableDefinition) -> CatalogSnapshot.Division {
-        CatalogSnapshot.Division(strategy: String(partitioning.strategy.rawValue.prefix(1)), columns: places(partitioning.columns, table))
+        let keys = partitioning.keys(of: table, quoted: SQLIdentifier.shown).map(\.sql).joined(separator: ", ")
+        return CatalogSnapshot.Division(
+            strategy: String(partitioning.strategy.rawValue.prefix(1)), columns: partitioning.columns.map { places([$0], table).first ?? 0 },
+            definition: "\(partitioning.strategy.rawValue.uppercased()) (\(keys))")
     }
 
     private func relation(_ view: ViewDefinition, _ partition: PartitionDefinition, of table: TableDefinition) -> CatalogSnapshot.Relation {
@@ -74,6 +77,8 @@ struct TableDescription {
         relation.reads = view.reads.map(\.rawValue)
         relation.triggers = view.triggers
         relation.checkOption = view.checkOption
+        relation.assignable = SimpleView(view, in: catalog)?.assignable
+        relation.isWritable = relation.assignable != nil
         return relation
     }
 
@@ -106,6 +111,7 @@ struct TableDescription {
         }
         described.defaultSQL = column.generatedSQL ?? column.defaultSQL
         described.isGenerated = column.generatedSQL != nil
+        described.collation = column.collation
         described.identity = column.identity.map { $0.kind == .always ? "a" : "d" } ?? ""
         return described
     }
@@ -119,9 +125,11 @@ struct TableDescription {
     }
 
     private func index(_ index: IndexDefinition, _ table: TableDefinition) -> CatalogSnapshot.Index {
-        let parts = index.keys.map { part($0, table) } + index.included.map { part(.init(.column($0)), table) }
+        var parts = index.keys.map { part($0, table) } + index.included.map { part(.init(.column($0)), table) }
+        for (place, key) in index.keys.enumerated() { parts[place].operatorClass = key.operatorClass }
         let keys = zip(parts, index.keys).map { part, key in
-            part.sql + (key.isDescending ? " DESC" : "") + (key.nullsFirst == key.isDescending ? "" : key.nullsFirst ? " NULLS FIRST" : " NULLS LAST")
+            let order = (key.isDescending ? " DESC" : "") + (key.nullsFirst == key.isDescending ? "" : key.nullsFirst ? " NULLS FIRST" : " NULLS LAST")
+            return part.sql + (key.operatorClass.map { " " + $0 } ?? "") + order
         }
         // The index of a DEFERRABLE key bears two rows for a while, and is unique to whoever looks.
         let key = table.keys.first { $0.index == index.id }
@@ -199,6 +207,7 @@ struct TableDescription {
         let parentName = parent.schema == "public" ? SQLIdentifier.shown(parent.name) : SQLIdentifier.shown(parent.schema) + "." + SQLIdentifier.shown(parent.name)
         let definition =
             "FOREIGN KEY (\(list(key.columns, table))) REFERENCES \(parentName)(\(list(key.referencedColumns, parent)))"
+            + (key.isMatchFull ? " MATCH FULL" : "")
             + (onUpdate.words.isEmpty ? "" : " ON UPDATE " + onUpdate.words) + (onDelete.words.isEmpty ? "" : " ON DELETE " + onDelete.words)
             + (key.isDeferrable ? " DEFERRABLE" : "") + (key.isDeferred ? " INITIALLY DEFERRED" : "") + (key.isValidated ? "" : " NOT VALID")
         var constraint = CatalogSnapshot.Constraint(
@@ -210,6 +219,7 @@ struct TableDescription {
         constraint.isDeferred = key.isDeferred
         constraint.onUpdate = onUpdate.letter
         constraint.onDelete = onDelete.letter
+        constraint.isMatchFull = key.isMatchFull
         constraint.indexOID = parent.indexes.first { $0.isWholeKey && $0.columns.map(Set.init) == Set(key.referencedColumns) }?.id.rawValue ?? 0
         return constraint
     }

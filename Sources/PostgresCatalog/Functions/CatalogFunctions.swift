@@ -127,11 +127,7 @@ struct CatalogFunctions: Sendable {
             }
             return .list(found.map { .integer(Int64($0)) })
         }
-        functions += onRelation("pg_get_partkeydef", [], .varchar) { _, relation in
-            guard let relation, let division = relation.division else { return .null }
-            let names = division.columns.map { SQLName.quoted(relation.columns[$0 - 1].name) }
-            return .string("\(["r": "RANGE", "l": "LIST"][division.strategy] ?? "HASH") (\(names.joined(separator: ", ")))")
-        }
+        functions += onRelation("pg_get_partkeydef", [], .varchar) { _, relation in .optional(relation?.division?.definition) }
         functions += onRelation("pg_get_viewdef", [], .varchar) { _, relation in Self.definition(relation) }
         functions += onRelation("pg_get_viewdef", [.boolean], .varchar) { _, relation in Self.definition(relation) }
         return functions + routineDefinitions

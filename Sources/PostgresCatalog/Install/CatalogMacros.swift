@@ -13,6 +13,14 @@ enum CatalogMacros {
             "CREATE MACRO pg_options_to_table(options) AS TABLE SELECT NULL::VARCHAR AS option_name, NULL::VARCHAR AS option_value WHERE options IS NULL AND false",
             "CREATE MACRO pg_show_all_settings() AS TABLE SELECT * FROM \(catalog).pg_catalog.pg_settings",
             "CREATE MACRO pg_available_extensions() AS TABLE SELECT name, default_version, comment FROM \(catalog).pg_catalog.pg_available_extensions",
+            """
+            CREATE MACRO pg_partition_tree(root) AS TABLE
+                SELECT part.oid::regclass AS relid, link.inhparent::regclass AS parentrelid, part.relkind <> 'p' AS isleaf,
+                    (list_position(partition_ancestors(part.oid), root::regclass) - 1)::INTEGER AS level
+                FROM \(catalog).pg_catalog.pg_class part LEFT JOIN \(catalog).pg_catalog.pg_inherits link ON link.inhrelid = part.oid
+                WHERE list_contains(partition_ancestors(part.oid), root::regclass) ORDER BY level, part.oid
+            """,
+            "CREATE MACRO pg_partition_root(part) AS partition_ancestors(part::regclass)[-1]",
             "CREATE MACRO pg_lock_status() AS TABLE SELECT * FROM \(catalog).pg_catalog.pg_locks",
         ]
     }

@@ -111,6 +111,10 @@ extension PostgresModel {
     /// The default class of btree for a type's values; 0 where there is none.
     static func operatorClass(of type: UInt32) -> UInt32 { operatorClasses[PostgresType[type]?.isArray == true ? 2277 : type == 1043 ? 25 : type] ?? 0 }
 
+    static func operatorClass(named name: String?) -> UInt32? {
+        name.flatMap { name in SystemFacts.operatorClasses.first { $0[2] == name && $0[1] != "405" } }.flatMap { UInt32($0[0]) }
+    }
+
     private static let operatorClasses: [UInt32: UInt32] = Dictionary(
         SystemFacts.operatorClasses.filter { $0[1] == "403" && $0[5] == "1" }.compactMap { cells in
             UInt32(cells[4]).flatMap { type in UInt32(cells[0]).map { (type, $0) } }

@@ -48,30 +48,32 @@ extension PostgresModel {
         relation.columns.enumerated().map { index, column in
             let type = PostgresType[column.typeOID]
             let facets = TypeFacets(column)
+            let collation = type?.name == "name" ? "C" : column.collation
             return shape.row([
                 "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
                 "column_name": .string(column.name), "ordinal_position": .integer(Int64(index + 1)), "is_nullable": yes(!column.isNotNull),
                 "data_type": .string(type?.isArray == true ? "ARRAY" : TypeNames.sqlName(column.typeOID, modifier: nil, self)),
                 "character_octet_length": .optional(facets.octets), "numeric_precision": .optional(facets.precision),
                 "numeric_precision_radix": .optional(facets.radix), "numeric_scale": .optional(facets.scale),
-                "datetime_precision": .optional(facets.fraction), "collation_catalog": type?.name == "name" ? catalog : .null,
-                "collation_schema": type?.name == "name" ? "pg_catalog" : .null, "collation_name": type?.name == "name" ? "C" : .null,
+                "datetime_precision": .optional(facets.fraction), "collation_catalog": collation == nil ? .null : catalog,
+                "collation_schema": collation == nil ? .null : "pg_catalog", "collation_name": .optional(collation),
                 "udt_catalog": catalog, "udt_schema": "pg_catalog", "udt_name": .string(type?.name ?? "text"),
                 "dtd_identifier": .string(String(index + 1)), "is_self_referencing": "NO", "is_identity": yes(!column.identity.isEmpty),
                 "identity_cycle": "NO", "identity_generation": column.identity.isEmpty ? .null : column.identity == "a" ? "ALWAYS" : "BY DEFAULT",
                 "column_default": column.isGenerated ? .null : .optional(column.defaultSQL),
                 "is_generated": column.isGenerated ? "ALWAYS" : "NEVER", "generation_expression": column.isGenerated ? .optional(column.defaultSQL) : .null,
-                "character_maximum_length": .optional(facets.characters), "is_updatable": yes(relation.isWritable),
+                "character_maximum_length": .optional(facets.characters), "is_updatable": yes(relation.assignable?.contains(column.name) ?? relation.isWritable),
             ])
         }
     }
 
     private func viewRow(_ shape: TableShape, _ relation: DescribedRelation) -> [Value] {
-        shape.row([
+        func instead(_ event: String) -> Value { yes(relation.triggers.contains { $0.timing == "INSTEAD OF" && $0.events.contains(event) }) }
+        return shape.row([
             "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
-            "view_definition": .optional(relation.definition), "check_option": .string(relation.checkOption?.uppercased() ?? "NONE"), "is_updatable": "NO",
-            "is_insertable_into": "NO",
-            "is_trigger_updatable": "NO", "is_trigger_deletable": "NO", "is_trigger_insertable_into": "NO",
+            "view_definition": .optional(relation.definition), "check_option": .string(relation.checkOption?.uppercased() ?? "NONE"),
+            "is_updatable": yes(relation.isWritable), "is_insertable_into": yes(relation.isWritable), "is_trigger_updatable": instead("UPDATE"),
+            "is_trigger_deletable": instead("DELETE"), "is_trigger_insertable_into": instead("INSERT"),
         ])
     }
 

@@ -67,7 +67,7 @@ extension PostgresModel {
                 "attstorage": .string(String(type?.storage ?? "x")), "attnotnull": .boolean(column.isNotNull), "attislocal": true,
                 "atthasdef": .boolean(column.defaultSQL != nil), "attidentity": .string(column.identity),
                 "attgenerated": .string(column.isGenerated ? "s" : ""),
-                "attcollation": oid(collation(of: column.typeOID)),
+                "attcollation": oid(column.collation.map { $0 == "C" ? SystemOID.cCollation : 951 } ?? collation(of: column.typeOID)),
             ])
         }
     }

@@ -33,6 +33,7 @@ extension PostgresModel {
             "proowner": oid(role(named: function.owner)?.oid ?? SystemOID.owner), "prolang": oid(function.language == "sql" ? 14 : SystemOID.procedural),
             "procost": .real(100), "prorows": .real(function.returnsSet ? 1_000 : 0), "provariadic": oid(variadic ?? 0), "prokind": .string(plain.kind),
             "proisstrict": .boolean(function.isStrict), "proretset": .boolean(function.returnsSet), "provolatile": .string(plain.volatility), "proparallel": "u",
+            "prosecdef": .boolean(function.isDefiner),
             "pronargs": .integer(Int64(plain.arguments.count)), "pronargdefaults": .integer(Int64(defaults.count)), "prorettype": oid(plain.result),
             "proargtypes": .list(plain.arguments.map { oid($0) }), "prosrc": .string(function.body),
             "proallargtypes": hasModes ? .list(parameters.map { oid(typeOID($0)) }) : .null,
@@ -68,7 +69,7 @@ extension PostgresModel {
             "routine_body": function.language == "sql" ? "SQL" : "EXTERNAL", "routine_definition": .string(function.body),
             "external_language": .string(function.language.uppercased()), "parameter_style": "GENERAL", "is_deterministic": yes(function.volatility == "IMMUTABLE"),
             "sql_data_access": "MODIFIES", "is_null_call": yes(function.isStrict), "schema_level_routine": "YES", "max_dynamic_result_sets": 0,
-            "security_type": "INVOKER",
+            "security_type": function.isDefiner ? "DEFINER" : "INVOKER",
         ])
     }
 
@@ -105,7 +106,9 @@ extension PostgresModel {
     func definitionSQL(_ function: FunctionDefinition) -> String {
         let word = function.isProcedure ? "procedure" : "function"
         let quote = (0...).lazy.map { "$\(word)\(String(repeating: "x", count: $0))$" }.first { !function.body.contains($0) } ?? ""
-        let options = (function.volatility == "VOLATILE" ? "" : " " + function.volatility) + (function.isStrict ? " STRICT" : "")
+        let options =
+            (function.volatility == "VOLATILE" ? "" : " " + function.volatility) + (function.isStrict ? " STRICT" : "")
+            + (function.isDefiner ? " SECURITY DEFINER" : "")
         let lines =
             ["CREATE OR REPLACE \(word.uppercased()) \(SQLName.quoted(function.schema)).\(SQLName.quoted(function.name))(\(argumentsSQL(function, withDefaults: true)))"]
             + [resultSQL(function).map { " RETURNS " + $0 }, " LANGUAGE " + function.language, options.isEmpty ? nil : options].compactMap { $0 }

@@ -34,7 +34,7 @@ extension PostgresModel {
     }
 
     private func divisionRow(_ shape: TableShape, _ relation: DescribedRelation, _ division: CatalogSnapshot.Division) -> [Value] {
-        let types = division.columns.map { relation.columns[$0 - 1].typeOID }
+        let types = division.columns.map { relation.columns[max($0 - 1, 0)].typeOID }
         let rest = relations.first { $0.partition?.parent == relation.oid && $0.partition?.bound == "DEFAULT" }
         return shape.row([
             "partrelid": oid(relation.oid), "partstrat": .string(division.strategy), "partnatts": .integer(Int64(division.columns.count)),
@@ -52,7 +52,7 @@ extension PostgresModel {
             "contype": .string(constraint.kind.rawValue), "condeferrable": .boolean(constraint.isDeferrable),
             "condeferred": .boolean(constraint.isDeferred), "convalidated": .boolean(constraint.isValidated), "conrelid": oid(relation.oid), "conindid": oid(constraint.indexOID),
             "confrelid": oid(constraint.referencedOID), "confupdtype": isForeign ? .string(constraint.onUpdate) : " ",
-            "confdeltype": isForeign ? .string(constraint.onDelete) : " ", "confmatchtype": isForeign ? "s" : " ", "conislocal": true,
+            "confdeltype": isForeign ? .string(constraint.onDelete) : " ", "confmatchtype": constraint.isMatchFull ? "f" : isForeign ? "s" : " ", "conislocal": true,
             "connoinherit": .boolean(constraint.kind != .check), "conkey": numbers(constraint.columns),
             "confkey": isForeign ? numbers(constraint.referencedColumns) : .null, "conbin": .optional(constraint.expression),
         ])
@@ -77,7 +77,8 @@ extension PostgresModel {
             "indnullsnotdistinct": .boolean(index.nullsNotDistinct), "indisprimary": .boolean(index.isPrimary), "indimmediate": .boolean(index.isImmediate),
             "indisvalid": true, "indisready": true, "indislive": true, "indkey": numbers(index.parts.map(\.column)),
             "indcollation": numbers(keys.map { Int(collation(of: typeOID($0, relation))) }),
-            "indclass": numbers(keys.map { Int(Self.operatorClass(of: typeOID($0, relation))) }), "indoption": numbers(keys.map(\.options)),
+            "indclass": numbers(keys.map { Int(Self.operatorClass(named: $0.operatorClass) ?? Self.operatorClass(of: typeOID($0, relation))) }),
+            "indoption": numbers(keys.map(\.options)),
             "indexprs": expressions.isEmpty ? .null : .string(expressions.joined(separator: ", ")),
             "indpred": .optional(index.condition),
         ])
@@ -178,7 +179,8 @@ extension PostgresModel {
             return [
                 shape.row([
                     "constraint_catalog": catalog, "constraint_schema": schema, "constraint_name": name, "unique_constraint_catalog": catalog,
-                    "unique_constraint_schema": .string(parent.schema), "unique_constraint_name": .optional(unique?.name), "match_option": "NONE",
+                    "unique_constraint_schema": .string(parent.schema), "unique_constraint_name": .optional(unique?.name),
+                    "match_option": constraint.isMatchFull ? "FULL" : "NONE",
                     "update_rule": .optional(rules[constraint.onUpdate]), "delete_rule": .optional(rules[constraint.onDelete]),
                 ])
             ]

@@ -152,6 +152,7 @@ struct DescribedRelation: Sendable {
         let dimensions: Int64
         var defaultSQL: String?
         var isGenerated = false
+        var collation: String?
         var identity = ""
         /// Whether more was declared than the stored type says.
         var isDeclared = false
@@ -172,6 +173,7 @@ struct DescribedRelation: Sendable {
     let isSystem: Bool
     var owner: String?
     var isWritable = false
+    var assignable: [String]?
     var privileges: [PrivilegeGrant]?
     var constraints: [CatalogSnapshot.Constraint] = []
     var indexes: [CatalogSnapshot.Index] = []
@@ -219,7 +221,8 @@ struct DescribedRelation: Sendable {
             let type = column.declared ?? column.type.postgres
             return Column(
                 name: column.name, typeOID: type.oid, modifier: type.modifier, isNotNull: column.isNotNull, comment: column.comment,
-                dimensions: column.type.dimensions, defaultSQL: column.defaultSQL, isGenerated: column.isGenerated, identity: column.identity,
+                dimensions: column.type.dimensions, defaultSQL: column.defaultSQL, isGenerated: column.isGenerated, collation: column.collation,
+                identity: column.identity,
                 isDeclared: column.declared != nil)
         }
         comment = relation.comment
@@ -229,7 +232,7 @@ struct DescribedRelation: Sendable {
         isShared = false
         isSystem = false
         owner = relation.owner
-        isWritable = relation.isWritable
+        (isWritable, assignable) = (relation.isWritable, relation.assignable)
         privileges = relation.privileges
         constraints = relation.constraints
         indexes = relation.indexes

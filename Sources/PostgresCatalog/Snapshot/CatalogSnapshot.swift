@@ -66,6 +66,8 @@ public struct CatalogSnapshot: Sendable {
         public var owner: String?
         /// Whether rows can be inserted, updated and deleted.
         public var isWritable = false
+        /// Of a view that rows can be written through: the columns that can be assigned.
+        public var assignable: [String]?
         /// Beside the owner's; nil where everybody may read.
         public var privileges: [PrivilegeGrant]?
         public var constraints: [Constraint] = []
@@ -99,11 +101,12 @@ public struct CatalogSnapshot: Sendable {
     public struct Division: Sendable, Hashable {
         /// r, l or h.
         public var strategy: String
-        /// Counted from 1.
+        /// Counted from 1; 0 is an expression.
         public var columns: [Int]
-        public init(strategy: String, columns: [Int]) {
-            self.strategy = strategy
-            self.columns = columns
+        /// What stands behind PARTITION BY.
+        public var definition: String
+        public init(strategy: String, columns: [Int], definition: String) {
+            (self.strategy, self.columns, self.definition) = (strategy, columns, definition)
         }
     }
 
@@ -134,6 +137,7 @@ public struct CatalogSnapshot: Sendable {
         /// a, r, c, n or d.
         public var onUpdate = "a"
         public var onDelete = "a"
+        public var isMatchFull = false
         /// A check's expression.
         public var expression: String?
         public var isDeferrable = false
@@ -161,6 +165,7 @@ public struct CatalogSnapshot: Sendable {
             public var type: DataType
             /// pg_index.indoption: 1 descending, 2 NULLs first.
             public var options: Int
+            public var operatorClass: String?
 
             public init(column: Int, sql: String, type: DataType = .null, options: Int = 0) {
                 self.column = column
@@ -242,6 +247,7 @@ public struct CatalogSnapshot: Sendable {
         /// DEFAULT or GENERATED ALWAYS AS (…) STORED, as SQL.
         public var defaultSQL: String?
         public var isGenerated = false
+        public var collation: String?
         /// a (always), d (by default) or nothing.
         public var identity = ""
 

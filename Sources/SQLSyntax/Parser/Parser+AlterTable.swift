@@ -25,6 +25,8 @@ extension Parser {
         let action: AlterTableAction
         if let common = try commonAction() {
             action = common
+        } else if kind == .view, accept("rename") {
+            action = try renamePart()
         } else if kind == .index, accept("set") || accept("reset") {
             try storageParameters()
             action = .storage
@@ -146,7 +148,8 @@ extension Parser {
     private mutating func alterColumn() throws(LeibrixError) -> AlterTableAction {
         _ = accept("column")
         let name = try identifier("a column")
-        switch try expectOne(of: ["type", "set", "drop", "add", "restart"]) {
+        if isAt("restart") || isAt("set") && (["generated"] + Parser.sequenceWords).contains(text.lowered(token(after: 1))) { return try identityOptions(name) }
+        switch try expectOne(of: ["type", "set", "drop", "add"]) {
         case "type": return try columnType(name)
         case "set": return try columnSet(name)
         case "drop":
@@ -158,18 +161,22 @@ extension Parser {
             case "identity": return .dropIdentity(name, ifExists: try ifExists())
             default: return .dropExpression(name, ifExists: try ifExists())
             }
-        case "add":
+        default:
             try expect("generated")
             let identity = try identityKind()
             try expect("as")
             try expect("identity")
             return .addIdentity(name, identity, try bracketedSequenceOptions())
-        default:
-            var options = SequenceOptions()
-            let hasValue = accept("with") || token.kind == .integer
-            options.restart = .some(hasValue ? try signedInteger() : nil)
-            return .setIdentity(name, nil, options)
         }
+    }
+
+    /// SET GENERATED …, SET of a sequence's options and RESTART, any number of them.
+    private mutating func identityOptions(_ name: Identifier) throws(LeibrixError) -> AlterTableAction {
+        var (kind, options): (ColumnSyntax.Identity?, _) = (nil, SequenceOptions())
+        while isAt("restart") || accept("set") {
+            if accept("generated") { kind = try identityKind() } else { options = try sequenceOptions(adding: options) }
+        }
+        return .setIdentity(name, kind, options)
     }
 
     private mutating func identityKind() throws(LeibrixError) -> ColumnSyntax.Identity {
@@ -187,8 +194,8 @@ extension Parser {
     }
 
     private mutating func columnType(_ name: Identifier) throws(LeibrixError) -> AlterTableAction {
-        let type = try typeName()
-        if accept("collate") { _ = try objectName("a collation") }
+        var type = try typeName()
+        if accept("collate") { type.collation = try collation() }
         return .setType(name, type, using: accept("using") ? try expression() : nil)
     }
 
@@ -197,7 +204,7 @@ extension Parser {
             try expect("type")
             return try columnType(name)
         }
-        switch try expectOne(of: ["default", "not", "statistics", "storage", "compression", "generated"]) {
+        switch try expectOne(of: ["default", "not", "statistics", "storage", "compression"]) {
         case "default": return .setDefault(name, try expression())
         case "not":
             try expect("null")
@@ -205,7 +212,6 @@ extension Parser {
         case "statistics":
             _ = try signedInteger()
             return .storage
-        case "generated": return .setIdentity(name, try identityKind(), SequenceOptions())
         default:
             _ = try identifier("a way of storage")
             return .storage

@@ -206,7 +206,6 @@ extension Parser {
         guard token.kind == .leftParen else {
             let column = try identifier("a column")
             let path = try subscripts()
-            if token.kind == .dot { throw refusal(of: "assigning to a field of a column", "Assign the whole value.", at: position) }
             guard acceptSymbol("=") else { throw unexpected(wanted: "\"=\"") }
             return Assignment(columns: [column], source: .value(try changeValue(until: Parser.clauseWords)), path: path)
         }
@@ -224,10 +223,14 @@ extension Parser {
         return Assignment(columns: columns, source: .row(values))
     }
 
-    /// [i], ['key'], [i:j], [:], one behind the other.
+    /// [i], ['key'], [i:j], [:], .field, one behind the other.
     private mutating func subscripts() throws(LeibrixError) -> [Assignment.Subscript] {
         var path: [Assignment.Subscript] = []
-        while accept(.leftBracket) {
+        while token.kind == .dot || accept(.leftBracket) {
+            if text.tokens[index - 1].kind != .leftBracket, accept(.dot) {
+                path.append(.field(try identifier("a field")))
+                continue
+            }
             let lower = try subscriptBound()
             if accept(.colon) {
                 path.append(.slice(lower, try subscriptBound()))

@@ -45,7 +45,7 @@ extension Parser {
         } else if accept("generated") {
             try generated(&column)
         } else if accept("collate") {
-            try collation()
+            column.type.collation = try collation()
         } else if accept("storage") || accept("compression") {
             _ = try identifier("a way of storage")
         } else {
@@ -110,12 +110,13 @@ extension Parser {
     }
 
     /// Texts are ordered by their bytes, which is what these collations say.
-    private mutating func collation() throws(LeibrixError) {
+    mutating func collation() throws(LeibrixError) -> String? {
         let at = position
         let name = try objectName("a collation").last.name
         guard ["default", "C", "POSIX", "c", "posix", "C.UTF-8", "ucs_basic"].contains(name) else {
             throw refusal(of: "COLLATE \"\(name)\"", "Texts are ordered by their bytes: COLLATE \"C\".", at: at)
         }
+        return name == "default" ? nil : name.uppercased() == "POSIX" ? "POSIX" : "C"
     }
 
     // MARK: Behind the columns

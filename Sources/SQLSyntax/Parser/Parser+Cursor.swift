@@ -84,7 +84,7 @@ extension Parser {
     private mutating func declare() throws(LeibrixError) -> CursorStatement {
         let name = try identifier("a cursor")
         var binary = false
-        var scroll = false
+        var scroll: Bool?
         while !isAt("cursor") {
             switch try expectOne(of: ["binary", "insensitive", "asensitive", "no", "scroll", "cursor"]) {
             case "binary": binary = true

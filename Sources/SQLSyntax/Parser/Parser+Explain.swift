@@ -39,7 +39,7 @@ extension Parser {
             guard try flag(option) else { return }
             throw LeibrixError(
                 .notSupported, "EXPLAIN option \"\(name)\" is not supported",
-                hint: "Use ANALYZE, VERBOSE, COSTS, TIMING, SUMMARY, BUFFERS and FORMAT (text or json).", position: option.name.position)
+                hint: "Use ANALYZE, VERBOSE, COSTS, TIMING, SUMMARY, BUFFERS and FORMAT.", position: option.name.position)
         default:
             throw LeibrixError(
                 .invalidOption, "unrecognized EXPLAIN option \"\(name)\"",
@@ -49,12 +49,14 @@ extension Parser {
     }
 
     private func explainFormat(_ option: StatementOption) throws(LeibrixError) -> ExplainStatement.Format {
-        switch option.value {
-        case .word("text"), .string("text"): return .text
-        case .word("json"), .string("json"): return .json
-        default:
-            throw LeibrixError(
-                .invalidOption, "EXPLAIN knows no such format", hint: "Use FORMAT text or FORMAT json.", position: option.position)
+        let name: String? =
+            switch option.value {
+            case .word(let word), .string(let word): word.lowercased()
+            default: nil
+            }
+        guard let format = name.flatMap({ ExplainStatement.Format(rawValue: $0) }) else {
+            throw LeibrixError(.invalidOption, "EXPLAIN knows no such format", hint: "Use FORMAT text, json, yaml or xml.", position: option.position)
         }
+        return format
     }
 }

@@ -82,7 +82,6 @@ extension Parser {
     }
 
     private mutating func functionOption(_ options: inout FunctionOptions) throws(LeibrixError) {
-        let start = position
         let words = [
             "immutable", "stable", "volatile", "strict", "called", "returns", "parallel", "security", "external", "cost", "rows", "leakproof", "not", "set", "reset",
         ]
@@ -97,7 +96,7 @@ extension Parser {
         case "parallel", "cost", "rows": advance()
         case "security", "external":
             if word == "external" { try expect("security") }
-            guard try expectOne(of: ["invoker", "definer"]) == "invoker" else { throw refusal(of: "SECURITY DEFINER", "Functions have the rights of who calls them.", at: start) }
+            options.isDefiner = try expectOne(of: ["invoker", "definer"]) == "definer"
         case "not": try expect("leakproof")
         case "reset": options.settings[try settingName().name] = []
         case "set":

@@ -4,7 +4,7 @@ internal import Base
 extension Parser {
     /// nil for a query without a locking clause of its own. The parser stands at the first word.
     func lockingQuery() throws(LeibrixError) -> LockingQuery? {
-        guard let first = firstLocking() else { return nil }
+        guard let first = firstLocking(), !text.readsNothing else { return nil }
         var reader = self
         while reader.index < first { reader.advance() }
         var clauses: [LockingClause] = []
@@ -159,4 +159,9 @@ extension Parser {
         }
         return found
     }
+}
+
+extension SQLText {
+    /// Without FROM a query has no rows to lock.
+    var readsNothing: Bool { !tokens.contains { isWord($0, "from") } }
 }

@@ -9,22 +9,15 @@ extension Parser {
         try expect("by")
         let strategy = try expectOne(of: ["range", "list", "hash"])
         try expect(.leftParen, "(")
-        var columns: [Identifier] = []
-        repeat {
-            let next = token(after: 1).kind
-            guard token.isName, next == .comma || next == .rightParen else {
-                throw refusal(
-                    of: "PARTITION BY of an expression", "Name a column; one that is GENERATED ALWAYS AS (…) STORED holds the expression's value.", at: position)
-            }
-            columns.append(try identifier("a column"))
-        } while accept(.comma)
+        var keys: [CreateIndex.Key] = []
+        repeat { keys.append(try indexKey()) } while accept(.comma)
         try expect(.rightParen, ")")
-        if strategy == "list", columns.count > 1 {
+        if strategy == "list", keys.count > 1 {
             throw LeibrixError(
                 .syntax, "cannot use \"list\" partition strategy with more than one column", hint: "Divide by one, and its partitions by the other.", position: start,
                 sqlState: "42P17")
         }
-        return PartitionBySyntax(strategy: strategy, columns: columns, position: start)
+        return PartitionBySyntax(strategy: strategy, keys: keys, position: start)
     }
 
     /// After CREATE TABLE name, at PARTITION OF.
@@ -37,6 +30,8 @@ extension Parser {
         }
         let bound = try partitionBound()
         let division = isAt("partition") ? try partitionBy() : nil
+        if accept("with") { try storageParameters() }
+        try tablespace()
         try expectEnd()
         return .createPartition(CreatePartition(name: name, ifNotExists: ifNotExists, parent: parent, bound: bound, partitionBy: division))
     }

@@ -68,17 +68,19 @@ extension Parser {
 
     private mutating func createSchema() throws(LeibrixError) -> TableStatement {
         let exists = try ifNotExists()
-        let isOwned = isAt("authorization")
-        var name = isOwned ? nil : try identifier("a schema")
-        if accept("authorization") {
-            let owner = try identifier("a user")
-            name = name ?? owner
+        let name = isAt("authorization") ? nil : try identifier("a schema")
+        let owner = accept("authorization") ? try identifier("a user") : nil
+        var elements: [Range<Int>] = []
+        while !exists, isAt("create") || isAt("grant") {
+            let start = token.start
+            repeat {
+                if token.kind == .leftParen { _ = try balanced() } else { advance() }
+            } while !isAtEnd && token.kind != .semicolon && !isAt("create") && (!isAt("grant") || isAt("grant", "option"))
+            elements.append(start..<text.tokens[index - 1].end)
         }
-        guard isAtEnd || token.kind == .semicolon, let name else {
-            throw refusal(of: "CREATE SCHEMA with elements", "Create what belongs to it in statements of their own.", at: position)
-        }
+        guard let name = name ?? owner else { throw unexpected(wanted: "a schema") }
         try expectEnd()
-        return .createSchema(name, ifNotExists: exists)
+        return .createSchema(name, ifNotExists: exists, owner: owner, elements: elements)
     }
 
     private mutating func createIndex() throws(LeibrixError) -> CreateIndex {
@@ -132,6 +134,7 @@ extension Parser {
             let at = position
             let name = try identifier("an operator class").name
             guard name.hasSuffix("_ops") else { throw unexpectedAt(at, name) }
+            key.operatorClass = name
         }
         if accept("desc") { key.isDescending = true } else { _ = accept("asc") }
         if accept("nulls") { key.nullsFirst = try expectOne(of: ["first", "last"]) == "first" }

@@ -1,13 +1,13 @@
 internal import Base
 
 extension Parser {
-    private static let sequenceWords = [
+    static let sequenceWords = [
         "as", "increment", "minvalue", "maxvalue", "no", "start", "restart", "cache", "cycle", "owned", "sequence", "logged", "unlogged",
     ]
 
     /// What may stand behind a sequence's name, in any order.
-    mutating func sequenceOptions() throws(LeibrixError) -> SequenceOptions {
-        var options = SequenceOptions()
+    mutating func sequenceOptions(adding earlier: SequenceOptions = SequenceOptions()) throws(LeibrixError) -> SequenceOptions {
+        var options = earlier
         while token.kind == .word, Parser.sequenceWords.contains(text.lowered(token)) {
             switch try expectOne(of: Parser.sequenceWords) {
             case "as": options.type = try typeName()

@@ -16,7 +16,8 @@ extension Parser {
         if token.kind == .leftParen { modifiers = try typeModifiers() }
         if name == "character" || name == "char" || name == "nchar", accept("varying") { name = "character varying" }
         name = zoneWords(after: name)
-        let dimensions = try typeDimensions()
+        var dimensions = try typeDimensions()
+        if name.first == "_", Rewriter.elements.contains(String(name.dropFirst())) { (name, dimensions) = (String(name.dropFirst()), dimensions + 1) }
         return TypeName(
             name: name, modifiers: modifiers, dimensions: dimensions, range: first.start..<text.tokens[index - 1].end, position: start)
     }
@@ -71,5 +72,25 @@ extension Parser {
             }
         }
         return dimensions
+    }
+}
+
+extension SQLText {
+    /// Of the cast that the text begins with: `::type`, `CAST(… AS type)` or `type 'constant'`.
+    public var typeOfCast: TypeName? {
+        var parser = Parser(self)
+        if parser.accept("cast") {
+            parser.advance()
+            guard (try? parser.expression(until: ["as"])) != nil else { return nil }
+        }
+        _ = parser.accept(.cast) || parser.accept("as")
+        return try? parser.typeName()
+    }
+
+    /// Whether a type of texts with a length is named.
+    public var namesLength: Bool {
+        zip(tokens, tokens.dropFirst()).contains { word, next in
+            next.kind == .leftParen && ["char", "character", "varchar", "varying", "bpchar", "nchar"].contains { isWord(word, $0) }
+        }
     }
 }

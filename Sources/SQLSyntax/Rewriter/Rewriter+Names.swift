@@ -99,7 +99,7 @@ extension Rewriter {
     }
 
     /// _int4 is what pg_type calls integer[].
-    private static let elements: Set<String> = [
+    static let elements: Set<String> = [
         "bool", "int2", "int4", "int8", "float4", "float8", "numeric", "text", "varchar", "bpchar", "name", "bytea", "date", "time", "timetz", "timestamp", "timestamptz",
         "interval", "uuid", "json", "jsonb",
     ]
@@ -132,6 +132,7 @@ extension Rewriter {
         case 0x69, 0x6C: rewriteMatchOfArray()
         case 0x6E: rewriteMatchOfArray() || rewriteSymmetric() || rewriteSimilar()
         case 0x73: rewriteEmptySelect() || rewriteSimilar()
+        case 0x74: rewriteSample()
         case 0x75: rewriteOrderOperator()
         case 0x76: rewriteVariadic()
         default: false
@@ -169,10 +170,16 @@ extension Rewriter {
         return true
     }
 
-    private func refuseLocking() throws(LeibrixError) -> Bool {
+    private mutating func refuseLocking() throws(LeibrixError) -> Bool {
         guard ["update", "share", "no", "key"].contains(where: { isWord(index + 1, $0) }),
             !(isWord(index + 1, "no") && !isWord(index + 2, "key")), !(isWord(index + 1, "key") && !isWord(index + 2, "share"))
         else { return false }
+        if text.readsNothing {
+            var end = index + 1
+            while ["update", "share", "no", "key", "nowait", "skip", "locked"].contains(where: { isWord(end, $0) }) { end += 1 }
+            replace(index, end, with: "")
+            return true
+        }
         throw LeibrixError(
             .notSupported, "SELECT … FOR UPDATE or FOR SHARE is not supported", hint: "Datasets are read-only: leave the clause out.",
             position: text.position(token(at: index)))

@@ -95,6 +95,16 @@ extension Rewriter {
         return (isFixed ? "lbx_char" : "lbx_varchar", end)
     }
 
+    /// TABLESAMPLE SYSTEM (10) is a tenth of the rows; the engine would read ten rows.
+    mutating func rewriteSample() -> Bool {
+        guard isWord(index, "tablesample"), isWord(index + 1, "system") || isWord(index + 1, "bernoulli"), kind(index + 2) == .leftParen, kind(index + 4) == .rightParen
+        else {
+            return false
+        }
+        swaps[index + 4] = " PERCENT)"
+        return false
+    }
+
     // MARK: Empty lists
 
     mutating func rewriteEmptySelect() -> Bool {

@@ -4,7 +4,7 @@
 //   ctid      -> the row's place as text, (group,slot); it changes with every update, as there
 //   xmin      -> a number that changes with every update
 //   xmax, ..  -> 0: a row that is read has not been deleted
-//   tableoid  -> the number of its table
+//   tableoid  -> the number of its table, or of its partition
 extension SQLText {
     public static let systemColumns: Set<String> = ["ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"]
 
@@ -30,8 +30,12 @@ extension Rewriter {
         case "tableoid":
             let wanted = end - index > 1 ? text.name(token(at: end - 3)) : nil
             guard let relation = relation(wanted) else { return false }
+            // A query's regclass is named when its answer is made; RETURNING has no such step.
+            let isReturned = (0..<index).contains { isWord($0, "returning") } && kind(end) == .cast && isWord(end + 1, "regclass")
+            let isWhole = token(at: index).start == range.lowerBound && token(at: end + 1).end == range.upperBound
+            if isReturned, isWhole || isWord(end + 2, "as") { closeWith("::VARCHAR" + (isWhole ? " AS tableoid" : ""), at: end + 2) }
             replace(index, end, with: "CAST(")
-            pieces.append(.session(.relation(relation), alias: nil, origin: text.tokens[end - 1].start))
+            pieces.append(.session(.tableOID(relation, qualifier: qualifier), alias: nil, origin: text.tokens[end - 1].start))
             pieces.append(.replacement(" AS \(Rewriter.oidType))" + alias, origin: text.tokens[end - 1].start))
         default: replace(index, end, with: "CAST(0 AS xid)" + alias)
         }

@@ -46,7 +46,7 @@ struct Rewriter {
     /// Whether WITH TIES stands anywhere.
     let hasTies: Bool
     /// Texts in the place of single tokens that are still to come.
-    var swaps: [Int: String] = [:]
+    var swaps: [Int: String]
     /// Words that stand in front of a dot, and none behind; nil until somebody asks.
     var qualifiers: Set<String>?
 
@@ -55,6 +55,7 @@ struct Rewriter {
         self.range = range
         copied = range.lowerBound
         hasTies = text.hasTies
+        swaps = text.swaps
     }
 
     mutating func run() throws(LeibrixError) {

@@ -114,4 +114,6 @@ public enum SessionReference: Sendable, Hashable {
     case sequence(String)
     /// The name of a relation in a text, as in 'users'::regclass: which one it is depends on the session.
     case relation(String)
+    /// tableoid of a relation's row, whose columns have `qualifier` in front: nothing, or a name and a dot.
+    case tableOID(String, qualifier: String)
 }

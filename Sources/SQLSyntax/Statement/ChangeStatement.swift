@@ -29,10 +29,11 @@ public struct Assignment: Sendable, Hashable {
         /// (a, b) = (SELECT …)
         case query(Range<Int>)
     }
-    /// A step into a column's value: [2], ['key'], [1:2].
+    /// A step into a column's value: [2], ['key'], [1:2], .field.
     public enum Subscript: Sendable, Hashable {
         case element(Range<Int>)
         case slice(Range<Int>?, Range<Int>?)
+        case field(Identifier)
     }
     public var columns: [Identifier]
     public var source: Source

@@ -28,6 +28,8 @@ public struct CreateFunction: Sendable, Hashable {
 public struct FunctionOptions: Sendable, Hashable {
     /// NULL among its arguments gives NULL.
     public var isStrict: Bool?
+    /// SECURITY DEFINER
+    public var isDefiner: Bool?
     /// IMMUTABLE, STABLE or VOLATILE
     public var volatility: String?
     /// SET: what holds while it runs. RESET gives a name no values.

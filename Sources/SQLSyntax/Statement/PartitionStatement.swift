@@ -1,8 +1,9 @@
-/// PARTITION BY RANGE, LIST or HASH (columns)
+/// PARTITION BY RANGE, LIST or HASH (keys)
 public struct PartitionBySyntax: Sendable, Hashable {
     /// "range", "list" or "hash"
     public var strategy: String
-    public var columns: [Identifier]
+    /// Each a column or an expression.
+    public var keys: [CreateIndex.Key]
     public var position: Int
 }
 

@@ -106,7 +106,7 @@ public struct QueryHead: Sendable, Hashable {
 }
 
 public struct ExplainStatement: Sendable, Hashable {
-    public enum Format: Sendable, Hashable { case text, json }
+    public enum Format: String, Sendable, Hashable { case text, json, yaml, xml }
     public var analyze = false
     public var format = Format.text
     /// What operators compute, too.
@@ -220,7 +220,8 @@ public enum CursorDirection: Sendable, Hashable {
 }
 
 public enum CursorStatement: Sendable, Hashable {
-    case declare(Identifier, binary: Bool, scroll: Bool, hold: Bool, query: Range<Int>)
+    /// `scroll` is nil where neither SCROLL nor NO SCROLL is said.
+    case declare(Identifier, binary: Bool, scroll: Bool?, hold: Bool, query: Range<Int>)
     case fetch(Identifier, CursorDirection)
     case move(Identifier, CursorDirection)
     case close(Identifier)

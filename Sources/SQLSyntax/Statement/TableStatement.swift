@@ -12,6 +12,8 @@ public struct TypeName: Sendable, Hashable {
     /// All of it in the statement.
     public var range: Range<Int>
     public var position: Int
+    /// COLLATE behind it: C or POSIX.
+    public var collation: String?
     public init(name: String, modifiers: [Int] = [], dimensions: Int = 0, range: Range<Int> = 0..<0, position: Int = 1) {
         self.name = name
         self.modifiers = modifiers
@@ -196,6 +198,7 @@ public struct CreateIndex: Sendable, Hashable {
         public var expression: Range<Int>?
         public var isDescending: Bool
         public var nullsFirst: Bool?
+        public var operatorClass: String?
     }
     public var name: Identifier?
     public var table: ObjectName
@@ -288,7 +291,8 @@ public indirect enum TableStatement: Sendable, Hashable {
     case createSequence(ObjectName, ifNotExists: Bool, isTemporary: Bool, SequenceOptions)
     case alterSequence(ObjectName, ifExists: Bool, SequenceOptions)
     case createView(CreateView)
-    case createSchema(Identifier, ifNotExists: Bool)
+    /// `elements` are statements that belong to it.
+    case createSchema(Identifier, ifNotExists: Bool, owner: Identifier? = nil, elements: [Range<Int>] = [])
     case createFunction(CreateFunction)
     /// `word` is FUNCTION, PROCEDURE or ROUTINE.
     case dropFunctions([FunctionName], word: String, ifExists: Bool, cascade: Bool)

@@ -23,6 +23,13 @@ extension SQLText {
         return text
     }
 
+    /// The same text, in which the engine finds others in the place of some tokens.
+    public func swapping(_ swaps: [Int: String]) -> SQLText {
+        var text = self
+        text.swaps = swaps
+        return text
+    }
+
     private static let wordsBehindGroups: Set<String> = [
         "having", "order", "limit", "offset", "fetch", "window", "union", "intersect", "except", "for", "qualify", "returning", "on",
     ]

@@ -10,6 +10,8 @@ public struct SQLText: Sendable {
     private let isASCII: Bool
     /// What the engine finds behind a token besides, by its place in `tokens`.
     var insertions: [Int: String] = [:]
+    /// What it finds in the place of a token.
+    var swaps: [Int: String] = [:]
     /// Quoted names that the engine has another name for, and SQL of the server's own with those names.
     var renames: Renames?
     /// Whether ctid, xmin and their kind are every row's.

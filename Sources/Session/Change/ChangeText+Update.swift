@@ -32,7 +32,7 @@ extension ChangeText {
 
     // MARK: Parts of a value
 
-    /// a[2] = x, j['key'] = x: what is there, or what an assignment before this one has made of it, with another part.
+    /// a[2] = x, j['key'] = x, c.field = x: what is there, or what an assignment before this one has made of it, with another part.
     private func assign(_ assignment: Assignment, _ value: ChangeValue, _ assigned: inout [Int: [TextPart]]) throws(LeibrixError) {
         let name = assignment.columns[0]
         let place = try place(name)
@@ -42,32 +42,45 @@ extension ChangeText {
         }
         if column.generatedSQL != nil { throw onlyDefault(column, "Column \"\(column.name)\" is a generated column.", name.position) }
         let whole = assigned[place] ?? [.text("\(alias).\(quoted(column.name))")]
-        let changed: [TextPart]
-        if column.type == .jsonb {
-            changed = try Self.jsonb(whole, assignment.path, [.source(range)])
-        } else if case .list(let element) = column.type.base, assignment.path.count == 1 {
-            changed = Self.list(whole, assignment.path[0], [.source(range)], element)
-        } else {
+        assigned[place] = Self.called(column.opensCast, try Self.changed(whole, column.type, assignment.path[...], [.source(range)], name), column.closesCast)
+    }
+
+    /// `whole` with another value at the end of a path.
+    private static func changed(
+        _ whole: [TextPart], _ type: DataType, _ path: ArraySlice<Assignment.Subscript>, _ value: [TextPart], _ column: Identifier
+    ) throws(LeibrixError) -> [TextPart] {
+        guard let step = path.first else { return value }
+        if type == .jsonb { return try jsonb(whole, Array(path), value) }
+        switch (step, type.base) {
+        case (.element(let place), .list(let element)):
+            let old = called("(", whole, ")[") + called("", [.source(place)], "]")
+            return list(
+                whole, [.source(place)], [.source(place)], called("[CAST((", try changed(old, element, path.dropFirst(), value, column), ") AS \(element))]"), element)
+        case (.slice(let first, let last), .list(let element)) where path.count == 1:
+            let upper = last.map { [.source($0)] } ?? called("coalesce(len(", whole, "), 0)")
+            return list(whole, first.map { [.source($0)] } ?? [.text("1")], upper, called("CAST((", value, ") AS \(element)[])"), element)
+        case (.field(let name), .structure(let fields)):
+            guard fields.contains(where: { $0.name == name.name }) else {
+                throw LeibrixError(
+                    .undefinedColumn, "cannot assign to field \"\(name.name)\" of column \"\(column.name)\" because there is no such column in its data type",
+                    hint: "Its fields are \(fields.map(\.name).joined(separator: ", ")).", position: name.position)
+            }
+            let values = try fields.map { (field) throws(LeibrixError) in
+                let old = called("(", whole, ").\(sqlIdentifier(field.name))")
+                let new = field.name == name.name ? try changed(old, field.type, path.dropFirst(), value, column) : old
+                return called("\(sqlIdentifier(field.name)) := CAST((", new, ") AS \(field.type))")
+            }
+            return called("struct_pack(", Array(values.joined(separator: [.text(", ")])), ")")
+        default:
             throw LeibrixError(
-                .typeMismatch, "cannot subscript type \(column.type.postgresName) because it does not support subscripting",
-                hint: "Assign the whole value.", position: name.position, sqlState: "42804")
+                .typeMismatch, "cannot assign to this part of column \"\(column.name)\": type \(type.postgresName) has none", hint: "Assign the whole value.",
+                position: column.position, sqlState: "42804")
         }
-        assigned[place] = [.text(column.opensCast)] + changed + [.text(column.closesCast)]
     }
 
     /// What lies before the part, the part, and what lies behind it. Places between an array's end and a new element are NULL.
-    private static func list(_ whole: [TextPart], _ part: Assignment.Subscript, _ value: [TextPart], _ element: DataType) -> [TextPart] {
+    private static func list(_ whole: [TextPart], _ lower: [TextPart], _ upper: [TextPart], _ items: [TextPart], _ element: DataType) -> [TextPart] {
         let list = called("coalesce(", whole, ", CAST([] AS \(element)[]))")
-        let (lower, upper, items): ([TextPart], [TextPart], [TextPart])
-        switch part {
-        case .element(let place):
-            (lower, upper) = ([.source(place)], [.source(place)])
-            items = called("[CAST((", value, ") AS \(element))]")
-        case .slice(let first, let last):
-            lower = first.map { [.source($0)] } ?? [.text("1")]
-            upper = last.map { [.source($0)] } ?? called("len(", list, ")")
-            items = called("CAST((", value, ") AS \(element)[])")
-        }
         let before = called("list_resize(", list, ", (") + called("", lower, ") - 1)")
         let behind = called("(", list, ")[(") + called("", upper, ") + 1:]")
         return called("list_concat(list_concat(", before, ", ") + called("", items, "), ") + called("", behind, ")")

@@ -161,6 +161,7 @@ extension TableColumn {
         switch (modifier, type.base) {
         case (.length?, .varchar): "lbx_limit(CAST(("
         case (.fixedLength?, .varchar): "lbx_limit(rtrim(CAST(("
+        case (.length?, .list(.varchar)) where modifier != .anyLength: "list_transform(CAST(("
         case (.length?, .bit), (.fixedLength?, .bit): "lbx_bits(CAST(("
         case (.precision?, .timestamp), (.precision?, .timestampTZ), (.precision?, .time): "lbx_rounded(CAST(("
         case (.digits?, _): "lbx_digits(CAST(("
@@ -172,6 +173,8 @@ extension TableColumn {
         let cast = ") AS \(type))"
         switch (modifier, type.base) {
         case (.length(let length)?, .varchar): return cast + ", \(length), 'character varying')"
+        case (.length(let length)?, .list(.varchar)) where modifier != .anyLength:
+            return cast + ", lambda lbx_element: lbx_limit(lbx_element, \(length), 'character varying'))"
         // char(n) is kept without the blanks at its end, which mean nothing in it.
         case (.fixedLength(let length)?, .varchar): return cast + ", ' '), \(length), 'character')"
         case (.length(let length)?, .bit): return cast + ", \(length), false)"

@@ -21,7 +21,7 @@ struct ForeignKeyWork: Sendable {
             guard columns.count == key.columns.count else { continue }
             for row in rows ?? Array(0..<batch.rowCount) {
                 let values = columns.map { batch.value(row: row, column: $0) }
-                if !values.contains(.null) { written[key.id, default: []].insert(values) }
+                if !values.contains(.null) || key.isMatchFull && values.contains(where: { $0 != .null }) { written[key.id, default: []].insert(values) }
             }
         }
     }
@@ -32,7 +32,7 @@ struct ForeignKeyWork: Sendable {
             let places = key.columns.compactMap { table.position(ofAttribute: $0) }
             let values = places.map { row[$0] }
             if let old, places.map({ old[$0] }) == values { continue }
-            if !values.contains(.null) { written[key.id, default: []].insert(values) }
+            if !values.contains(.null) || key.isMatchFull && values.contains(where: { $0 != .null }) { written[key.id, default: []].insert(values) }
         }
     }
 
@@ -86,7 +86,7 @@ extension SQLSession {
         let handle = try tables.index(index.id, of: parent.id)
         for value in values {
             let ordered = parent.ordered(value, of: key.referencedColumns, by: index)
-            guard let lookup = try handle.index.key(ordered), let row = tables.lookup(handle, lookup) else {
+            guard !value.contains(.null), let lookup = try handle.index.key(ordered), let row = tables.lookup(handle, lookup) else {
                 throw .missingReference(key, table, to: parent, values: value)
             }
             let outcome = try tables.lock(parent.id, row, .keyShare)
@@ -223,8 +223,8 @@ extension TableDefinition {
     fileprivate var computesValues: Bool { !derived.isEmpty || columns.contains { $0.generatedSQL != nil } }
 
     /// What is looked at when all rows of a statement are written, or later: foreign keys, and keys that are DEFERRABLE.
-    var lateKeys: [(id: TableID, columns: [Int16])] {
-        foreignKeys.map { ($0.id, $0.columns) } + keys.filter(\.isDeferrable).map { ($0.id, $0.columns) }
+    var lateKeys: [(id: TableID, columns: [Int16], isMatchFull: Bool)] {
+        foreignKeys.map { ($0.id, $0.columns, $0.isMatchFull) } + keys.filter(\.isDeferrable).map { ($0.id, $0.columns, false) }
     }
 
     /// The unique index over exactly these columns, in any order.

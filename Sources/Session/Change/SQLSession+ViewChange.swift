@@ -1,5 +1,5 @@
-// INSERT, UPDATE and DELETE of a view over one relation, whose columns it shows by their own names: the statement is read as one of that relation,
-// where the view's condition holds.
+// INSERT, UPDATE and DELETE of a `SimpleView`: the statement is written anew as one of the view's relation, where the view's condition holds. The
+// relation goes by the name that the view had in the statement.
 internal import Base
 internal import Catalog
 internal import SQLSyntax
@@ -13,56 +13,25 @@ extension SQLSession {
     /// The statement over the table behind the views that it goes through, and what their CHECK OPTION asks of rows.
     func throughViews(_ parsed: ParsedQuery, _ change: ChangeStatement) throws(LeibrixError) -> (parsed: ParsedQuery, change: ChangeStatement, checks: [CheckConstraint])
     {
-        var (parsed, change, checks, isCascaded) = (parsed, change, [CheckConstraint](), false)
-        while let view = try lookup(change.target.name).flatMap({ tableCatalog.view($0.id) }), let shown = updatable(view), try insteadOf(change) == nil,
-            let inner = try through(view, shown, parsed, change), case .change(let next) = inner.statement
+        var (parsed, change, checks, isCascaded) = (parsed, change, [(view: String, condition: String)](), false)
+        while let view = try lookup(change.target.name).flatMap({ tableCatalog.view($0.id) }), let shown = SimpleView(view, in: tableCatalog),
+            try insteadOf(change) == nil
         {
-            if let condition = shown.condition, isCascaded || view.checkOption != nil { checks.insert(.view(view.name, condition), at: 0) }
+            if case .merge = change { break }
+            var writer = ViewChangeText(view: view, shown: shown, catalog: tableCatalog, edits: TextEdits(parsed.text))
+            try writer.rewrite(change)
+            let inner = try server.parsed.parse(writer.edits.sql)
+            guard case .change(let next) = inner.statement else { break }
+            // Checks call the rows by their relation's own name.
+            checks = try checks.map { (check) throws(LeibrixError) in
+                var writer = ViewChangeText(view: view, shown: shown, catalog: tableCatalog, edits: TextEdits(try SQLText(check.condition)))
+                try writer.expand(0..<check.condition.utf8.count, [view.name: shown.base.name], own: view.name)
+                return (check.view, writer.edits.sql)
+            }
+            if let condition = shown.condition(of: shown.base.name), isCascaded || view.checkOption != nil { checks.insert((view.name, condition), at: 0) }
             (parsed, change, isCascaded) = (inner, next, isCascaded || view.checkOption == "cascaded")
         }
-        return (parsed, change, checks)
-    }
-
-    func updatable(_ view: ViewDefinition) -> SimpleView? {
-        let catalog = tableCatalog
-        guard view.reads.count == 1, view.partition == nil, var shown = SimpleView(view),
-            let base = catalog.table(view.reads[0]) ?? catalog.view(view.reads[0]).map({ TriggerOwner($0).table }),
-            view.columns.allSatisfy({ base.position(ofColumn: $0.name) != nil })
-        else { return nil }
-        shown.relation = "\(sqlIdentifier(base.schema)).\(sqlIdentifier(base.name))"
-        return shown
-    }
-
-    private func through(_ view: ViewDefinition, _ shown: SimpleView, _ parsed: ParsedQuery, _ change: ChangeStatement) throws(LeibrixError) -> ParsedQuery? {
-        var edits = Edits(parsed.text)
-        let alias = change.target.alias == nil ? " AS \(sqlIdentifier(view.name))" : ""
-        edits.replace(change.target.range, shown.relation + alias)
-        var written: [Identifier] = []
-        switch change {
-        case .insert(let insert):
-            written = insert.columns
-            if insert.columns.isEmpty {
-                var count = view.columns.count
-                if case .values(let rows, _) = insert.source { count = min(count, rows[0].count) }
-                if insert.source != .defaults {
-                    edits.insert(at: edits.place(behind: change.target), " (\(view.columns.prefix(count).map { sqlIdentifier($0.name) }.joined(separator: ", ")))")
-                }
-            }
-        case .update(let update):
-            written = update.assignments.flatMap(\.columns)
-            edits.narrow(update.condition, update.returning, shown.condition)
-        case .delete(let delete): edits.narrow(delete.condition, delete.returning, shown.condition)
-        case .merge: return nil
-        }
-        for column in written where !view.columns.contains(where: { $0.name == column.name }) {
-            throw LeibrixError(
-                .undefinedColumn, "column \"\(column.name)\" of relation \"\(view.name)\" does not exist", hint: "Name columns that the view has.",
-                position: column.position)
-        }
-        if let returning = change.returning, returning.items == [.all(of: nil)] {
-            edits.replace(returning.range, view.columns.map { "\(sqlIdentifier(change.target.reference.name)).\(sqlIdentifier($0.name))" }.joined(separator: ", "))
-        }
-        return try server.parsed.parse(edits.sql)
+        return (parsed, change, checks.map { .view($0.view, $0.condition) })
     }
 }
 
@@ -73,86 +42,149 @@ extension CheckConstraint {
     var isOfView: Bool { id == TableID(1) }
 }
 
-/// SELECT columns FROM relation [WHERE condition]
-struct SimpleView {
-    var relation = ""
-    var condition: String?
+private struct ViewChangeText {
+    let view: ViewDefinition
+    let shown: SimpleView
+    let catalog: TableCatalog
+    var edits: TextEdits
 
-    init?(_ view: ViewDefinition) {
-        guard let text = try? SQLText(view.definition), text.isWord(text.tokens[0], "select") else { return nil }
-        let tokens = text.tokens.filter { $0.kind != .end && $0.kind != .semicolon }
-        guard let from = tokens.firstIndex(where: { text.isWord($0, "from") }) else { return nil }
-        let items = tokens[1..<from]
-        guard items.allSatisfy({ $0.isName || $0.kind == .comma || $0.kind == .dot || text.isSymbol($0, "*") }), !items.contains(where: { text.isWord($0, "distinct") })
-        else { return nil }
-        // A column under another one's name would be written to that one.
-        for item in items.split(whereSeparator: { $0.kind == .comma }) {
-            let names = item.reversed().prefix { $0.kind != .dot }.filter { !text.isWord($0, "as") }
-            guard Set(names.map { text.name($0) }).count == 1 else { return nil }
+    private var text: SQLText { edits.text }
+
+    mutating func rewrite(_ change: ChangeStatement) throws(LeibrixError) {
+        let (target, own) = (change.target, change.target.reference.name)
+        edits.replace(target.range, SQLSession.relation(shown.base) + (target.alias == nil ? " AS \(sqlIdentifier(own))" : ""))
+        var others: Range<Int>?
+        switch change {
+        case .insert(let insert): try rewrite(insert)
+        case .update(let update):
+            others = update.from
+            try assign(update.assignments, "update", own: own, isAlone: others == nil)
+            try narrow(update.condition, change, isAlone: others == nil)
+        case .delete(let delete):
+            others = delete.using
+            try narrow(delete.condition, change, isAlone: others == nil)
+        case .merge: break
         }
-        let behind = tokens[(from + 1)...]
-        let filter = behind.firstIndex { text.isWord($0, "where") }
-        let relation = tokens[(from + 1)..<(filter ?? tokens.endIndex)]
-        let words = [
-            "join", "cross", "natural", "left", "group", "order", "limit", "offset", "fetch", "union", "intersect", "except", "having", "window", "for", "tablesample",
-        ]
-        guard !relation.isEmpty, relation.allSatisfy({ token in (token.isName || token.kind == .dot) && !words.contains { text.isWord(token, $0) } }) else { return nil }
-        guard let filter else { return }
-        // The relation has the view's name in the statement: names in front of columns go.
-        var depth = 0
-        var condition = ""
-        var copied = tokens[filter].end
-        for place in (filter + 1)..<tokens.endIndex {
-            let token = tokens[place]
-            if token.kind == .leftParen { depth += 1 } else if token.kind == .rightParen { depth -= 1 }
-            if text.isWord(token, "select") || depth == 0 && words.contains(where: { text.isWord(token, $0) }) { return nil }
-            guard token.isName, place + 2 < tokens.endIndex, tokens[place + 1].kind == .dot, relation.contains(where: { text.name($0) == text.name(token) }) else {
-                continue
+        guard let returning = change.returning else { return }
+        let all = shown.columns.map { "\(shown.value($0, of: own)) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")
+        let items = try returning.items.map { (item) throws(LeibrixError) -> String in
+            switch item {
+            case .all(let relation): return relation.map { $0.name == own ? all : sqlIdentifier($0.name) + ".*" } ?? all
+            case .column(let relation, let name, let alias):
+                let written = (relation.map { sqlIdentifier($0.name) + "." } ?? "") + sqlIdentifier(name.name)
+                return try expanded(written, own: own, isAlone: others == nil) + " AS " + sqlIdentifier((alias ?? name).name)
+            case .expression(let range): return try expanded(text.string(range), own: own, isAlone: others == nil)
             }
-            condition += text.string(copied..<token.start)
-            copied = tokens[place + 1].end
         }
-        self.condition = condition + text.string(copied..<tokens[tokens.endIndex - 1].end)
-    }
-}
-
-/// Changes of a text, made from its end on.
-private struct Edits {
-    private let text: SQLText
-    private var all: [(range: Range<Int>, text: String)] = []
-
-    init(_ text: SQLText) { self.text = text }
-
-    mutating func replace(_ range: Range<Int>, _ text: String) { all.append((range, text)) }
-    mutating func insert(at place: Int, _ text: String) { all.append((place..<place, text)) }
-
-    /// Behind the target's alias.
-    func place(behind target: ChangeTarget) -> Int {
-        guard let alias = target.alias else { return target.range.upperBound }
-        return text.tokens.first { $0.start >= target.range.upperBound && text.name($0) == alias.name }?.end ?? target.range.upperBound
+        edits.replace(returning.range, items.joined(separator: ", "))
     }
 
-    /// Adds a condition to a statement's own.
-    mutating func narrow(_ condition: Range<Int>?, _ returning: Returning?, _ more: String?) {
-        guard let more else { return }
+    private mutating func rewrite(_ insert: InsertStatement) throws(LeibrixError) {
+        let own = insert.target.reference.name
+        for column in insert.columns { try rename(column, "insert into") }
+        if insert.columns.isEmpty, insert.source != .defaults {
+            var count = shown.columns.count
+            if case .values(let rows, _) = insert.source { count = min(count, rows[0].count) }
+            let names = try shown.columns.prefix(count).map { (column) throws(LeibrixError) in
+                try source(Identifier(column.name, position: insert.target.name.position), "insert into")
+            }
+            let alias = insert.target.alias.flatMap { token(of: $0) }
+            edits.insert(at: alias?.end ?? insert.target.range.upperBound, " (\(names.joined(separator: ", ")))")
+        }
+        guard let conflict = insert.conflict else { return }
+        if case .columns(let columns) = conflict.arbiter { for column in columns { try rename(column, "insert into") } }
+        guard case .update(let assignments, let condition) = conflict.action else { return }
+        try assign(assignments, "update", own: own, isAlone: true)
+        if let condition { try expand(condition, [own: own, "excluded": "excluded"], own: own) }
+    }
+
+    private mutating func assign(_ assignments: [Assignment], _ verb: String, own: String, isAlone: Bool) throws(LeibrixError) {
+        for assignment in assignments {
+            for column in assignment.columns { try rename(column, verb) }
+            let values: [ChangeValue] =
+                switch assignment.source {
+                case .value(let value): [value]
+                case .row(let values): values
+                // With its brackets, which tell that it is a subquery.
+                case .query(let range): [.expression(bracket(before: range)..<bracket(behind: range))]
+                }
+            for case .expression(let range) in values { try expand(range, [own: own, "excluded": "excluded"], own: own, isAlone: isAlone) }
+        }
+    }
+
+    private func bracket(before range: Range<Int>) -> Int { text.tokens.last { $0.end <= range.lowerBound }?.start ?? range.lowerBound }
+    private func bracket(behind range: Range<Int>) -> Int { text.tokens.first { $0.start >= range.upperBound }?.end ?? range.upperBound }
+
+    /// Adds the view's condition to the statement's own.
+    private mutating func narrow(_ condition: Range<Int>?, _ change: ChangeStatement, isAlone: Bool) throws(LeibrixError) {
+        let own = change.target.reference.name
+        if let condition { try expand(condition, [own: own], own: own, isAlone: isAlone) }
+        guard let more = shown.condition(of: own) else { return }
         if let condition {
-            insert(at: condition.lowerBound, "(")
-            insert(at: condition.upperBound, ") AND (\(more))")
-            return
+            edits.insert(at: condition.lowerBound, "(")
+            return edits.insert(at: condition.upperBound, ") AND (\(more))")
         }
-        let limit = returning?.range.lowerBound ?? text.bytes.count
+        let limit = change.returning?.range.lowerBound ?? text.bytes.count
         let last = text.tokens.last { $0.end <= limit && $0.kind != .semicolon && $0.kind != .end && !text.isWord($0, "returning") }
-        insert(at: last?.end ?? limit, " WHERE (\(more))")
+        edits.insert(at: last?.end ?? limit, " WHERE (\(more))")
     }
 
-    var sql: String {
-        var sql = ""
-        var copied = 0
-        // What is inserted at the end of a replaced part stands behind it.
-        for edit in all.enumerated().sorted(by: { ($0.element.range.lowerBound, $0.offset) < ($1.element.range.lowerBound, $1.offset) }).map(\.element) {
-            sql += text.string(copied..<max(copied, edit.range.lowerBound)) + edit.text
-            copied = max(copied, edit.range.upperBound)
+    // MARK: Names
+
+    private func token(of name: Identifier) -> Token? {
+        let start = text.offset(ofCharacter: name.position - 1)
+        return text.tokens.first { $0.start == start }
+    }
+
+    private mutating func rename(_ column: Identifier, _ verb: String) throws(LeibrixError) {
+        let name = try source(column, verb)
+        if let token = token(of: column) { edits.replace(token.range, name) }
+    }
+
+    private func source(_ name: Identifier, _ verb: String) throws(LeibrixError) -> String {
+        guard let column = shown.columns.first(where: { $0.name == name.name }) else { throw missing(name) }
+        guard let source = column.source else {
+            throw LeibrixError(
+                .notSupported, "cannot \(verb) column \"\(name.name)\" of view \"\(view.name)\"",
+                detail: "View columns that are not columns of their base relation are not updatable.", hint: "Leave it out.", position: name.position)
         }
-        return sql + text.string(copied..<text.bytes.count)
+        return sqlIdentifier(source)
+    }
+
+    private func missing(_ name: Identifier) -> LeibrixError {
+        LeibrixError(
+            .undefinedColumn, "column \"\(name.name)\" of relation \"\(view.name)\" does not exist", hint: "Name columns that the view has.", position: name.position)
+    }
+
+    private func expanded(_ sql: String, own: String, isAlone: Bool) throws(LeibrixError) -> String {
+        var writer = ViewChangeText(view: view, shown: shown, catalog: catalog, edits: TextEdits(try SQLText(sql)))
+        try writer.expand(0..<sql.utf8.count, [own: own], own: own, isAlone: isAlone)
+        return writer.edits.sql
+    }
+
+    /// Puts values in the place of the view's columns. `relations` are the view's names here, each with its relation's; a column without one is `own`'s.
+    /// `isAlone` says that no other relation could have a column.
+    mutating func expand(_ range: Range<Int>, _ relations: [String: String], own: String, isAlone: Bool = true) throws(LeibrixError) {
+        for mention in text.columnMentions(in: range) {
+            guard let relation = relations[mention.relation ?? own] else { continue }
+            if mention.relation == nil, let subquery = mention.subquery, isDefined(mention.name, in: subquery) { continue }
+            if let column = shown.columns.first(where: { $0.name == mention.name }) {
+                edits.replace(mention.range, shown.value(column, of: relation))
+            } else if shown.base.position(ofColumn: mention.name) != nil, mention.relation != nil || isAlone {
+                throw missing(Identifier(mention.name, position: text.characters(before: mention.range.lowerBound) + 1))
+            }
+        }
+    }
+
+    /// Whether a subquery may have a column of this name: by a relation that it names, or by an alias. What it reads besides tables and views may have any.
+    private func isDefined(_ name: String, in subquery: Range<Int>) -> Bool {
+        let tokens = Array(text.tokens(in: subquery))
+        let names = Set(tokens.compactMap(text.name))
+        let relations = (catalog.tables + catalog.views.map { TriggerOwner($0).table }).filter { names.contains($0.name) }
+        if relations.contains(where: { $0.position(ofColumn: name) != nil }) { return true }
+        return zip(tokens, tokens.dropFirst()).contains { word, next in
+            if text.isWord(word, "as") { return text.name(next) == name }
+            return (text.isWord(word, "from") || text.isWord(word, "join")) && !relations.contains { $0.name == text.name(next) || $0.schema == text.name(next) }
+        }
     }
 }

@@ -335,6 +335,7 @@ extension TableColumn {
         case (.length(let length), .string(let text)):
             guard text.utf8.count > length, text.unicodeScalars.count > length else { return value }
             return .string(try shortened(text, to: length))
+        case (.length, .list(let elements)) where modifier != .anyLength: return .list(try elements.map(fitted))
         case (.fixedLength(let length), .string(let text)) where type.base == .varchar:
             let trimmed = Self.trimmed(text)
             guard trimmed.utf8.count <= length || trimmed.unicodeScalars.count <= length else { throw .tooLong(self) }

@@ -20,6 +20,8 @@ struct Alteration {
     /// Foreign keys whose rows must be looked at.
     var newForeignKeys: [ForeignKey] = []
     var sequences: [SequenceDefinition] = []
+    /// Views as they are to be afterwards.
+    var views: [ViewDefinition] = []
     var droppedSequences: [TableID] = []
     var restarts: [(TableID, Int64)] = []
     /// Whether what indexes derive from the rows must be computed.
@@ -89,6 +91,7 @@ extension SQLSession {
         case .view(let id):
             guard var view = catalog.view(id) else { return .done }
             try requireOwner(view.owner, "view", view.name)
+            if case .renameColumn(let old, let new)? = alter.actions.first { return try renameColumn(old, new, of: view, tables) }
             let old = (view.schema, view.name)
             try change(&view.schema, &view.name, &view.owner, alter)
             let outcome = try tables.put(view)
@@ -216,6 +219,10 @@ extension SQLSession {
         if outcome != .done { return outcome }
         for id in alteration.droppedSequences {
             let outcome = try tables.drop(id)
+            if outcome != .done { return outcome }
+        }
+        for view in alteration.views {
+            let outcome = try tables.put(view)
             if outcome != .done { return outcome }
         }
         for (id, value) in alteration.restarts { try tables.restart(id, at: value) }

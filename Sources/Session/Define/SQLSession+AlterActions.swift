@@ -111,12 +111,7 @@ extension SQLSession {
         for (child, key) in tableCatalog.foreignKeys(referencing: table.id) where child.id != table.id && key.referencedColumns.contains(number) {
             throw Self.depended(what, "constraint \(key.name) on table \(child.name)")
         }
-        let divisions = [table.partitioning] + tableCatalog.views.filter { $0.partition?.table == table.id }.map { $0.partition?.partitioning }
-        guard !divisions.contains(where: { $0?.columns.contains(number) == true }) else {
-            throw LeibrixError(
-                .syntax, "cannot drop column \"\(name.name)\" because it is part of the partition key of relation \"\(table.name)\"",
-                hint: "Partitions are told apart by it.", position: name.position, sqlState: "42P16")
-        }
+        try refusePartitionKey(table.columns[place], of: table, "drop", name.position)
         if let view = view(reading: table.columns[place].name, of: table) { throw Self.depended(what, "view \(view.name)") }
         for column in table.columns where column.attributeNumber != number && mentions(column.generatedSQL, table.columns[place].name) {
             throw Self.depended(what, "column \(column.name) of table \(table.name)")
@@ -138,10 +133,12 @@ extension SQLSession {
         }
     }
 
-    /// A view that needs a column of a table: it names the column, or has it from a star.
-    func view(reading column: String, of table: TableDefinition) -> ViewDefinition? {
+    func view(reading column: String, of table: TableDefinition) -> ViewDefinition? { views(reading: column, of: table).first }
+
+    /// Those that need a column of a table: they name it, or have it from a star.
+    func views(reading column: String, of table: TableDefinition) -> [ViewDefinition] {
         let folded = column.lowercased()
-        return tableCatalog.views.first { view in
+        return tableCatalog.views.filter { view in
             guard view.partition == nil, view.reads.contains(table.id), let text = try? SQLText(view.sql) else { return false }
             let hasAll = view.columns.contains { $0.name.lowercased() == folded }
             return text.tokens.indices.contains { place in
@@ -155,7 +152,7 @@ extension SQLSession {
     }
 
     /// Whether an expression names a column.
-    private func mentions(_ sql: String?, _ column: String) -> Bool {
+    func mentions(_ sql: String?, _ column: String) -> Bool {
         guard let sql, let text = try? SQLText(sql) else { return false }
         return text.tokens.contains { text.name($0) == column }
     }
@@ -165,6 +162,7 @@ extension SQLSession {
     ) async throws(LeibrixError) {
         let place = try alteration.place(name)
         var column = alteration.table.columns[place]
+        try refusePartitionKey(column, of: alteration.table, "alter", name.position)
         column.userType = nil
         if column.generatedSQL != nil, using != nil {
             throw LeibrixError(.syntax, "cannot specify USING when altering type of generated column", hint: "Leave USING out.", position: name.position)
@@ -188,6 +186,7 @@ extension SQLSession {
         let oldName = sqlIdentifier(column.name)
         column.type = declared.type
         column.modifier = declared.modifier
+        column.collation = type.collation
         alteration.table.columns[place] = column
         alteration.computed[column.attributeNumber] =
             [.text(column.opensCast)] + (using.map { [.source($0)] } ?? [.text(oldName)]) + [.text(column.closesCast)]
@@ -245,9 +244,10 @@ extension SQLSession {
             guard var identity = alteration.table.columns[place].identity else { throw noIdentity(name, alteration.table) }
             if let kind { identity.kind = kind == .always ? .always : .byDefault }
             alteration.table.columns[place].identity = identity
-            if let restart = options.restart, let sequence = tableCatalog.sequence(identity.sequence) {
-                alteration.restarts.append((identity.sequence, restart ?? sequence.start))
-            }
+            guard var sequence = tableCatalog.sequence(identity.sequence) else { return }
+            try SequenceRules.apply(options, to: &sequence, isNew: false)
+            alteration.sequences.append(sequence)
+            if let restart = options.restart { alteration.restarts.append((sequence.id, restart ?? sequence.start)) }
         case .dropIdentity(let name, let ifExists):
             let place = try alteration.place(name)
             guard let identity = alteration.table.columns[place].identity else {
@@ -276,11 +276,8 @@ extension SQLSession {
                 .duplicateObject, "column \"\(new.name)\" of relation \"\(table.name)\" already exists", hint: "Choose another name.", position: new.position,
                 sqlState: "42701")
         }
-        if let view = view(reading: table.columns[place].name, of: table) {
-            throw LeibrixError(
-                .notSupported, "cannot rename column \"\(old.name)\", which view \"\(view.name)\" reads", hint: "Drop the view, rename, and create it again.",
-                position: new.position)
-        }
+        try refusePartitionKey(table.columns[place], of: table, "rename", old.position)
+        alteration.views += try viewsReading(table.columns[place].name, of: table, as: new)
         let before = table.columns[place].name
         alteration.table.columns[place].name = new.name
         for index in table.checks.indices { alteration.table.checks[index].sql = renamed(table.checks[index].sql, before, new.name) }

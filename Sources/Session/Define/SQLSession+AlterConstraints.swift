@@ -43,7 +43,7 @@ extension SQLSession {
         guard let parent else { return }
         let own = original.columnNames(key.columns).map(sqlIdentifier)
         let others = parent.columnNames(key.referencedColumns).map(sqlIdentifier)
-        let filled = own.map { "c.\($0) IS NOT NULL" }.joined(separator: " AND ")
+        let filled = "(" + own.map { "c.\($0) IS NOT NULL" }.joined(separator: key.isMatchFull ? " OR " : " AND ") + ")"
         let equal = zip(own, others).map { "c.\($0) = p.\($1)" }.joined(separator: " AND ")
         let error = LeibrixError(
             .constraint, "insert or update on table \"\(original.name)\" violates foreign key constraint \"\(key.name)\"",

@@ -1,6 +1,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Doorway
 internal import SQLSyntax
 internal import TableEngine
 
@@ -31,6 +32,10 @@ extension SQLSession {
             let isNull = plan.description.output?[index].isNull ?? false
             let type = isNull ? DataType.varchar : plan.columns[index].tableOID == 0 || field.type.isEarlierNumeric ? field.type.open : field.type
             table.columns.append(TableColumn(attributeNumber: Int16(index + 1), name: column, type: type.stored))
+            if type == .varchar, let declared = plan.columns[index].declared, declared.oid == 1_043 || declared.oid == 1_042 && declared.modifier > 4 {
+                let length = Int(declared.modifier) - 4
+                table.columns[index].modifier = declared.oid == 1_042 ? .fixedLength(length) : length > 0 ? .length(length) : .anyLength
+            }
         }
         if table.columns.map(\.type) != plan.description.columns.map(\.type.stored) {
             let writer = changeText(table, ChangeTarget(name: create.name, range: 0..<0), parsed)

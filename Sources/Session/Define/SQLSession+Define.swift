@@ -32,7 +32,22 @@ extension SQLSession {
         case .maintenance, .lock: break
         default: definitions = server.nextTransaction()
         }
+        if case .createSchema(let name, _, _, let elements) = statement { try await define(elements.map { parsed.text.string($0) }, inSchema: name.name) }
         return SQLExecution(tag: .fixed(defined.tag ?? statement.tag), notices: defined.notices)
+    }
+
+    /// The elements of CREATE SCHEMA, each kind behind those that it may name.
+    private func define(_ elements: [String], inSchema schema: String) async throws(LeibrixError) {
+        guard !elements.isEmpty else { return }
+        let layers = settings.layers
+        defer { settings.restore(["search_path"], of: layers) }
+        try settings.set("search_path", [schema] + SessionSettings.listElements(settings.value("search_path") ?? ""), .local)
+        let order = ["CREATE SEQUENCE", "CREATE TABLE", "CREATE VIEW", "CREATE INDEX", "CREATE TRIGGER"]
+        let ranked = try elements.map { (sql) throws(LeibrixError) -> (rank: Int, sql: String) in
+            guard case .table(let statement) = try server.parsed.parse(sql).statement else { return (order.count, sql) }
+            return (order.firstIndex(of: statement.tag) ?? order.count, sql)
+        }
+        for element in ranked.sorted(by: { $0.rank < $1.rank }) { _ = try await answer(to: element.sql) }
     }
 
     /// A definition that is part of another statement.
@@ -97,7 +112,7 @@ extension SQLSession {
         case .renameTrigger(let name, let table, let new): return try await renameTrigger(name, table, new, control)
         case .createTrigger(let create): return try await createTrigger(create, parsed, control)
         case .dropTrigger(let name, let table, let ifExists): return try await dropTrigger(name, table, ifExists, control)
-        case .createSchema(let name, let ifNotExists): return try await createSchema(name, ifNotExists, control)
+        case .createSchema(let name, let ifNotExists, let owner, _): return try await createSchema(name, ifNotExists, owner, control)
         case .comment(let comment): return try await self.comment(comment, control)
         case .maintenance(let maintenance): return try await maintain(maintenance, control)
         case .lock(let lock): return try await lockTables(lock, control)
@@ -194,7 +209,7 @@ extension SQLSession {
         }
         for like in create.likes where like.columnsBefore == create.columns.count { try add(like, to: &builder) }
         for constraint in create.constraints { try builder.add(constraint) }
-        if let syntax = create.partitionBy { builder.table.partitioning = try partitioning(syntax, of: builder.table) }
+        if let syntax = create.partitionBy { builder.table.partitioning = try await partitioning(syntax, of: builder.table, parsed) }
         return builder
     }
 
@@ -207,6 +222,8 @@ extension SQLSession {
                 let stored = (0..<column.type.dimensions).reduce(type.storedType) { type, _ in .list(type) }
                 types[column.name.name] = ColumnType(type: stored, modifier: column.type.dimensions == 0 ? type.domain?.modifier : nil)
                 if column.type.dimensions == 0 { userTypes[column.name.name] = type.id }
+            } else if let row = rowType(column.type.name) {
+                types[column.name.name] = ColumnType(type: (0..<column.type.dimensions).reduce(row) { type, _ in .list(type) }, modifier: nil)
             } else {
                 types[column.name.name] = try await engineType(column.type, parsed).map { ColumnType(type: $0, modifier: nil) }
             }
@@ -246,6 +263,7 @@ extension SQLSession {
             if let range = syntax.generated {
                 try refuseGenerated(in: range, of: table, parsed)
                 try await checkExpression(range, column.opensCast, column.closesCast, table, parsed)
+                try await requireImmutable(range, nil, "generation expression", parsed)
             }
         }
         for constraint in columns.flatMap(\.constraints) + constraints {

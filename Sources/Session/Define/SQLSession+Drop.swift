@@ -163,7 +163,7 @@ extension SQLSession {
 
     // MARK: Schemas
 
-    func createSchema(_ name: Identifier, _ ifNotExists: Bool, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+    func createSchema(_ name: Identifier, _ ifNotExists: Bool, _ owner: Identifier?, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         if tableCatalog.hasSchema(name.name) || ["pg_catalog", "information_schema", "leibrix", "main"].contains(name.name) {
             guard ifNotExists else {
                 throw LeibrixError(.duplicateObject, "schema \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position, sqlState: "42P06")
@@ -175,7 +175,7 @@ extension SQLSession {
                 .invalidName, "unacceptable schema name \"\(name.name)\"", detail: "The prefix \"pg_\" is reserved for system schemas.",
                 hint: "Choose another name.", position: name.position, sqlState: "42939")
         }
-        let schema = SchemaDefinition(id: try requireTables().makeID(), name: name.name, owner: user.name)
+        let schema = SchemaDefinition(id: try requireTables().makeID(), name: name.name, owner: try owner.map(existingUser) ?? user.name)
         try await defining(control) { (tables) async throws(LeibrixError) in try tables.put(schema) }
         return Defined()
     }

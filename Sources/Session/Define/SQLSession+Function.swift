@@ -72,6 +72,7 @@ extension SQLSession {
             throw Self.invalidFunction("invalid attribute in procedure definition", "STRICT and volatility are of functions.")
         }
         function.isStrict = options.isStrict ?? function.isStrict
+        function.isDefiner = options.isDefiner ?? function.isDefiner
         function.volatility = options.volatility ?? function.volatility
         var trial = settings
         for (name, values) in options.settings {
@@ -266,7 +267,12 @@ extension SQLSession {
         var function = old
         switch action {
         case .comment(let text): function.comment = text
-        case .owner(let owner): function.owner = try existingUser(owner)
+        case .owner(let owner):
+            function.owner = try existingUser(owner)
+            // With SECURITY DEFINER it would run with that user's rights.
+            guard owns(function.owner) else {
+                throw LeibrixError(.permissionDenied, "must be member of role \"\(function.owner)\"", hint: "Ask an administrator.", position: owner.position)
+            }
         case .setSchema(let schema): function.schema = try newName(SQLSyntax.ObjectName([schema, name.name.last])).schema
         case .rename(let new):
             function.name = new.name

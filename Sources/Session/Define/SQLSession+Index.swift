@@ -28,6 +28,7 @@ extension SQLSession {
         var keys: [IndexDefinition.Key] = []
         for key in create.keys {
             keys.append(try await create.method == "gin" ? termsKey(key, of: &altered, parsed) : indexKey(key, of: &altered, parsed))
+            keys[keys.count - 1].operatorClass = key.operatorClass
         }
         var condition: String?
         if let range = create.condition { condition = try await indexCondition(range, of: &altered, parsed) }

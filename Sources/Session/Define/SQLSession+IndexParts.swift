@@ -52,7 +52,7 @@ extension SQLSession {
         table.derived.append(DerivedColumn(id: try requireTables().makeID(), sql: sql, type: type))
     }
 
-    private func derivedType(
+    func derivedType(
         _ range: Range<Int>, _ opens: String, _ closes: String, of table: TableDefinition, _ what: String, _ parsed: ParsedQuery
     ) async throws(LeibrixError) -> DataType {
         let text = parsed.text
@@ -65,8 +65,8 @@ extension SQLSession {
         return type.stored
     }
 
-    /// A key must be the same whenever and for whomever it is computed.
-    private func requireImmutable(_ range: Range<Int>, _ table: TableDefinition, _ what: String, _ parsed: ParsedQuery) async throws(LeibrixError) {
+    /// A key must be the same whenever and for whomever it is computed. Timestamps with a zone are looked at where there is a `table`.
+    func requireImmutable(_ range: Range<Int>, _ table: TableDefinition?, _ what: String, _ parsed: ParsedQuery) async throws(LeibrixError) {
         let text = parsed.text
         func mutable(_ token: Token) -> LeibrixError {
             LeibrixError(
@@ -85,7 +85,7 @@ extension SQLSession {
             {
                 throw mutable(token)
             }
-            guard let column = text.name(token).flatMap({ table.position(ofColumn: $0) }), table.columns[column].type.base == .timestampTZ else { continue }
+            guard let table, let column = text.name(token).flatMap({ table.position(ofColumn: $0) }), table.columns[column].type.base == .timestampTZ else { continue }
             guard let next, text.isWord(next, "is") || text.isWord(next, "at") else {
                 if tokens.count == 1 || Self.comparesWithMoment(tokens[(place + 1)...], text) { continue }
                 throw mutable(token)

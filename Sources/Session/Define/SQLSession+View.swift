@@ -70,9 +70,10 @@ extension SQLSession {
         view.isMaterialized = create.isMaterialized
         view.triggers = old?.triggers ?? []
         view.checkOption = create.checkOption
-        guard view.checkOption == nil || updatable(view) != nil else {
+        guard view.checkOption == nil || SimpleView(view, in: tableCatalog) != nil else {
             throw LeibrixError(
-                .notSupported, "WITH CHECK OPTION is supported only on automatically updatable views", hint: "Select columns of one relation by their own names.",
+                .notSupported, "WITH CHECK OPTION is supported only on automatically updatable views",
+                hint: "Select from one relation, without groups, DISTINCT or LIMIT.",
                 position: create.name.position)
         }
         if let old {
@@ -126,21 +127,16 @@ extension SQLSession {
         }
     }
 
-    /// A view answers everybody alike: neither parameters nor what only a session knows.
+    /// A view has no parameters, and changes nothing in its reader's session.
     private func refuseState(_ plan: EnginePlan, _ create: CreateView) throws(LeibrixError) {
         if let number = plan.rewritten.parameters.first {
             throw LeibrixError(
                 .syntax, "there is no parameter $\(number)", hint: "Views have no parameters.", position: create.name.position, sqlState: "42P02")
         }
-        for reference in plan.rewritten.references {
-            switch reference {
-            // A relation's name is its number from now on.
-            case .currentDatabase, .version, .postmasterStart, .relation: continue
-            default:
-                throw LeibrixError(
-                    .notSupported, "a view cannot ask for the state of a session", hint: "Leave current_user, current_setting(), nextval() and their kind to the query that reads the view.",
-                    position: create.name.position)
-            }
+        guard plan.rewritten.references.allSatisfy({ $0.isFixed || $0.question != nil }) else {
+            throw LeibrixError(
+                .notSupported, "a view cannot ask for this state of a session", hint: "Leave nextval(), set_config() and their kind to the query that reads the view.",
+                position: create.name.position)
         }
     }
 
@@ -166,7 +162,8 @@ extension SQLSession {
     private func viewText(
         _ plan: EnginePlan, _ columns: [ColumnDefinition], _ create: CreateView
     ) async throws(LeibrixError) -> (sql: String, reads: [TableID]) {
-        let text = plan.text(session: describing()).sql
+        let fixed = describing()
+        let text = plan.text(session: { $0.question ?? fixed($0) }).sql
         let token = definitions == 0 ? 0 : try tableTransaction().scanToken
         let profile = profile
         let tree = try await tracked { (control) async throws(LeibrixError) in
@@ -200,7 +197,7 @@ extension SQLSession {
 
     /// The query with the view's names of its columns. By the names that are `given`, where they tell the columns apart, so that a column that a
     /// table gets later changes nothing; by place otherwise.
-    private static func named(_ sql: String, _ given: [String]?, _ wanted: [String]) -> String {
+    static func named(_ sql: String, _ given: [String]?, _ wanted: [String]) -> String {
         if let given, Set(given.map { $0.lowercased() }).count == given.count {
             let list = zip(given, wanted).map { "lbx_view.\(sqlIdentifier($0)) AS \(sqlIdentifier($1))" }
             return "SELECT \(list.joined(separator: ", ")) FROM (\(sql)\n) AS lbx_view"
@@ -219,6 +216,16 @@ extension SQLSession {
             guard before.type == after.type else {
                 throw refuse("cannot change data type of view column \"\(before.name)\" from \(before.type.postgresName) to \(after.type.postgresName)")
             }
+        }
+    }
+}
+
+extension SessionReference {
+    /// The same for every reader of a view. A relation's name is its number from now on.
+    fileprivate var isFixed: Bool {
+        switch self {
+        case .currentDatabase, .version, .postmasterStart, .relation, .tableOID: true
+        default: false
         }
     }
 }

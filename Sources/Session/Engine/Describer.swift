@@ -64,7 +64,14 @@ struct Describer {
             casts: arrays.merging(casts) { $1 },
             relations: relations, named: named(sql, relations, executor), isCacheable: known != nil && isCacheable(relations),
             readsTables: known == nil ? !tableNames.isEmpty : readsTables(relations),
-            output: output?.ask(executor.connection, engineText: sql))
+            output: outputs(sql, relations, executor))
+    }
+
+    /// In DuckDB's dialect a cast to char(n) gives a plain text.
+    private func outputs(_ sql: String, _ relations: [String], _ executor: Executor) -> [OutputColumn]? {
+        let dialect = executor.profile?.dialect
+        let isDuckDB = dialect == .duckDB || dialect == .automatic && relations.contains { datasetNames.contains(Self.lastName($0)) }
+        return output?.ask(executor.connection, engineText: sql)?.map { isDuckDB ? $0.withoutCast : $0 }
     }
 
     /// The relations that the text names; nil where nobody can tell, so that it must be taken for one that reads tables. The engine

@@ -97,7 +97,7 @@ final class CachedPlan {
 
     init(_ query: consuming PreparedQuery) {
         numbers = query.parameterNames.map { Int($0) ?? 0 }
-        isOpen = !numbers.isEmpty && query.kind == .select
+        isOpen = (1...SessionLimits.openPlanParametersMax).contains(numbers.count) && query.kind == .select
         self.query = query
     }
 

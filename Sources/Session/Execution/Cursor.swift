@@ -4,7 +4,8 @@ internal import SQLSyntax
 internal import TableEngine
 
 /// A cursor made by DECLARE. Its rows are pulled from the engine as they are fetched, except a SCROLL cursor's, which
-/// are all in memory (within a bound), and a WITH HOLD cursor's once its transaction has ended.
+/// are all in memory (within a bound), and a WITH HOLD cursor's once its transaction has ended. Without SCROLL or NO SCROLL it
+/// remembers the first rows that it has given, and turns into a SCROLL cursor when it is moved back while it has them all.
 final class Cursor {
     let name: String
     /// The DECLARE.
@@ -12,46 +13,51 @@ final class Cursor {
     let createdMicros: Int64
     let columns: [ResultColumn]
     let isHold: Bool
-    let isScroll: Bool
+    /// Whether it can still be moved back.
+    private(set) var isScroll: Bool
     let execution: SQLExecution
     /// Of the first relation that FOR UPDATE locks, a row id a row.
     var lockedRows: [RowID]?
     private var current: Batch?
     private var consumed = 0
-    /// All rows of a SCROLL cursor.
+    /// From the first on, while it can be moved back.
     private var rows: [Batch] = []
+    private var rowBytes = 0
+    private var hasAll = false
+    private var isPastEnd = false
     private var rowCount = 0
     /// 0 before the first row, `rowCount + 1` after the last: PostgreSQL's position.
     private var position = 0
 
     init(
-        name: String, text: String, createdMicros: Int64, columns: [ResultColumn], isHold: Bool, isScroll: Bool, execution: SQLExecution
+        name: String, text: String, createdMicros: Int64, columns: [ResultColumn], isHold: Bool, isScroll: Bool?, execution: SQLExecution
     ) {
         self.name = name
         self.text = text
         self.createdMicros = createdMicros
         self.columns = columns
         self.isHold = isHold
-        self.isScroll = isScroll
+        self.isScroll = isScroll ?? true
         self.execution = execution
     }
 
     /// What WHERE CURRENT OF names; nil before the first row and behind the last.
     func currentRow(of rows: [RowID]) -> RowID? { position >= 1 && position <= rows.count ? rows[position - 1] : nil }
 
-    func prepareScrolling(bytesMax: Int) async throws(LeibrixError) {
-        guard isScroll else { return }
+    func takeAll(bytesMax: Int) async throws(LeibrixError) {
         try await execution.materialize(bytesMax: bytesMax)
         while let batch = try await execution.next() {
             rows.append(batch)
             rowCount += batch.rowCount
         }
+        hasAll = true
     }
 
-    func fetch(_ direction: CursorDirection) async throws(LeibrixError) -> [Batch] {
-        if isScroll { return try scroll(direction) }
+    func fetch(_ direction: CursorDirection, bytesMax: Int) async throws(LeibrixError) -> [Batch] {
+        if hasAll { return scroll(direction) }
         switch direction {
-        case .forward(let count): return try await forward(count)
+        case .forward(let count) where count ?? 1 > 0: return try await forward(count)
+        case .forward(0) where position == 0 || isPastEnd: return []
         case .relative(let count) where count > 0:
             _ = try await forward(count - 1)
             return try await forward(1)
@@ -59,6 +65,9 @@ final class Cursor {
             _ = try await forward(count - position - 1)
             return try await forward(1)
         case .first where position == 0: return try await forward(1)
+        case _ where isScroll:
+            try await takeAll(bytesMax: bytesMax)
+            return scroll(direction)
         default:
             throw LeibrixError(
                 .objectInUse, "cursor can only scan forward", hint: "Declare it with SCROLL option to enable backward scan.",
@@ -68,18 +77,18 @@ final class Cursor {
 
     private func forward(_ count: Int?) async throws(LeibrixError) -> [Batch] {
         var wanted = count ?? Int.max
-        if wanted < 0 {
-            throw LeibrixError(
-                .objectInUse, "cursor can only scan forward", hint: "Declare it with SCROLL option to enable backward scan.",
-                sqlState: "55000")
-        }
         var result: [Batch] = []
         while wanted > 0 {
             if current == nil {
                 current = try await execution.next()
                 consumed = 0
+                if isScroll, let current { remember(current) }
             }
-            guard let batch = current else { break }
+            guard let batch = current else {
+                if !isPastEnd { position += 1 }
+                isPastEnd = true
+                break
+            }
             let take = min(wanted, batch.rowCount - consumed)
             result.append(batch.slice(consumed..<consumed + take))
             consumed += take
@@ -90,8 +99,16 @@ final class Cursor {
         return result
     }
 
-    private func scroll(_ direction: CursorDirection) throws(LeibrixError) -> [Batch] {
+    private func remember(_ batch: Batch) {
+        rowBytes += batch.compactBytes
+        rowCount += batch.rowCount
+        isScroll = rowBytes <= SessionLimits.cursorMemoryBytes
+        if isScroll { rows.append(batch.slice(0..<batch.rowCount)) } else { rows = [] }
+    }
+
+    private func scroll(_ direction: CursorDirection) -> [Batch] {
         switch direction {
+        case .forward(0), .backward(0): return single(position)
         case .forward(let count):
             let end = count.map { min(position + $0, rowCount) } ?? rowCount
             let first = min(position + 1, rowCount + 1)

@@ -2,7 +2,7 @@ internal import Base
 internal import Columnar
 internal import SQLSyntax
 
-/// What EXPLAIN answers: operators as an indented tree, or as PostgreSQL's JSON, which plan viewers read.
+/// What EXPLAIN answers: operators as an indented tree, or as PostgreSQL's JSON, YAML or XML, which plan viewers read.
 struct ExplainReport {
     let roots: [PlanNode]
     let options: ExplainStatement
@@ -15,7 +15,7 @@ struct ExplainReport {
 
     func execution() -> SQLExecution {
         let field = DataType.Field("QUERY PLAN", .varchar)
-        let lines = options.format == .json ? [json.text(indent: true)] : text
+        let lines = options.format == .text ? text : [options.format.written(json)]
         return SQLExecution(columns: [ResultColumn(field.name, field.type)], batches: [Batch.rows(lines.map { [.string($0)] }, [field])], tag: .fixed("EXPLAIN"))
     }
 

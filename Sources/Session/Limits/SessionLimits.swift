@@ -26,11 +26,15 @@ enum SessionLimits {
     static let planConstantBytesMax = 256 << 10
     /// Rows of relations read at most by a plan that serves all values of its parameters: reading more takes longer than planning anew.
     static let openPlanRowsMax = 50_000
+    /// Such a plan compares each row with each parameter of an IN (…); of constants the engine makes a hash table.
+    static let openPlanParametersMax = 64
     /// Batches fetched in one hop, and the bytes after which a hop ends earlier.
     static let groupBatchesMax = 16
     static let groupBytesMax = 2 << 20
     /// Bytes of a statement's text shown in leibrix.queries.
     static let shownTextBytesMax = 4_096
+    /// Bytes of rows that a cursor without SCROLL may have given and still be moved back.
+    static let cursorMemoryBytes = 4 << 20
     /// Bytes of rows that one statement may write or change.
     static let changeBytesMax = 2 << 30
     /// Rows that are written in place of being handed to a thread of their own.

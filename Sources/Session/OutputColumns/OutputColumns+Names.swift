@@ -104,7 +104,7 @@ extension OutputColumns {
         if let start = child["query_location"]?.integer, begins("true", at: start) || begins("false", at: start) {
             return (Self.unnamed, .none)
         }
-        return (typeName(type), .weak)
+        return (declared(byCast: expression).map { $0.oid == 1_042 ? "bpchar" : "varchar" } ?? (type["id"]?.string == "VARCHAR" ? "text" : typeName(type)), .weak)
     }
 
     private static let typeNames = [

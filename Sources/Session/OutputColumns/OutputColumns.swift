@@ -82,7 +82,13 @@ struct OutputColumns {
         case "SET_OPERATION_NODE", "RECURSIVE_CTE_NODE":
             guard let left = node["left"] ?? node["children"]?.array?.first, node["setop_type"]?.string != "UNION_BY_NAME" else { return nil }
             // Rows of several relations: the names are the first one's, and no column is any relation's.
-            return sources(of: left, common)?.map { Source(name: $0.name, wire: $0.wire, origin: nil) }
+            guard let first = sources(of: left, common) else { return nil }
+            let hasFixed = first.contains { $0.origin?.declared?.oid == 1_042 }
+            let others = hasFixed ? (node["right"].map { [$0] } ?? Array((node["children"]?.array ?? []).dropFirst())).map { sources(of: $0, common) } : []
+            return first.enumerated().map { place, source in
+                let values = ([first] + others).map { $0?.dropFirst(place).first }.filter { $0?.isNull != true }
+                return Source(name: source.name, wire: source.wire, origin: Self.shared(values.map { $0?.origin?.declared }).map(OutputColumn.Origin.init))
+            }
         default: return nil
         }
     }
@@ -115,13 +121,14 @@ struct OutputColumns {
 
     private func source(_ expression: JSON, _ items: [Item]) -> Source {
         let column = column(expression, items)
-        if let alias = expression["alias"]?.string, !alias.isEmpty { return Source(name: alias, wire: folded(alias), origin: column?.origin) }
+        let computed = declared(expression, items).map(OutputColumn.Origin.init)
+        if let alias = expression["alias"]?.string, !alias.isEmpty { return Source(name: alias, wire: folded(alias), origin: column?.origin ?? computed) }
         if let parts = parts(expression) {
             // The engine calls it as the relation does; a column that lost its engine's name below keeps what it has.
             return Source(name: column?.name ?? parts.last, wire: column?.name == nil ? nil : column?.wire, origin: column?.origin)
         }
         if expression["class"]?.string == "POSITIONAL_REFERENCE" { return Source(name: nil, wire: nil, origin: nil) }
-        return Source(name: nil, wire: figured(expression, items).name, origin: nil)
+        return Source(name: nil, wire: figured(expression, items).name, origin: computed)
     }
 
     /// A name that was written without quotes is in lower case; the engine keeps it as it was written. nil where both are the same.

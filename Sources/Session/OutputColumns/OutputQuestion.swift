@@ -19,7 +19,7 @@ struct OutputQuestion: Sendable {
     /// the engine's names are to stay.
     func ask(_ connection: Connection, engineText: String) -> [OutputColumn]? {
         if let key, let known = cache.lookup(key) { return known.columns }
-        let columns = parsed(connection, text) ?? parsed(connection, engineText)
+        let columns = parsed(connection, text) ?? parsed(connection, engineText)?.map(\.withoutCast)
         if let key { cache.insert(key, OutputCache.Entry(columns: columns)) }
         return columns
     }
@@ -39,6 +39,7 @@ final class OutputCache: Sendable {
         var shape: String
         var searchPath: String
         var version: UInt64
+        var tables: PlanVersion
     }
 
     struct Entry: Sendable {

@@ -31,7 +31,7 @@ struct PartitionText {
 
     /// Of the rows of its parent.
     func condition(_ partition: PartitionDefinition) -> String {
-        let names = keys(of: partition.parent).map { sqlIdentifier($0.name) }
+        let names = keys(of: partition.parent).map(\.sql)
         let types = keys(of: partition.parent).map { "\($0.type)" }
         func value(_ sql: String, _ place: Int) -> String { "CAST(\(sql) AS \(types[place]))" }
         switch partition.bound {
@@ -54,9 +54,14 @@ struct PartitionText {
         }
     }
 
-    func keys(of parent: TableID) -> [TableColumn] {
-        let division = parent == table.id ? table.partitioning : catalog.partitioning(of: parent)
-        return (division?.columns ?? []).compactMap { number in table.position(ofAttribute: number).map { table.columns[$0] } }
+    func keys(of parent: TableID) -> [Partitioning.Key] {
+        (parent == table.id ? table.partitioning : catalog.partitioning(of: parent))?.keys(of: table, quoted: sqlIdentifier) ?? []
+    }
+
+    /// tableoid: the number of the undivided partition below `parent` that has a row.
+    func number(below parent: TableID) -> String {
+        let ways = catalog.partitions(of: parent).compactMap { view in view.partition.map { " WHEN \(condition($0)) THEN \(number(below: view.id))" } }
+        return ways.isEmpty ? String(parent.rawValue) : "CASE\(ways.joined()) END"
     }
 
     /// (a, b) > (1, 2), column by column: a > 1, or a = 1 and b > 2. `first` lies before every value, or behind every one.

@@ -7,17 +7,25 @@ internal import SQLSyntax
 internal import TableEngine
 
 extension SQLSession {
-    func partitioning(_ syntax: PartitionBySyntax, of table: TableDefinition) throws(LeibrixError) -> Partitioning {
-        var columns: [Int16] = []
-        for name in syntax.columns {
-            guard let place = table.position(ofColumn: name.name) else {
-                throw LeibrixError(
-                    .undefinedColumn, "column \"\(name.name)\" named in partition key does not exist",
-                    hint: suggestion(for: name.name, among: table.columns.map(\.name), what: "columns") ?? "Name a column of the table.", position: name.position)
+    func partitioning(_ syntax: PartitionBySyntax, of table: TableDefinition, _ parsed: ParsedQuery) async throws(LeibrixError) -> Partitioning {
+        var made = Partitioning(Partitioning.Strategy(rawValue: syntax.strategy) ?? .range, columns: [])
+        for key in syntax.keys {
+            if let range = key.expression {
+                let type = try await derivedType(range, "(", ")", of: table, "partition key expression", parsed)
+                made.columns.append(0)
+                let sql = parsed.text.string(range)
+                let isCall = try SQLText(sql).outermost.map(\.kind).dropFirst() == [.leftParen, .rightParen]
+                made.expressions.append(.init(sql: isCall ? sql : "(\(sql))", type: type))
+            } else if let name = key.column {
+                guard let place = table.position(ofColumn: name.name) else {
+                    throw LeibrixError(
+                        .undefinedColumn, "column \"\(name.name)\" named in partition key does not exist",
+                        hint: suggestion(for: name.name, among: table.columns.map(\.name), what: "columns") ?? "Name a column of the table.", position: name.position)
+                }
+                made.columns.append(table.columns[place].attributeNumber)
             }
-            columns.append(table.columns[place].attributeNumber)
         }
-        return Partitioning(Partitioning.Strategy(rawValue: syntax.strategy) ?? .range, columns: columns)
+        return made
     }
 
     func createPartition(_ create: CreatePartition, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
@@ -29,7 +37,7 @@ extension SQLSession {
         let identifier = Identifier(name, position: create.name.position)
         try await requireDisjoint(bound, identifier, in: parent, of: table, parsed, control)
         var partition = PartitionDefinition(table: table.id, parent: parent, bound: bound)
-        if let syntax = create.partitionBy { partition.partitioning = try partitioning(syntax, of: table) }
+        if let syntax = create.partitionBy { partition.partitioning = try await partitioning(syntax, of: table, parsed) }
         try await requireNoRest(partition, table, identifier, parsed, control)
         let columns = table.columns.map { ColumnDefinition($0.name, $0.type) }
         var view = ViewDefinition(id: try requireTables().makeID(), schema: schema, name: name, sql: "", columns: columns, reads: [table.id], owner: user.name)
@@ -88,6 +96,19 @@ extension SQLSession {
             if outcome != .done { return outcome }
         }
         return .done
+    }
+
+    /// Bounds are values of the keys as they are. Only expressions know a column by its name.
+    func refusePartitionKey(_ column: TableColumn, of table: TableDefinition, _ verb: String, _ position: Int) throws(LeibrixError) {
+        let divisions = [table.partitioning] + tableCatalog.views.filter { $0.partition?.table == table.id }.map { $0.partition?.partitioning }
+        for case let division? in divisions {
+            guard division.expressions.contains(where: { mentions($0.sql, column.name) }) || verb != "rename" && division.columns.contains(column.attributeNumber) else {
+                continue
+            }
+            throw LeibrixError(
+                .syntax, "cannot \(verb) column \"\(column.name)\" because it is part of the partition key of relation \"\(table.name)\"",
+                hint: "Partitions are told apart by it.", position: position, sqlState: "42P16")
+        }
     }
 
     // MARK: Changes

@@ -10,7 +10,10 @@ extension SQLSession {
     func bound(
         _ syntax: PartitionBoundSyntax, _ division: Partitioning, _ table: TableDefinition, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) -> PartitionDefinition.Bound {
-        let keys = division.columns.compactMap { number in table.position(ofAttribute: number).map { table.columns[$0] } }
+        // A column fits values to its length.
+        let keys = zip(division.columns, division.keys(of: table, quoted: sqlIdentifier)).map { number, key in
+            table.position(ofAttribute: number).map { table.columns[$0] } ?? TableColumn(attributeNumber: 0, name: key.sql, type: key.type)
+        }
         func invalid(_ message: String, _ state: String = "42P16") -> LeibrixError {
             LeibrixError(.syntax, message, hint: "The table is divided by \(division.strategy.rawValue).", position: syntax.position, sqlState: state)
         }
@@ -87,7 +90,7 @@ extension SQLSession {
     }
 
     /// SQL for whether two bounds have values in common; nil where they cannot.
-    private static func meets(_ one: PartitionDefinition.Bound, _ other: PartitionDefinition.Bound, _ keys: [TableColumn]) -> String? {
+    private static func meets(_ one: PartitionDefinition.Bound, _ other: PartitionDefinition.Bound, _ keys: [Partitioning.Key]) -> String? {
         switch (one, other) {
         case (.range(let from, let to), .range(let otherFrom, let otherTo)): return "\(isBefore(from, otherTo, keys)) AND \(isBefore(otherFrom, to, keys))"
         case (.list(let values), .list(let others)):
@@ -105,7 +108,7 @@ extension SQLSession {
 
     private static func greatestDivisor(_ a: Int64, _ b: Int64) -> Int64 { b == 0 ? a : greatestDivisor(b, a % b) }
 
-    private static func isBefore(_ one: [String], _ other: [String], _ keys: [TableColumn]) -> String {
+    private static func isBefore(_ one: [String], _ other: [String], _ keys: [Partitioning.Key]) -> String {
         var text = "false"
         for place in keys.indices.reversed() {
             let (a, b) = (one[place], other[place])

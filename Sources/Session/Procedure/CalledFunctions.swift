@@ -4,6 +4,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import ControlStore
 internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
@@ -101,6 +102,7 @@ extension SQLSession {
     }
 
     private func answer(_ call: CalledFunctions.Call, _ control: StatementControl) async throws(LeibrixError) -> [[Value]] {
+        if call.function == SessionReference.questions { return [[try answer(question: call.arguments)]] }
         guard let function = tableCatalog.function(call.function) else {
             throw LeibrixError(.undefinedFunction, "a function was dropped while it was called", hint: "Run the statement again.")
         }
@@ -126,6 +128,15 @@ extension SQLSession {
         return [function.returnsVoid ? [function.language == "sql" ? .null : .string("")] : result.rows.first ?? [.null]]
     }
 
+    /// SECURITY DEFINER lends the owner's rights, and never those of another tenant's user.
+    private func definer(of function: FunctionDefinition) throws(LeibrixError) -> UserRecord {
+        guard let owner = server.principals.user(function.owner), owner.tenant == login.tenant else {
+            throw LeibrixError(
+                .permissionDenied, "the owner of function \(function.name), \(function.owner), is no user of this tenant", hint: "ALTER FUNCTION … OWNER TO one.")
+        }
+        return owner
+    }
+
     /// Runs a function's block; `prepare` declares what it is given.
     func run(
         _ function: FunctionDefinition, _ control: StatementControl, _ prepare: (ProcedureRun) async throws(LeibrixError) -> Void
@@ -133,12 +144,14 @@ extension SQLSession {
         guard nesting.depth < Self.depthMax else {
             throw LeibrixError(.limitExceeded, "functions call each other more than \(Self.depthMax) levels deep", hint: "Use a loop.", sqlState: "54001")
         }
-        let (outer, layers) = (nesting, settings.layers)
+        let (outer, layers, caller) = (nesting, settings.layers, user)
+        if function.isDefiner { user = try definer(of: function) }
         nesting = RoutineNesting(
             depth: outer.depth + 1, triggers: outer.triggers + (function.returnsTrigger ? 1 : 0),
-            ownsTransaction: outer.ownsTransaction && function.isProcedure && function.settings.isEmpty)
+            ownsTransaction: outer.ownsTransaction && function.isProcedure && function.settings.isEmpty && !function.isDefiner)
         defer {
             nesting = outer
+            if function.isDefiner { user = caller }
             settings.restore(function.settings.keys, of: layers)
         }
         let block = function.language == "plpgsql" ? try ProcedureBlock(function.body) : try ProcedureBlock(statements: function.body)

@@ -11,7 +11,8 @@ struct FunctionQuery {
     /// nil for a body that the session has to run: several statements, changes, what asks for the session's state or calls itself.
     init?(_ function: FunctionDefinition) throws(LeibrixError) {
         let statements = try splitStatements(function.body)
-        guard function.language == "sql", !function.isProcedure, !function.returnsVoid, function.settings.isEmpty, statements.count == 1,
+        guard function.language == "sql", !function.isProcedure, !function.returnsVoid, function.settings.isEmpty, !function.isDefiner,
+            statements.count == 1,
             case .query(let head) = try ParsedStatement(statements[0].sql).statement, ["select", "with", "values"].contains(head.keyword)
         else { return nil }
         let text = try SQLText(statements[0].sql)
@@ -71,24 +72,15 @@ struct FunctionQuery {
         }
     }
 
-    /// Its tokens outside all brackets.
-    private var outermost: [Token] {
-        var depth = 0
-        return text.tokens.filter { token in
-            depth += [.leftParen, .leftBracket].contains(token.kind) ? 1 : [.rightParen, .rightBracket].contains(token.kind) ? -1 : 0
-            return depth == 0
-        }
-    }
-
     /// In a subquery the engine heeds an order only where a LIMIT stands behind it.
     private var endsWithOrder: Bool {
-        outermost.last { token in ["order", "limit", "offset", "fetch"].contains { text.isWord(token, $0) } }.map { text.isWord($0, "order") } ?? false
+        text.outermost.last { token in ["order", "limit", "offset", "fetch"].contains { text.isWord(token, $0) } }.map { text.isWord($0, "order") } ?? false
     }
 
     /// SELECT and one value, which reads nothing.
     private var isExpression: Bool {
         text.isWord(text.tokens[0], "select") && !text.tokens.contains { text.isWord($0, "from") || text.name($0) == function.name }
-            && !outermost.contains { token in
+            && !text.outermost.contains { token in
                 token.kind == .comma || ["as", "where", "union", "intersect", "except", "limit", "order"].contains { text.isWord(token, $0) }
             }
     }

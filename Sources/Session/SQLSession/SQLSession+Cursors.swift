@@ -6,14 +6,14 @@ internal import TableEngine
 
 extension SQLSession {
     func declare(
-        _ plan: EnginePlan, _ parameters: [Value], _ name: Identifier, isScroll: Bool, isHold: Bool
+        _ plan: EnginePlan, _ parameters: [Value], _ name: Identifier, isScroll: Bool?, isHold: Bool
     ) async throws(LeibrixError) -> SQLExecution {
         try requireRoom(for: name, isHold: isHold)
         let execution = try await query(plan, parameters, tag: .rows("FETCH"), isCursor: true)
         let cursor = Cursor(
             name: name.name, text: plan.parsed.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns, isHold: isHold,
             isScroll: isScroll, execution: execution)
-        try await cursor.prepareScrolling(bytesMax: server.configuration.heldRowsBytesMax)
+        if isScroll == true { try await cursor.takeAll(bytesMax: server.configuration.heldRowsBytesMax) }
         // Outside a block the transaction ends with this statement: the rows must outlive it.
         if isHold && !transaction.isBlock { try await execution.materialize(bytesMax: server.configuration.heldRowsBytesMax) }
         cursors[name.name] = cursor
@@ -51,7 +51,7 @@ extension SQLSession {
             name: name.name, text: plan.text.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns, isHold: false, isScroll: isScroll,
             execution: execution)
         cursor.lockedRows = rows
-        try await cursor.prepareScrolling(bytesMax: server.configuration.heldRowsBytesMax)
+        if isScroll { try await cursor.takeAll(bytesMax: server.configuration.heldRowsBytesMax) }
         cursors[name.name] = cursor
         return SQLExecution(tag: .fixed("DECLARE CURSOR"))
     }
@@ -130,7 +130,7 @@ extension SQLSession {
             deadline.map(server.deadlines.disarm)
             _ = status.withLock { $0.control.take() }
         }
-        return try await cursor.fetch(direction)
+        return try await cursor.fetch(direction, bytesMax: server.configuration.heldRowsBytesMax)
     }
 
     public func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)? {

@@ -161,8 +161,11 @@ extension SQLSession {
         do throws(LeibrixError) {
             let isCounted = try await enterTenant(control)
             defer { if isCounted { server.tenants.leave(user.tenant) } }
+            // What a view has asked of this session is no answer for others.
+            var hasAsked = false
             let started = try await takingLocks(control) { () async throws(LeibrixError) in
-                try await startOnRoute(plan, request, control) { route in record?.update { $0.route = route } }
+                defer { hasAsked = calls.withLock { $0.isUsed } }
+                return try await startOnRoute(plan, request, control) { route in record?.update { $0.route = route } }
             }
             if !started.isOfSource { lastExecutor = started.stream.executorNumber }
             // A cursor's time is that of each FETCH, not of its life.
@@ -170,7 +173,7 @@ extension SQLSession {
             let notices = takeFunctionNotices()
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
-            if let key, started.isFinished, !started.isOfSource { keep(key, plan, started) }
+            if let key, started.isFinished, !started.isOfSource, !hasAsked { keep(key, plan, started) }
             let execution = SQLExecution(
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
                 rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices,

@@ -81,14 +81,14 @@ extension SQLSession {
                 .streamUndefined, "EXPLAIN STATE needs a stream, or a query that could be one",
                 hint: "SHOW STREAMS lists what there is.", position: parsed.text.characters(before: query.lowerBound) + 1)
         case .cursor(.declare(let name, _, let scroll, let hold, let query)) where isSubscribe(parsed, query):
-            return try declarePlan(parsed, text, name, isScroll: scroll, isHold: hold, query)
+            return try declarePlan(parsed, text, name, isScroll: scroll == true, isHold: hold, query)
         case .cursor(.declare(let name, _, let scroll, let hold, let query)):
             let inner = try server.parsed.parse(parsed.text.string(query))
             if case .locking(let locking) = inner.statement {
                 let plan = try await makeLockingPlan(inner, text, types, locking)
                 return PreparedStatement(
                     text: text, parameterTypes: plan.plan.description.parameterTypes, outcome: .command,
-                    plan: StatementPlan.declareLocking(plan, name, isScroll: scroll, isHold: hold))
+                    plan: StatementPlan.declareLocking(plan, name, isScroll: scroll == true, isHold: hold))
             }
             let plan = try await enginePlan(parsed, types, range: query, tag: "FETCH")
             return PreparedStatement(
@@ -200,10 +200,10 @@ extension SQLSession {
     private func outputQuestion(_ parsed: ParsedQuery, _ range: Range<Int>?) -> OutputQuestion? {
         let schemas = searchSchemas.map { $0 == "main" ? "public" : $0 }
         let key = OutputCache.Key(
-            shape: parsed.fingerprint.text, searchPath: schemas.joined(separator: ","), version: server.relationVersion)
+            shape: parsed.fingerprint.text, searchPath: schemas.joined(separator: ","), version: server.relationVersion, tables: planVersion)
         return OutputQuestion(
             text: range.map { parsed.text.string($0) } ?? parsed.sql, searchPath: schemas + ["pg_catalog"], lookup: relationNumbers,
-            cache: server.outputs, key: range == nil && definitions == 0 ? key : nil)
+            cache: server.outputs, key: range == nil && definitions == 0 && !parsed.text.namesLength ? key : nil)
     }
 
     /// A transaction that has changed definitions has its own tables.

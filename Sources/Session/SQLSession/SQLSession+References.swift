@@ -72,6 +72,7 @@ private struct SessionFacts: Sendable {
     let user: String
     let database: String
     let version: String
+    let login: String
     let process: Int32
     let transaction: UInt64
     let triggerDepth: Int
@@ -84,7 +85,7 @@ private struct SessionFacts: Sendable {
 
     init(_ session: SQLSession) {
         settings = session.settings
-        user = session.user.name
+        (user, login) = (session.user.name, session.login.name)
         path = session.searchSchemas
         temporarySchema = session.temporarySchema
         catalog = session.tableCatalog
@@ -101,7 +102,8 @@ private struct SessionFacts: Sendable {
 
     func sql(_ reference: SessionReference) -> String {
         switch reference {
-        case .currentUser, .sessionUser: sqlString(user)
+        case .currentUser: sqlString(user)
+        case .sessionUser: sqlString(login)
         case .currentDatabase: sqlString(database)
         case .currentSchema: path.first { !$0.hasPrefix(SQLSession.temporaryPrefix) }.map(sqlString) ?? "CAST(NULL AS VARCHAR)"
         case .currentSchemas(let implicit): schemas(implicit)
@@ -115,10 +117,20 @@ private struct SessionFacts: Sendable {
         case .sequence("pg_listening_channels"): "unnest(lbx_pg_listening_channels(\(process))"
         case .sequence(let name): "lbx_\(name)(\(process)" + (["lastval", "pg_advisory_unlock_all"].contains(name) ? "" : ", ")
         case .relation(let name): sqlString(relation(name).map { String($0.id.rawValue) } ?? name)
+        case .tableOID(let name, let qualifier): tableOID(name, qualifier)
         case .currentSetting, .setConfig: "CAST(NULL AS VARCHAR)"
         case .preparedStatements: StatementNote.relation(statements)
         case .cursors: StatementNote.relation(cursors)
         }
+    }
+
+    private func tableOID(_ name: String, _ qualifier: String) -> String {
+        guard let id = relation(name)?.id, catalog.partitioning(of: id) != nil, let table = catalog.table(catalog.view(id)?.partition?.table ?? id),
+            let text = try? SQLText(PartitionText(catalog: catalog, table: table).number(below: id))
+        else { return sql(.relation(name)) }
+        var edits = TextEdits(text)
+        for mention in text.columnMentions() where table.position(ofColumn: mention.name) != nil { edits.insert(at: mention.range.lowerBound, qualifier) }
+        return ChangeText.engineText(edits.sql)
     }
 
     /// nil: no table and nothing that belongs to one. The catalog of everybody may know the name, as that of a dataset.

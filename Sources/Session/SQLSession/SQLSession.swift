@@ -12,7 +12,10 @@ internal import TableEngine
 public final class SQLSession: DoorSession, @unchecked Sendable {
     public let cancelKey: CancelKey
     let server: SQLServer
-    let user: UserRecord
+    /// Who has logged in. Other threads read this one.
+    let login: UserRecord
+    /// Whose rights count: the same, but inside a function with SECURITY DEFINER.
+    var user: UserRecord { didSet { settings.forgetDerived() } }
     let peer: String
     let door: String
     let openedMicros: Int64
@@ -95,7 +98,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     init(server: SQLServer, opening: SessionOpening, user: UserRecord, key: CancelKey) throws(LeibrixError) {
         self.server = server
-        self.user = user
+        (login, self.user) = (user, user)
         cancelKey = key
         peer = opening.peer
         door = opening.door

@@ -29,10 +29,10 @@ extension SQLServer {
             .init("opened_at", .timestampTZ), .init("state_changed_at", .timestampTZ), .init("database", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "sessions", columns: columns) { [self] () throws(LeibrixError) in
-            registry.all.filter { tenant == nil || $0.user.tenant == tenant }.sorted { $0.cancelKey.processID < $1.cancelKey.processID }.map { session in
+            registry.all.filter { tenant == nil || $0.login.tenant == tenant }.sorted { $0.cancelKey.processID < $1.cancelKey.processID }.map { session in
                 let status = session.status.withLock { $0 }
                 return [
-                    .integer(Int64(session.cancelKey.processID)), .string(session.user.name), .string(session.user.tenant),
+                    .integer(Int64(session.cancelKey.processID)), .string(session.login.name), .string(session.login.tenant),
                     .string(session.door), .string(session.peer), .string(status.application), .string(status.state),
                     .string(status.point?.text ?? status.text), .timestampTZ(session.openedMicros),
                     .timestampTZ(status.point?.endedMicros ?? status.stateMicros), .string(session.server.configuration.database),

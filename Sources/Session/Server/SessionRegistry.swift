@@ -54,7 +54,7 @@ final class SessionRegistry: Sendable {
         state.withLock { state in
             state.sessions[key.processID] = session
             state.all += 1
-            state.taken[session.user.tenant, default: 0] += 1
+            state.taken[session.login.tenant, default: 0] += 1
         }
         return session
     }
@@ -114,7 +114,7 @@ final class SessionRegistry: Sendable {
                 return away
             }
             guard let session = state.sessions.removeValue(forKey: number) else { return nil }
-            Self.leave(session.user.tenant, &state)
+            Self.leave(session.login.tenant, &state)
             return session
         }
         _ = gone

@@ -143,7 +143,8 @@ extension SQLSession {
         let rows: [[Value]] =
             switch plan.wanted {
             case .state: report.stateRows
-            default: plan.format == .json ? [[.string(report.json(plan.wanted).text())]] : report.lines(plan.wanted).map { [.string($0)] }
+            case _ where plan.format == .json: [[.string(report.json(plan.wanted).text())]]
+            default: plan.format != .text ? [[.string(plan.format.written(report.json(plan.wanted)))]] : report.lines(plan.wanted).map { [.string($0)] }
             }
         return SQLExecution(columns: plan.columns, batches: rows.isEmpty ? [] : [Batch.rows(rows, plan.fields)], tag: .fixed("EXPLAIN"))
     }

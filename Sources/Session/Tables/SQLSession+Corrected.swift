@@ -1,6 +1,7 @@
 // What PostgreSQL finds in a query and the engine misses. Such a statement is planned once more with a text that says it; others pay nothing.
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import SQLSyntax
 
 extension SQLSession {
@@ -42,10 +43,35 @@ extension SQLSession {
         case .grouping:
             let insertions = keyedColumns(text)
             return insertions.isEmpty ? nil : text.inserting(insertions)
-        case .undefinedColumn:
+        case .undefinedColumn, .syntax:
             return SQLText.systemColumns.contains { error.message.contains("\"\($0)\"") } ? text.showingSystemColumns : nil
+        case .undefinedObject:
+            let types = rowTypes(text)
+            return types.isEmpty ? nil : text.swapping(types)
         default: return nil
         }
+    }
+
+    /// The rows of a table or view as a type.
+    func rowType(_ name: String) -> DataType? {
+        let catalog = tableCatalog
+        guard let id = searchSchemas.lazy.compactMap({ catalog.lookup(schema: $0, name: name)?.id }).first else { return nil }
+        return (catalog.table(id) ?? catalog.view(id).map { TriggerOwner($0).table }).map { .structure($0.fields) }
+    }
+
+    /// Where a cast names a relation, by the token.
+    private func rowTypes(_ text: SQLText) -> [Int: String] {
+        var types: [Int: String] = [:]
+        var isCast: [Bool] = []
+        for (place, token) in text.tokens.enumerated().dropFirst() {
+            let before = text.tokens[place - 1]
+            if token.kind == .leftParen { isCast.append(text.isWord(before, "cast")) } else if token.kind == .rightParen { _ = isCast.popLast() }
+            guard before.kind == .cast || isCast.last == true && text.isWord(before, "as"), let name = text.name(token),
+                (try? ColumnType(TypeName(name: name, position: 1))) == nil, let type = rowType(name)
+            else { continue }
+            types[place] = "\(type)"
+        }
+        return types
     }
 
     /// The columns that a primary key in GROUP BY stands for, by the last token of the clause.

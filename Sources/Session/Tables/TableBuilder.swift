@@ -37,6 +37,7 @@ struct TableBuilder {
         var column = TableColumn(attributeNumber: table.nextAttributeNumber, name: name, type: declared.type, modifier: declared.modifier)
         table.nextAttributeNumber += 1
         column.userType = userTypes[name]
+        column.collation = syntax.type.collation
         column.isNotNull = syntax.isNotNull ?? false
         column.defaultSQL = syntax.defaultValue.map { text.string($0) }
         column.generatedSQL = syntax.generated.map { text.string($0) }
@@ -165,9 +166,6 @@ struct TableBuilder {
                 .syntax, "there is no unique constraint matching given keys for referenced table \"\(parent.name)\"",
                 hint: "Reference a PRIMARY KEY or UNIQUE constraint.", position: key.table.position, sqlState: "42830")
         }
-        if key.isMatchFull, numbers.count > 1 {
-            throw LeibrixError(.notSupported, "MATCH FULL is not supported", hint: "Use MATCH SIMPLE with NOT NULL columns.", position: syntax.position)
-        }
         for (own, other) in zip(numbers, columns) {
             guard let place = table.position(ofAttribute: own), let otherPlace = parent.position(ofAttribute: other) else { continue }
             let (a, b) = (table.columns[place], parent.columns[otherPlace])
@@ -184,6 +182,7 @@ struct TableBuilder {
             onDelete: .init(rawValue: key.onDelete.rawValue) ?? .noAction, onUpdate: .init(rawValue: key.onUpdate.rawValue) ?? .noAction)
         (made.isDeferrable, made.isDeferred) = (syntax.isDeferrable, syntax.isDeferred)
         made.isValidated = !syntax.isNotValid
+        made.isMatchFull = key.isMatchFull
         table.foreignKeys.append(made)
     }
 

@@ -80,7 +80,7 @@ final class CatalogFixture: Sendable {
             case .version: "'PostgreSQL 15.0'"
             case .backendPID, .transactionID: "1"
             case .temporarySchema, .triggerDepth: "0"
-            case .relation(let name): "'\(name)'"
+            case .relation(let name), .tableOID(let name, _): "'\(name)'"
             case .postmasterStart: "now()"
             case .currentSetting(.text("server_version_num"), _): "'150000'"
             case .currentSetting: "'on'"

@@ -7,7 +7,7 @@ import Testing
     static let files =
         [
             "tables_errors", "tables_views", "tables_ddl", "applications", "written_changes", "as_postgres", "programs", "kinds", "partitions", "numeric", "numeric_keys",
-            "moments", "calls", "search", "gin", "edges", "routines", "triggers", "ranges", "forms", "scales",
+            "moments", "calls", "search", "gin", "edges", "routines", "triggers", "ranges", "forms", "scales", "view_changes", "definitions", "styles", "values",
         ]
         .map {
             "tables/\($0).slt"

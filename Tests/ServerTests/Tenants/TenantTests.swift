@@ -103,6 +103,11 @@ import Testing
         _ = try admin.query("CREATE DATABASE gone")
         #expect(try value(admin, "SELECT value FROM duckdb_settings() WHERE name = 'memory_limit'") != memory, "it is shared")
         _ = try connect("kept").query("CREATE TABLE t (n int PRIMARY KEY); INSERT INTO t VALUES (5)")
+        // What its columns are called and how they are declared follows their definitions there, too.
+        _ = try connect("kept").query("CREATE TABLE c (x char(3)); INSERT INTO c VALUES ('a')")
+        #expect(try value(try connect("kept"), "SELECT * FROM c") == "a  ")
+        _ = try connect("kept").query("ALTER TABLE c ALTER x TYPE text")
+        #expect(try value(try connect("kept"), "SELECT * FROM c") == "a")
         #expect(state(try connect("kept"), "CREATE SOURCE s (n int)") == "0A000")
         _ = try admin.query("DROP DATABASE gone")
         #expect(server.stop() == 0)
