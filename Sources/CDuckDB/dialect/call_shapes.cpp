@@ -77,10 +77,10 @@ static void ShapePairs(vector<Tree> &arguments) {
 	}
 }
 
-// In x - NULL the unknown has the type of x.
+// In x - NULL the unknown has the type of the column x.
 static void TypeNull(vector<Tree> &operands) {
 	for (idx_t i = 0; i < 2; i++) {
-		if (operands[i]->Equals(ConstantExpression(Value())) && operands[1 - i]->GetExpressionClass() != ExpressionClass::CONSTANT) {
+		if (operands[i]->Equals(ConstantExpression(Value())) && operands[1 - i]->GetExpressionClass() == ExpressionClass::COLUMN_REF) {
 			auto typed = make_uniq<CaseExpression>();
 			typed->case_checks.push_back({make_uniq<ConstantExpression>(Value::BOOLEAN(false)), operands[1 - i]->Copy()});
 			typed->else_expr = std::move(operands[i]);

@@ -50,6 +50,11 @@ extension ChangeText {
         _ whole: [TextPart], _ type: DataType, _ path: ArraySlice<Assignment.Subscript>, _ value: [TextPart], _ column: Identifier
     ) throws(LeibrixError) -> [TextPart] {
         guard let step = path.first else { return value }
+        // An array stands twice in what is made of it, so the text doubles with each assignment.
+        guard whole.count <= SessionLimits.assignedPartsMax else {
+            throw LeibrixError(
+                .limitExceeded, "too many parts of column \"\(column.name)\" are assigned", hint: "Assign a slice, or the whole value.", position: column.position)
+        }
         if type == .jsonb { return try jsonb(whole, Array(path), value) }
         switch (step, type.base) {
         case (.element(let place), .list(let element)):
@@ -60,17 +65,14 @@ extension ChangeText {
             let upper = last.map { [.source($0)] } ?? called("coalesce(len(", whole, "), 0)")
             return list(whole, first.map { [.source($0)] } ?? [.text("1")], upper, called("CAST((", value, ") AS \(element)[])"), element)
         case (.field(let name), .structure(let fields)):
-            guard fields.contains(where: { $0.name == name.name }) else {
+            guard let field = fields.first(where: { $0.name == name.name }) else {
                 throw LeibrixError(
                     .undefinedColumn, "cannot assign to field \"\(name.name)\" of column \"\(column.name)\" because there is no such column in its data type",
                     hint: "Its fields are \(fields.map(\.name).joined(separator: ", ")).", position: name.position)
             }
-            let values = try fields.map { (field) throws(LeibrixError) in
-                let old = called("(", whole, ").\(sqlIdentifier(field.name))")
-                let new = field.name == name.name ? try changed(old, field.type, path.dropFirst(), value, column) : old
-                return called("\(sqlIdentifier(field.name)) := CAST((", new, ") AS \(field.type))")
-            }
-            return called("struct_pack(", Array(values.joined(separator: [.text(", ")])), ")")
+            let new = try changed(called("(", whole, ").\(sqlIdentifier(field.name))"), field.type, path.dropFirst(), value, column)
+            let blank = "CAST(row(\(fields.map { _ in "NULL" }.joined(separator: ", "))) AS \(type))"
+            return called("struct_update(coalesce(", whole, ", \(blank)), ") + called("\(sqlIdentifier(field.name)) := CAST((", new, ") AS \(field.type)))")
         default:
             throw LeibrixError(
                 .typeMismatch, "cannot assign to this part of column \"\(column.name)\": type \(type.postgresName) has none", hint: "Assign the whole value.",

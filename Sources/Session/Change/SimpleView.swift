@@ -55,7 +55,7 @@ public struct SimpleView {
             guard let last = item.last, let first = item.first, columns.count < names.count else { return nil }
             if text.isSymbol(last, "*") {
                 // Columns that the relation got later stand behind these.
-                let shown = zip(names[columns.count...], base.columns.prefix(names.count - items.count + 1))
+                let shown = zip(names[columns.count...], base.columns.prefix(max(names.count - items.count + 1, 0)))
                 columns += shown.map { Column(name: $0, value: nil, source: $1.name) }
                 continue
             }

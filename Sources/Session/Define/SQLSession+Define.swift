@@ -24,6 +24,7 @@ extension SQLSession {
             for sql in steps { _ = try await answer(to: sql) }
             if isWhole { return SQLExecution(tag: .fixed(statement.tag)) }
         }
+        for sql in try columnDrops(statement) { _ = try await answer(to: sql) }
         let defined = try await recorded(parsed, route: "control") { (control) async throws(LeibrixError) -> Defined in
             if case .maintenance = statement { return try await perform(statement, parsed, control) }
             return try await anew(control) { () async throws(LeibrixError) in try await perform(statement, parsed, control) }

@@ -132,6 +132,15 @@ extension SQLSession {
         }
     }
 
+    /// DROP TYPE … CASCADE: the statements that drop the columns of these types.
+    func columnDrops(_ statement: TableStatement) throws(LeibrixError) -> [String] {
+        guard case .drop(let drop) = statement, drop.cascade, drop.kind == .type || drop.kind == .domain else { return [] }
+        let types = Set(try drop.names.map(userType).compactMap { $0?.id })
+        return tableCatalog.tables.flatMap { table in
+            table.columns.filter { $0.userType.map(types.contains) ?? false }.map { "ALTER TABLE \(Self.relation(table)) DROP COLUMN \(sqlIdentifier($0.name)) CASCADE" }
+        }
+    }
+
     func dropTypes(_ drop: DropRelations, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         var notices: [LeibrixError] = []
         var types: [TypeDefinition] = []
@@ -139,14 +148,7 @@ extension SQLSession {
             if let type = try userType(name), (type.domain != nil) == (drop.kind == .domain) || drop.kind == .type {
                 try requireOwner(type.owner, "type", type.name)
                 let user = tableCatalog.tables.lazy.compactMap { table in table.columns.first { $0.userType == type.id }.map { (table, $0) } }.first
-                if let (table, column) = user {
-                    guard !drop.cascade else {
-                        throw LeibrixError(
-                            .notSupported, "DROP TYPE … CASCADE would drop column \"\(column.name)\" of table \"\(table.name)\"", hint: "Drop the column first.",
-                            position: name.position)
-                    }
-                    throw Self.depended("type \(type.name)", "column \(column.name) of table \(table.name)")
-                }
+                if let (table, column) = user { throw Self.depended("type \(type.name)", "column \(column.name) of table \(table.name)") }
                 types.append(type)
             } else if drop.ifExists {
                 notices.append(LeibrixError(.undefinedObject, "\(drop.kind.rawValue.lowercased()) \"\(name.text)\" does not exist, skipping", sqlState: "00000"))

@@ -41,6 +41,8 @@ enum SessionLimits {
     static let rowsInPlaceMax = 256
     /// Rows given to the engine as one parameter.
     static let valuesPerQueryMax = 2_048
+    /// Pieces of the text for a column of which an UPDATE assigns one part after the other.
+    static let assignedPartsMax = 20_000
     /// Foreign keys whose actions set off others.
     static let cascadesMax = 64
     /// Things that one transaction may notify of, and bytes of notifications that a session's client may leave untaken.

@@ -6,6 +6,7 @@ internal import Doorway
 internal import SQLSyntax
 
 extension OutputColumns {
+    private static let castBytesMax = 2_048
     private static let choosers: Set<String> = ["min", "max", "greatest", "least", "lag", "lead", "first_value", "last_value", "nth_value", "nullif"]
 
     /// Of an expression that is no column.
@@ -14,8 +15,10 @@ extension OutputColumns {
         let name = expression["function_name"]?.string ?? ""
         switch expression["class"]?.string {
         case "CAST": return declared(byCast: expression)
-        case "SUBQUERY" where expression["subquery_type"]?.string == "SCALAR":
-            return Self.shared([expression["subquery"]?["node"].flatMap { sources(of: $0, [:]) }?.first?.origin?.declared])
+        case "SUBQUERY" where expression["subquery_type"]?.string == "SCALAR" && !isInSubquery:
+            var inner = self
+            inner.isInSubquery = true
+            return Self.shared([expression["subquery"]?["node"].flatMap { inner.sources(of: $0, [:]) }?.first?.origin?.declared])
         case "CASE": values = ((expression["case_checks"]?.array ?? []).map { $0["then_expr"] } + [expression["else_expr"]]).compactMap { $0 }
         case "OPERATOR" where expression["type"]?.string == "OPERATOR_COALESCE": break
         case "FUNCTION", "WINDOW":
@@ -35,7 +38,8 @@ extension OutputColumns {
 
     func declared(byCast expression: JSON) -> DeclaredType? {
         guard expression["class"]?.string == "CAST", expression["cast_type"]?["id"]?.string == "VARCHAR", let location = expression["query_location"]?.integer,
-            let start = Int(exactly: location), text.indices.contains(start), let rest = try? SQLText(bytes: Array(text[start...])), let name = rest.typeOfCast
+            let start = Int(exactly: location), text.indices.contains(start), let rest = try? SQLText(bytes: Array(text[start...].prefix(Self.castBytesMax))),
+            let name = rest.typeOfCast
         else { return nil }
         switch (try? ColumnType(name))?.modifier {
         case TypeModifier.anyLength?: return DeclaredType(oid: 1_043, modifier: -1)

@@ -65,6 +65,8 @@ struct OutputColumns {
     /// Schemas to look in for a name without one, in order.
     let searchPath: [String]
     let lookup: RelationLookup
+    /// A subquery is read for its name, too: reading those inside it twice would double the work with each level.
+    var isInSubquery = false
 
     /// The columns of the one statement in `tree`, DuckDB's json_serialize_sql.
     func columns(of tree: JSON) -> [OutputColumn]? {
