@@ -70,8 +70,11 @@ extension SQLSession {
         }
         guard !work.gone.isEmpty, !isReplica else { return .done }
         for (child, key) in tables.catalog.foreignKeys(referencing: table.id) {
-            let outcome = try await settle(work.gone, key, child: child, parent: table, tables, control, depth)
-            if outcome != .done { return outcome }
+            // MERGE may have done both.
+            for (action, gone) in [(key.onDelete, work.gone.filter { $0.new == nil }), (key.onUpdate, work.gone.filter { $0.new != nil })] where !gone.isEmpty {
+                let outcome = try await settle(gone, action, key, child: child, parent: table, tables, control, depth)
+                if outcome != .done { return outcome }
+            }
         }
         return .done
     }
@@ -97,7 +100,7 @@ extension SQLSession {
 
     /// Keys of `parent` that are gone, seen from one table that references it.
     private func settle(
-        _ gone: [(old: [Value], new: [Value]?)], _ key: ForeignKey, child: TableDefinition, parent: TableDefinition,
+        _ gone: [(old: [Value], new: [Value]?)], _ action: ForeignKey.Action, _ key: ForeignKey, child: TableDefinition, parent: TableDefinition,
         _ tables: TableTransaction, _ control: StatementControl, _ depth: Int
     ) async throws(LeibrixError) -> WriteOutcome {
         let places = key.referencedColumns.compactMap { parent.position(ofAttribute: $0) }
@@ -108,15 +111,16 @@ extension SQLSession {
             let oldKey = places.map { old[$0] }
             let newKey = new.map { row in places.map { row[$0] } }
             guard !oldKey.contains(.null), oldKey != newKey else { continue }
-            // Another row may have the key now.
-            if let lookup = try handle.index.key(parent.ordered(oldKey, of: key.referencedColumns, by: index)), tables.lookup(handle, lookup) != nil { continue }
+            // Another row may have the key now. That is enough for NO ACTION alone: the others follow the row.
+            if action == .noAction, let lookup = try handle.index.key(parent.ordered(oldKey, of: key.referencedColumns, by: index)), tables.lookup(handle, lookup) != nil
+            {
+                continue
+            }
             changes[oldKey] = .some(newKey)
         }
         guard !changes.isEmpty else { return .done }
         let found = try await referencing(Array(changes.keys), key, child, parent, control)
         guard !found.isEmpty else { return .done }
-        let isDelete = gone[0].new == nil
-        let action = isDelete ? key.onDelete : key.onUpdate
         return try await perform(action, found, changes, key, child: child, parent: parent, tables, control, depth)
     }
 
@@ -150,61 +154,30 @@ extension SQLSession {
         _ action: ForeignKey.Action, _ found: [(id: RowID, key: [Value])], _ changes: [[Value]: [Value]?], _ key: ForeignKey,
         child: TableDefinition, parent: TableDefinition, _ tables: TableTransaction, _ control: StatementControl, _ depth: Int
     ) async throws(LeibrixError) -> WriteOutcome {
-        let ids = found.map(\.id)
-        let places = key.columns.compactMap { child.position(ofAttribute: $0) }.sorted()
-        var work = ForeignKeyWork()
-        let outcome: WriteOutcome
-        let isUpdate = changes.values.contains { $0 != nil }
         switch action {
         case .noAction where isDeferred(key):
             deferred.values[key.id, default: []].formUnion(found.map(\.key))
             return .done
         case .noAction, .restrict: throw .stillReferenced(key, parent, from: child, values: found[0].key)
-        case .cascade where !isUpdate:
-            for id in ids { if let old = try tables.values(child.id, id) { work.gone.append((old, nil)) } }
-            outcome = try tables.delete(child.id, ids)
-        case .cascade, .setNull, .setDefault:
-            let defaults = action == .setDefault ? try await defaultValues(of: child, control) : [:]
-            var values: [[Value]] = []
-            for (id, old) in found {
-                guard let row = try tables.values(child.id, id) else { continue }
-                var new = row
-                for (index, number) in key.columns.enumerated() {
-                    guard let place = child.position(ofAttribute: number) else { continue }
-                    switch action {
-                    case .cascade: new[place] = (changes[old] ?? nil)?[index] ?? .null
-                    case .setDefault: new[place] = defaults[place] ?? .null
-                    default: new[place] = .null
-                    }
-                    if new[place] == .null, child.columns[place].isNotNull { throw .nullValue(child.columns[place], child, row: new) }
-                }
-                work.gone.append((row, new))
-                work.note(row: new, instead: row, child)
-                values.append(child.computesValues ? Array(new.prefix(child.columns.count)) : places.map { new[$0] })
-            }
-            if child.computesValues {
-                let whole = try await recomputed(values, child, control)
-                outcome = try tables.update(child.id, ids, columns: Array(child.storedTypes.indices), values: whole)
-            } else {
-                outcome = try tables.update(child.id, ids, columns: places, values: values)
-            }
+        case .cascade, .setNull, .setDefault: break
         }
-        if outcome != .done { return outcome }
-        return try await settle(work, child, tables, control, depth: depth + 1)
-    }
-
-    /// Rows with their generated columns, and what indexes derive from them, computed again.
-    private func recomputed(_ rows: [[Value]], _ table: TableDefinition, _ control: StatementControl) async throws(LeibrixError) -> [[Value]] {
-        let fields = table.columns.map { DataType.Field($0.name, $0.type) }
-        let type = DataType.list(.structure(fields))
-        let parsed = try server.parsed.parse("SELECT 1")
-        let writer = changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
-        let parts = try writer.withGenerated([.text("SELECT * FROM ")] + ChangeText.rows(1, type), hasRowID: false)
-        let plan = try await enginePlan(parsed, [type], composed: try parsed.text.composed(parts), tag: "UPDATE")
-        let parameter = Value.list(rows.map { row in .structure(zip(fields, row).map { .init($0.name, $1) }) })
-        return try await self.rows(of: plan, [parameter], control).flatMap { batch in
-            (0..<batch.rowCount).map { row in batch.columns.indices.map { batch.value(row: row, column: $0) } }
+        let defaults = action == .setDefault ? try await defaultValues(of: child, control) : [:]
+        let places = key.columns.compactMap { child.position(ofAttribute: $0) }
+        var rows: [(id: RowID, change: ChangedRow)] = []
+        for (id, old) in found {
+            guard let row = try tables.values(child.id, id) else { continue }
+            let moved = changes[old] ?? nil
+            var new = action == .cascade && moved == nil ? nil : row
+            for (index, place) in places.enumerated() { new?[place] = action == .cascade ? moved?[index] ?? .null : defaults[place] ?? .null }
+            rows.append((id, ChangedRow(old: row, new: new)))
         }
+        // A default may be the very key that is gone.
+        if action == .setDefault, case let value = places.map({ defaults[$0] ?? .null }), changes[value] != nil, !isDeferred(key),
+            (try? requireReferenced([value], key, child, tables)) == nil
+        {
+            throw .stillReferenced(key, parent, from: child, values: value)
+        }
+        return try await follow(rows, key, withRules(child), tables, control, depth)
     }
 
     /// Defaults of all columns, computed now.
@@ -219,9 +192,6 @@ extension SQLSession {
 }
 
 extension TableDefinition {
-    /// Whether values of a row follow from others.
-    fileprivate var computesValues: Bool { !derived.isEmpty || columns.contains { $0.generatedSQL != nil } }
-
     /// What is looked at when all rows of a statement are written, or later: foreign keys, and keys that are DEFERRABLE.
     var lateKeys: [(id: TableID, columns: [Int16], isMatchFull: Bool)] {
         foreignKeys.map { ($0.id, $0.columns, $0.isMatchFull) } + keys.filter(\.isDeferrable).map { ($0.id, $0.columns, false) }

@@ -68,11 +68,11 @@ extension SQLSession {
     func attempt(
         _ plan: ChangePlan, _ parameters: [Value], _ tables: TableTransaction, _ control: StatementControl, settles: Bool = true
     ) async throws(LeibrixError) -> Attempt<ChangeResult> {
-        try await fireStatement("BEFORE", plan, control)
+        if !plan.table.triggers.isEmpty { try await fireStatement("BEFORE", plan.cause, control) }
         if plan.table.isInstead(plan.statement.command) {
             var result = try await fireInstead(plan.steps[0], try await rows(of: plan.steps[0].plan, parameters, control), plan, control)
             if let returning = plan.returningPlan { result.returned = try await returned(result, returning, plan, parameters, control) }
-            try await fireStatement("AFTER", plan, control)
+            try await fireStatement("AFTER", plan.cause, control)
             return .done(result)
         }
         var batches: [[Batch]] = []
@@ -121,7 +121,7 @@ extension SQLSession {
             let outcome = try await settle(result.keys, plan.table, tables, control)
             guard outcome == .done else { return Attempt(outcome, result) }
         }
-        if !plan.table.triggers.isEmpty { try await fireAfter(result.changed, plan, control) }
+        if !plan.table.triggers.isEmpty { try await fireAfter(result.changed, plan.cause, control) }
         return .done(result)
     }
 

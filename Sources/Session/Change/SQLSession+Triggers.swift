@@ -21,6 +21,27 @@ struct ChangedRow: Sendable {
     var event: String { old == nil ? "INSERT" : new == nil ? "DELETE" : "UPDATE" }
 }
 
+/// What a statement, or the action of a foreign key, does to a table.
+struct TriggerCause: Sendable {
+    var table: TableDefinition
+    var events: Set<String>
+    /// The columns that an UPDATE names, by attribute number; nil for anything else.
+    var assigned: [Int16]?
+
+    /// UPDATE OF: whether one of its columns is assigned.
+    func concerns(_ trigger: TriggerDefinition) -> Bool { trigger.columns.isEmpty || assigned?.contains(where: trigger.columns.contains) ?? true }
+}
+
+extension ChangePlan {
+    var cause: TriggerCause {
+        var cause = TriggerCause(table: table, events: Set(steps.map(\.kind.event) + (conflict?.update == nil ? [] : ["UPDATE"])))
+        if case .update(let update) = statement {
+            cause.assigned = update.assignments.flatMap(\.columns).compactMap { table.position(ofColumn: $0.name) }.map { table.columns[$0].attributeNumber }
+        }
+        return cause
+    }
+}
+
 extension ChangeStep.Kind {
     var event: String {
         switch self {
@@ -90,7 +111,7 @@ extension SQLSession {
         let (table, event) = (plan.table, step.kind.event)
         let triggers = table.triggers("BEFORE", event, isOfRows: true)
         guard !triggers.isEmpty else { return (step, batches) }
-        let width = table.columns.count
+        let (width, cause) = (table.columns.count, plan.cause)
         var rows: [[Value]] = []
         var left: [Batch] = []
         for batch in batches {
@@ -108,7 +129,7 @@ extension SQLSession {
                     for (index, place) in step.columns.enumerated() where place < width { new[place] = batch.value(row: row, column: step.firstValue + index) }
                     changed.new = new
                 }
-                guard let result = try await fire(triggers, changed, table, plan, control) else { continue }
+                guard let result = try await fire(triggers, changed, cause, control) else { continue }
                 kept.append(row)
                 if step.kind != .delete { rows.append((step.hasRowID ? [id] : []) + result) }
             }
@@ -137,11 +158,10 @@ extension SQLSession {
     }
 
     /// The row that the last of them gives; nil where one of them leaves it out.
-    private func fire(
-        _ triggers: [TriggerDefinition], _ changed: ChangedRow, _ table: TableDefinition, _ plan: ChangePlan, _ control: StatementControl
-    ) async throws(LeibrixError) -> [Value]? {
+    func fire(_ triggers: [TriggerDefinition], _ changed: ChangedRow, _ cause: TriggerCause, _ control: StatementControl) async throws(LeibrixError) -> [Value]? {
+        let table = cause.table
         var changed = changed
-        for trigger in triggers where concerns(trigger, plan) {
+        for trigger in triggers where cause.concerns(trigger) {
             guard let result = try await fire(trigger, changed, changed.event, table, control) else { continue }
             guard let row = result.record else { return nil }
             guard row.count == table.columns.count else {
@@ -156,14 +176,14 @@ extension SQLSession {
 
     /// A change of a view: its rows have the whole old row where a table's have their id.
     func fireInstead(_ step: ChangeStep, _ batches: [Batch], _ plan: ChangePlan, _ control: StatementControl) async throws(LeibrixError) -> ChangeResult {
-        let table = plan.table
+        let (table, cause) = (plan.table, plan.cause)
         var result = ChangeResult()
         for row in batches.flatMap({ batch in (0..<batch.rowCount).map { batch.row($0) } }) {
             try control.check()
             var changed = ChangedRow()
             if step.hasRowID, case .structure(let old) = row[0] { changed.old = old.map(\.value) }
             if step.kind != .delete { changed.new = Array(row[step.firstValue..<step.firstCheck]) }
-            guard let left = try await fire(table.triggers("INSTEAD OF", changed.event, isOfRows: true), changed, table, plan, control) else { continue }
+            guard let left = try await fire(table.triggers("INSTEAD OF", changed.event, isOfRows: true), changed, cause, control) else { continue }
             result.rows += 1
             result.finalRows.append(left)
         }
@@ -172,38 +192,29 @@ extension SQLSession {
 
     // MARK: AFTER, and once a statement
 
-    func fireStatement(_ timing: String, _ plan: ChangePlan, _ control: StatementControl, rows: [ChangedRow] = []) async throws(LeibrixError) {
-        guard !plan.table.triggers.isEmpty else { return }
-        let events = Set(plan.steps.map(\.kind.event) + (plan.conflict?.update == nil ? [] : ["UPDATE"]))
+    func fireStatement(_ timing: String, _ cause: TriggerCause, _ control: StatementControl, rows: [ChangedRow] = []) async throws(LeibrixError) {
         let order = ["INSERT", "UPDATE", "DELETE"]
-        for event in timing == "BEFORE" ? order : order.reversed() where events.contains(event) {
-            for trigger in plan.table.triggers(timing, event, isOfRows: false) where concerns(trigger, plan) {
-                _ = try await fire(trigger, ChangedRow(), event, plan.table, control, all: rows)
+        for event in timing == "BEFORE" ? order : order.reversed() where cause.events.contains(event) {
+            for trigger in cause.table.triggers(timing, event, isOfRows: false) where cause.concerns(trigger) {
+                _ = try await fire(trigger, ChangedRow(), event, cause.table, control, all: rows)
             }
         }
     }
 
-    func fireAfter(_ rows: [ChangedRow], _ plan: ChangePlan, _ control: StatementControl) async throws(LeibrixError) {
+    func fireAfter(_ rows: [ChangedRow], _ cause: TriggerCause, _ control: StatementControl) async throws(LeibrixError) {
         for row in rows {
-            for trigger in plan.table.triggers("AFTER", row.event, isOfRows: true) where concerns(trigger, plan) {
+            for trigger in cause.table.triggers("AFTER", row.event, isOfRows: true) where cause.concerns(trigger) {
                 try control.check()
-                _ = try await fire(trigger, row, row.event, plan.table, control, all: rows)
+                _ = try await fire(trigger, row, row.event, cause.table, control, all: rows)
             }
         }
-        try await fireStatement("AFTER", plan, control, rows: rows)
+        try await fireStatement("AFTER", cause, control, rows: rows)
     }
 
     func fireTruncate(_ timing: String, _ tables: [TableDefinition], _ control: StatementControl) async throws(LeibrixError) {
         for table in tables {
             for trigger in table.triggers(timing, "TRUNCATE", isOfRows: false) { _ = try await fire(trigger, ChangedRow(), "TRUNCATE", table, control) }
         }
-    }
-
-    /// UPDATE OF: whether one of its columns is assigned.
-    private func concerns(_ trigger: TriggerDefinition, _ plan: ChangePlan) -> Bool {
-        guard !trigger.columns.isEmpty, case .update(let update) = plan.statement else { return true }
-        let assigned = update.assignments.flatMap(\.columns).compactMap { plan.table.position(ofColumn: $0.name) }
-        return assigned.contains { trigger.columns.contains(plan.table.columns[$0].attributeNumber) }
     }
 
     // MARK: One trigger

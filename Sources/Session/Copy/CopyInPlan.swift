@@ -263,7 +263,7 @@ final class CopyIn: @unchecked Sendable {
             table: table,
             version: session.planVersion, steps: [step], refits: refit.map { [.insert: $0] } ?? [:], returned: nil)
         change = made
-        try await session.fireStatement("BEFORE", made, control)
+        try await session.fireStatement("BEFORE", made.cause, control)
         return made
     }
 
@@ -294,7 +294,7 @@ final class CopyIn: @unchecked Sendable {
             while true {
                 switch try await session.settle(keys, plan.table, tables, control) {
                 case .done:
-                    if !plan.table.triggers.isEmpty { try await session.fireAfter(changed, try await computing(), control) }
+                    if !plan.table.triggers.isEmpty { try await session.fireAfter(changed, try await computing().cause, control) }
                     hasEnded = true
                     return finish(SQLExecution.End(rows: 0, bytes: 0, error: nil, isPartial: false))
                 case .blocked(let other): try await session.wait(for: other, tables, control)
