@@ -205,6 +205,11 @@ void ViewEntry::Settle(ClientContext &context) {
 			Translate(*translated[as_postgres]->node, as_postgres, &context);
 		}
 	}
+	// The system's own views have no decimals.
+	bool is_users = schema.name != "pg_catalog" && schema.name != "information_schema";
+	if (!is_translated && is_postgres && is_users && LosesDigits(context, *translated[true])) {
+		WidenDecimals(*translated[true]->node);
+	}
 	is_translated = true;
 }
 

@@ -89,6 +89,13 @@ static void TypeNull(vector<Tree> &operands) {
 	}
 }
 
+static bool IsNullOfType(ParsedExpression &value) {
+	if (auto text = CallOf(value, "lbx_text")) {
+		return IsNullOfType(*text->children[0]);
+	}
+	return value.GetExpressionClass() == ExpressionClass::CAST ? IsNullOfType(*value.Cast<CastExpression>().child) : value.Equals(ConstantExpression(Value()));
+}
+
 void ShapeArguments(FunctionExpression &call) {
 	auto &name = call.function_name;
 	auto &arguments = call.children;
@@ -106,6 +113,8 @@ void ShapeArguments(FunctionExpression &call) {
 		ShapeRowType(arguments[0]);
 	} else if (name == "unnest" && arguments.size() == 1) {
 		ShapePairs(arguments);
+	} else if (name == "enum_range" && arguments.size() == 2 && std::all_of(arguments.begin(), arguments.end(), [](Tree &bound) { return IsNullOfType(*bound); })) {
+		arguments.erase(arguments.begin() + (arguments[0]->GetExpressionClass() == ExpressionClass::CAST));
 	} else if (name == "enum_range" && arguments.size() == 2) {
 		name = "enum_range_boundary";
 	} else if (StringUtil::StartsWith(name, "jsonb_path_") && arguments.size() == 3 && arguments[2]->GetAlias() == "silent") {
@@ -125,7 +134,7 @@ void ShapeArguments(FunctionExpression &call) {
 
 // The engine's own takes one delimiter for all rows, and gives NULL for a NULL.
 static void ShapeDelimiter(string &name, const vector<Tree> &arguments) {
-	if (name == "string_agg" && arguments.size() == 2 && (HasColumns(*arguments[1]) || arguments[1]->Equals(ConstantExpression(Value())))) {
+	if (name == "string_agg" && arguments.size() == 2 && (HasColumns(*arguments[1]) || IsNullOfType(*arguments[1]))) {
 		name = "lbx_string_agg";
 	}
 }

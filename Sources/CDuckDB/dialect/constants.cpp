@@ -1,4 +1,5 @@
 // Casts: their constants as PostgreSQL reads them, written so that the engine does. What is invalid stays as it is, and the engine says so.
+#include "binding.hpp"
 #include "json.hpp"
 #include "moments.hpp"
 #include "open_type.hpp"
@@ -276,6 +277,24 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	}
 }
 
+static idx_t DimensionsOf(const LogicalType &type) {
+	return type.id() == LogicalTypeId::LIST ? 1 + DimensionsOf(ListType::GetChildType(type)) : 0;
+}
+
+void ShapeDimensions(Tree &expression) {
+	auto &cast = expression->Cast<CastExpression>();
+	auto kind = cast.child->GetExpressionClass();
+	// A parameter takes its type from this cast, unless it has one of its own.
+	bool is_typed = kind == ExpressionClass::CAST && DimensionsOf(KnownType(cast.child->Cast<CastExpression>().cast_type)) > 1;
+	bool is_known = DepthOf(*cast.child) > 0 || kind == ExpressionClass::CONSTANT || (cast.child->HasParameter() && !is_typed);
+	if (cast.try_cast || is_known || KnownType(cast.cast_type).id() != LogicalTypeId::LIST) {
+		return;
+	}
+	auto sample = make_uniq<CastExpression>(cast.cast_type, make_uniq<ConstantExpression>(Value()));
+	Replace(expression, "lbx_as_array", std::move(cast.child));
+	expression->Cast<FunctionExpression>().children.push_back(std::move(sample));
+}
+
 void AddType(ClientContext &context, Catalog &catalog, const string &name, const LogicalType &type, bind_logical_type_function_t bind) {
 	CreateTypeInfo info(name, type, bind);
 	info.catalog = SYSTEM_CATALOG;
@@ -296,6 +315,13 @@ void AddTypes(ClientContext &context, Catalog &catalog) {
 }
 
 void AddConstants(Functions &functions) {
+	functions.Add(Planned("lbx_as_array", 2, [](FunctionBindExpressionInput &input) {
+		auto type = input.children[1]->return_type;
+		while (DimensionsOf(type) < DimensionsOf(input.children[0]->return_type)) {
+			type = LogicalType::LIST(type);
+		}
+		return CastTo(input.context, std::move(input.children[0]), type);
+	}));
 	functions.Add(Each("lbx_unbounded", {TEXT}, TEXT, [](const Row &row) -> string {
 		Fail(failures::OUT_OF_RANGE, "22003", "\"" + row.Copy(0) + "\" is out of range for type double precision");
 	}));

@@ -147,6 +147,9 @@ private:
 		if (context && expression->GetExpressionClass() == ExpressionClass::CAST) {
 			CheckDomain(expression);
 		}
+		if (is_postgres && !keeps_sets && expression->GetExpressionClass() == ExpressionClass::CAST) {
+			ShapeDimensions(expression);
+		}
 		if (!keeps_sets) {
 			ShapeNumericOrder(expression);
 		}
@@ -426,7 +429,7 @@ void Translate(QueryNode &node, bool is_postgres, optional_ptr<ClientContext> co
 	Translator(is_postgres, LBX_MONTH_FIRST, context, false, {}).Visit(node);
 }
 
-static optional_ptr<QueryNode> QueryOf(SQLStatement &statement) {
+optional_ptr<QueryNode> QueryOf(SQLStatement &statement) {
 	switch (statement.type) {
 	case StatementType::SELECT_STATEMENT:
 		return statement.Cast<SelectStatement>().node.get();
@@ -444,6 +447,7 @@ bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dial
 	if (!node || dialect == LBX_DIALECT_NONE) {
 		return dialect == LBX_DIALECT_POSTGRES;
 	}
+	RefuseRepetition(context, *node);
 	bool is_postgres = dialect == LBX_DIALECT_POSTGRES || (dialect == LBX_DIALECT_AUTO && !ReadsDatasets(context, *node));
 	Translator(is_postgres, order, &context, keeps_sets, statement.query).Visit(*node);
 	return is_postgres;

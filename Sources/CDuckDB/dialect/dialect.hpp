@@ -30,6 +30,8 @@ public:
 	duckdb::timestamp_t statement_start {0};
 	// What `lbx_prepare` has decided for the statement that it binds.
 	std::optional<bool> prepares_postgres;
+	// Set when a plan was refused because it would round numbers that meet (lost_digits.cpp).
+	bool loses_digits = false;
 	// The catalog of a view that was looked up since this was last cleared.
 	optional_ptr<duckdb::Catalog> viewed;
 
@@ -76,6 +78,11 @@ bool Translate(ClientContext &context, duckdb::SQLStatement &statement, lbx_dial
 bool ReadsDatasets(ClientContext &context, duckdb::QueryNode &node);
 // Gives every call in a query PostgreSQL's meaning, or takes our spelling of operators back to DuckDB's.
 void Translate(duckdb::QueryNode &node, bool is_postgres, optional_ptr<ClientContext> context = nullptr);
+// Whether a query in PostgreSQL's dialect would round numbers where they meet others, and the same query without that. Inside a transaction of the context.
+bool LosesDigits(ClientContext &context, const duckdb::SelectStatement &query);
+void WidenDecimals(duckdb::QueryNode &node);
+// The query of a SELECT, an EXPLAIN or a COPY.
+optional_ptr<duckdb::QueryNode> QueryOf(duckdb::SQLStatement &statement);
 // A macro in schema main, where sessions put theirs: of values or of rows.
 optional_ptr<duckdb::MacroCatalogEntry> FindMacro(ClientContext &context, const string &name, duckdb::CatalogType type);
 

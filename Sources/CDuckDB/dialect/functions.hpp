@@ -59,6 +59,7 @@ private:
 void AddOpenCasts(ClientContext &context);
 void AddOpenKeys(ClientContext &context, Functions &functions);
 void AddKeyedPlans(ClientContext &context);
+void AddLostDigits(ClientContext &context);
 void AddTerms(Functions &functions);
 void AddTermPlans(ClientContext &context);
 void AddAngles(Functions &functions);

@@ -1,6 +1,7 @@
 // The C interface of lbx_dialect.h. No C++ exception leaves this file.
 #include "dialect.hpp"
 #include "functions.hpp"
+#include "shapes.hpp"
 #include "../growth.hpp"
 
 #include "duckdb/main/capi/capi_internal.hpp"
@@ -38,6 +39,7 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddOpenCasts(context);
 			AddOpenKeys(context, functions);
 			AddTerms(functions);
+			AddLostDigits(context);
 			// Before others change the expressions that it compares.
 			AddTermPlans(context);
 			AddKeyedPlans(context);
@@ -158,11 +160,15 @@ void lbx_connection_set_session(duckdb_connection connection, int32_t number) {
 }
 
 // Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
-static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement) {
+static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement, bool widens = false) {
 	bool is_postgres = false;
+	state.loses_digits = false;
 	state.viewed = nullptr;
 	connection.context->RunFunctionInTransaction(
 	    [&]() { is_postgres = Translate(*connection.context, *statement, state.dialect, state.order); }, false);
+	if (widens) {
+		WidenDecimals(*QueryOf(*statement));
+	}
 	state.prepares_postgres = is_postgres;
 	auto planned = connection.Prepare(std::move(statement));
 	state.prepares_postgres.reset();
@@ -197,6 +203,13 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, duckdb_p
 	auto wrapper = make_uniq<PreparedStatementWrapper>();
 	try {
 		wrapper->statement = Planned(own, *state, std::move(statements[0]));
+		if (state->loses_digits) {
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), true);
+		}
+	} catch (const TooComplex &error) {
+		ErrorData refusal(error);
+		refusal.ConvertErrorToJSON();
+		wrapper->statement = make_uniq<PreparedStatement>(std::move(refusal));
 	} catch (const std::exception &error) {
 		// The engine has the better words for what is wrong, if it finds it, too.
 		if (duckdb_prepare(connection, sql, statement) == DuckDBError) {

@@ -1,5 +1,6 @@
 // Values that are compared by a key (order.cpp, open_keys.cpp), in a plan that was just bound: keys are put where the engine has left them out, and taken
 // out where a number of a fixed size can be compared as it is.
+#include "dialect.hpp"
 #include "open_type.hpp"
 #include "ranges.hpp"
 
@@ -156,9 +157,25 @@ private:
 		return cast && CompareOpen(string_t(*own), string_t(*cast)) == 0;
 	}
 
+	// Beside an exact number a real is double precision: 7.1 is not 7.1::real. A constant that a real holds exactly stays one, so that the scan can filter.
+	void CompareReals(const vector<Bound *> &sides) {
+		auto is_rounded = [&](Bound *side) {
+			auto &own = *Uncast(*side);
+			auto wide = [&](const Expression &number) { return KnownText(context, *CastTo(context, CastTo(context, number.Copy(), LogicalType::DOUBLE), TEXT)); };
+			return own.return_type.IsNumeric() && !own.return_type.IsFloating() && (!own.IsFoldable() || wide(own) != wide(**side));
+		};
+		if ((*sides[0])->return_type.id() == LogicalTypeId::FLOAT && std::any_of(sides.begin(), sides.end(), is_rounded) &&
+		    DialectState::Of(context)->IsPostgres(context)) {
+			for (auto side : sides) {
+				*side = CastTo(context, std::move(Uncast(*side)->return_type.IsNumeric() ? Uncast(*side) : *side), LogicalType::DOUBLE);
+			}
+		}
+	}
+
 	// Beside a floating number a numeric is double precision. Beside a whole or decimal column a constant gets its type where it loses nothing by that, so
 	// that the scan can filter.
 	void CompareDirectly(const vector<Bound *> &sides) {
+		CompareReals(sides);
 		vector<Bound *> numbers;
 		LogicalType type;
 		for (auto side : sides) {

@@ -110,6 +110,10 @@ public:
 
 	unique_ptr<Expression> VisitReplace(BoundCastExpression &cast, unique_ptr<Expression> *) override {
 		auto type = cast.return_type.id();
+		if (!cast.try_cast && IsZonedDay(cast.child->return_type.id(), type)) {
+			VisitExpression(&cast.child);
+			return CastTo(context, CastTo(context, std::move(cast.child), LogicalType::TIMESTAMP), cast.return_type);
+		}
 		bool is_moment = type == LogicalTypeId::DATE || type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ;
 		if (!is_moment || cast.child->return_type.id() != LogicalTypeId::VARCHAR || !DialectState::Of(context)->IsPostgres(context)) {
 			return nullptr;
@@ -132,6 +136,15 @@ public:
 	}
 
 private:
+	// The optimizer casts the least and the greatest date of a column as if the zone were UTC, and decides comparisons by them. Of timestamps it knows better.
+	bool IsZonedDay(LogicalTypeId from, LogicalTypeId to) {
+		if (!(from == LogicalTypeId::DATE && to == LogicalTypeId::TIMESTAMP_TZ) && !(from == LogicalTypeId::TIMESTAMP_TZ && to == LogicalTypeId::DATE)) {
+			return false;
+		}
+		Value zone;
+		return context.TryGetCurrentSetting("TimeZone", zone) && zone.ToString() != "UTC" && DialectState::Of(context)->IsPostgres(context);
+	}
+
 	ClientContext &context;
 };
 

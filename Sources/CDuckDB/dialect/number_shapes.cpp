@@ -144,7 +144,14 @@ void ShapeNumericOrder(Tree &expression) {
 		*order = Wrapped("lbx_ranked", std::move(*order));
 		expression = Wrapped("lbx_unranked", std::move(expression));
 	} else if (call.distinct && call.children.size() == 1 && !order && (name == "sum" || name == "avg" || name == "count")) {
+		auto all = name == "sum" ? call.Copy() : nullptr;
 		call.children[0] = Wrapped("lbx_alike", std::move(call.children[0]));
+		if (all) {
+			all->Cast<FunctionExpression>().distinct = false;
+			all->ClearAlias();
+			expression = Wrapped("lbx_rescaled", std::move(expression));
+			expression->Cast<FunctionExpression>().children.push_back(std::move(all));
+		}
 	}
 }
 

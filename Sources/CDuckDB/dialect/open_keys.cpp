@@ -125,7 +125,20 @@ void AddOpenKeys(ClientContext &context, Functions &functions) {
 	}));
 	functions.Add(Planned("lbx_widened", 1, [](FunctionBindExpressionInput &input) {
 		auto value = std::move(input.children[0]);
-		return value->return_type.id() == LogicalTypeId::DECIMAL ? CastTo(input.context, std::move(value), OpenType()) : std::move(value);
+		auto type = TypeVisitor::VisitReplace(value->return_type, [](const LogicalType &part) { return part.id() == LogicalTypeId::DECIMAL ? OpenType() : part; });
+		return TypeVisitor::Contains(value->return_type, LogicalTypeId::DECIMAL) ? CastTo(input.context, std::move(value), type) : std::move(value);
+	}));
+	// sum(DISTINCT x) adds numbers without their zeros at the end, and gets those of sum(x) back.
+	functions.Add(Each("lbx_open_rescaled", {OpenType(), OpenType()}, OpenType(), [](const Row &row) {
+		auto [text, model] = std::pair(row.Copy(0), row.Text(1));
+		auto scale = [](std::string_view number) { return number.size() - std::min(number.size() - 1, number.find('.')) - 1; };
+		if (scale(model) > scale(text) && std::isdigit(text.back())) {
+			text += (scale(text) == 0 ? "." : "") + string(scale(model) - scale(text), '0');
+		}
+		return text;
+	}));
+	functions.Add(Planned("lbx_rescaled", 2, [](FunctionBindExpressionInput &input) {
+		return IsOpen(input.children[0]->return_type) ? OwnCall(input.context, "lbx_open_rescaled", std::move(input.children)) : std::move(input.children[0]);
 	}));
 	// The engine measures the distances of RANGE in numbers of a fixed size.
 	functions.Add(Planned("lbx_measured", 1, [](FunctionBindExpressionInput &input) {

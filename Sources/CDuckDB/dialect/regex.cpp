@@ -40,6 +40,8 @@ const Pattern &Pattern::Of(std::string_view pattern, const RegexFlags &flags) {
 Pattern::Pattern(std::string_view pattern, const RegexFlags &flags) {
 	auto translated = WrittenRegex(pattern, flags);
 	written = std::move(translated.text);
+	auto has = [&](const char *part) { return written.find(part) != string::npos; };
+	wants_longest = has("|") && !has("*?") && !has("+?") && !has("??") && !has("}?");
 	needs_second = translated.needs_second || IsLargeRegex(written);
 	if (!needs_second) {
 		// An invalid pattern matches nothing, not even the empty alternative that is added here. PCRE2 says what is wrong, or takes it.
@@ -86,8 +88,22 @@ idx_t AfterEmpty(std::string_view text, idx_t at) {
 
 } // namespace
 
+static thread_local SecondEngine second_engine;
+
+int64_t Pattern::LongestEnd(std::string_view text, idx_t begin) const {
+	if (!wants_longest) {
+		return -1;
+	}
+	CompileSecond();
+	static thread_local std::unique_ptr<pcre2_match_data_8, void (*)(pcre2_match_data_8 *)> data(pcre2_match_data_create_8(1, nullptr), pcre2_match_data_free_8);
+	int states[1024];
+	auto count = pcre2_dfa_match_8(second.get(), reinterpret_cast<PCRE2_SPTR8>(text.data()), text.size(), begin, PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED, data.get(),
+	                               second_engine.context, states, std::size(states));
+	return count < 0 ? -1 : static_cast<int64_t>(pcre2_get_ovector_pointer_8(data.get())[1]);
+}
+
 vector<Match> Pattern::FindSecond(std::string_view text, idx_t from, idx_t count_max) const {
-	static thread_local SecondEngine engine;
+	auto &engine = second_engine;
 	CompileSecond();
 	std::unique_ptr<pcre2_match_data_8, void (*)(pcre2_match_data_8 *)> data(pcre2_match_data_create_from_pattern_8(second.get(), nullptr), pcre2_match_data_free_8);
 	// Each step may copy the places of all groups.
@@ -102,6 +118,17 @@ vector<Match> Pattern::FindSecond(std::string_view text, idx_t from, idx_t count
 			Fail("LBX-3006", "54001", "regular expression is too complex for this text\nRepeat fewer parts that can match the same characters.");
 		}
 		auto places = pcre2_get_ovector_pointer_8(data.get());
+		if (auto end = LongestEnd(text, places[0]); end > static_cast<int64_t>(places[1])) {
+			// The groups of the longest match. One that looks behind its end is not found again; then the first one stays.
+			auto match = [&](idx_t size, idx_t begin, uint32_t options) {
+				return pcre2_match_8(second.get(), reinterpret_cast<PCRE2_SPTR8>(text.data()), size, begin, PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED | options, data.get(),
+				                     engine.context);
+			};
+			auto begin = places[0];
+			if (match(end, begin, PCRE2_ENDANCHORED | (static_cast<idx_t>(end) < text.size() ? PCRE2_NOTEOL : 0)) < 0) {
+				match(text.size(), begin, 0);
+			}
+		}
 		Match match;
 		for (uint32_t i = 0; i < pcre2_get_ovector_count_8(data.get()); i++) {
 			bool exists = places[2 * i] != PCRE2_UNSET;
@@ -145,7 +172,8 @@ vector<Match> Pattern::Find(std::string_view text, idx_t from, idx_t count_max) 
 	for (idx_t i = 0; i < found.size() && matches.size() < count_max; i++) {
 		auto match = SpansOf(found[i]);
 		// Matches that begin earlier may hide others, which only the second engine can begin behind them. The first one misses an empty match at the end.
-		if (!match || (count_max > 1 && (*match)[0].begin == (*match)[0].end) || (*match)[0].begin < static_cast<int64_t>(from)) {
+		if (!match || (count_max > 1 && (*match)[0].begin == (*match)[0].end) || (*match)[0].begin < static_cast<int64_t>(from) ||
+		    LongestEnd(text, (*match)[0].begin) > (*match)[0].end) {
 			return FindSecond(text, from, count_max);
 		}
 		matches.push_back(std::move(*match));

@@ -53,6 +53,8 @@ private:
 	Pattern(std::string_view pattern, const RegexFlags &flags);
 	void CompileSecond() const;
 	vector<Match> FindSecond(std::string_view text, idx_t from, idx_t count_max) const;
+	// Where the longest match that begins at a byte ends; -1 where that is not asked, or cannot be told.
+	int64_t LongestEnd(std::string_view text, idx_t begin) const;
 
 	struct Free {
 		void operator()(pcre2_code_8 *code) const;
@@ -61,6 +63,8 @@ private:
 	static const string nothing;
 	string written; // in the syntax that both engines share
 	bool needs_second = false;
+	// Both engines take the first alternative that matches, and PostgreSQL the longest, unless something asks for the shortest.
+	bool wants_longest = false;
 	std::optional<duckdb_re2::Regex> first;
 	mutable std::unique_ptr<pcre2_code_8, Free> second;
 };

@@ -13,6 +13,12 @@ namespace lbx {
 
 using Tree = duckdb::unique_ptr<duckdb::ParsedExpression>;
 
+// Thrown where planning a query would take minutes or all memory.
+struct TooComplex : duckdb::InvalidInputException {
+	TooComplex();
+};
+void RefuseRepetition(ClientContext &context, duckdb::QueryNode &node);
+
 // f(expression), with the expression's alias.
 Tree Wrapped(const char *function, Tree expression);
 Tree Text(const string &text);
@@ -27,6 +33,8 @@ const string *ConstantText(const duckdb::ParsedExpression &expression);
 void NameColumns(duckdb::QueryNode &node);
 // Constants of dates, intervals, booleans and arrays as PostgreSQL reads them; lengths of varchar(n); numeric without a precision.
 void ShapeCast(Tree &expression, lbx_day_order order);
+// An array keeps its dimensions through a cast, whatever number of them the type is written with. Once its children were visited.
+void ShapeDimensions(Tree &expression);
 // x = ANY (array): elements of a constant take the type of x, and an unknown array gives an unknown answer.
 void ShapeAny(Tree &expression);
 // (a, b) = (c, d) and its kin: part by part, so that NULL is unknown.

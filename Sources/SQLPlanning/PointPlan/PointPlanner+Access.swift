@@ -191,7 +191,9 @@ extension ScalarProgram {
         var binder = ScalarBinder(scope: scope)
         guard let operand = binder.bind(expression), operand.literal != nil, let own = operand.type else { return nil }
         let stand = ScalarBinder.Operand(register: 0, type: type, dataType: type.dataType)
-        guard binder.commonType([stand, operand]) == type, own.kind != .double, let cast = binder.cast(operand, to: type) else { return nil }
+        guard binder.commonType([stand, operand]) == type, own.kind != .double, type.kind != .real || own.kind == .real || !own.isNumeric,
+            let cast = binder.cast(operand, to: type)
+        else { return nil }
         return binder.program(cast)
     }
 }

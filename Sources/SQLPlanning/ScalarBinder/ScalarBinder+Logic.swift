@@ -5,6 +5,11 @@ extension ScalarBinder {
     }
 
     mutating func compare(_ comparison: Comparison, _ a: Operand, _ b: Operand) -> Operand? {
+        // Beside an exact number a real is double precision.
+        if let own = a.type, let other = b.type, own.isNumeric, other.isNumeric, (own.kind == .real) != (other.kind == .real) {
+            guard let left = cast(a, to: ScalarType(kind: .double)), let right = cast(b, to: ScalarType(kind: .double)) else { return nil }
+            return compare(comparison, left, right)
+        }
         guard let (left, right, type) = unify(a, b) else { return nil }
         return emit(.compare(comparison, type, left.register, right.register), ScalarType(kind: .boolean))
     }

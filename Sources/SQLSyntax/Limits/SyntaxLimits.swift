@@ -6,6 +6,8 @@ public enum SyntaxLimits {
     public static let tokensMax = 4 << 20
     /// Brackets inside brackets. DuckDB's own expression depth is 1,000, and a bracket may cost it several levels.
     public static let nestingMax = 250
+    /// The product of the numbers of WHENs, where a CASE is the subject of another.
+    static let subjectCopiesMax = 4_096
     /// Statements in one query text.
     public static let statementsMax = 100_000
     /// The highest $n.

@@ -108,8 +108,8 @@ extension Rewriter {
     // MARK: Empty lists
 
     mutating func rewriteEmptySelect() -> Bool {
-        guard isWord(index, "select"), isWord(index + 1, "from"), kind(index - 1) == .leftParen else { return false }
-        swaps[index + 1] = "1 FROM"
+        guard isWord(index, "select"), isWord(index + 1, "from") || isWord(index + 1, "where"), kind(index - 1) == .leftParen else { return false }
+        swaps[index + 1] = "1 " + text.string(token(at: index + 1))
         return false
     }
 }

@@ -10,6 +10,10 @@ public struct SQLText: Sendable {
     private let isASCII: Bool
     /// What the engine finds behind a token besides, by its place in `tokens`.
     var insertions: [Int: String] = [:]
+    /// The types that constants are cast to, by their places.
+    var coercions: [Int: String] = [:]
+    /// Where calls begin that unnest rows.
+    var expansions: Set<Int> = []
     /// What it finds in the place of a token.
     var swaps: [Int: String] = [:]
     /// Quoted names that the engine has another name for, and SQL of the server's own with those names.
@@ -117,7 +121,7 @@ public struct SQLText: Sendable {
 extension SQLText {
     /// Refuses what no statement may hold: unterminated quotes, unknown characters, too deep nesting, $0.
     public func validate(_ range: Range<Int>? = nil) throws(LeibrixError) {
-        var depth = 0
+        var (depth, cases) = (0, 0)
         for token in tokens[range ?? 0..<tokens.count] {
             switch token.kind {
             case .leftParen, .leftBracket, .leftBrace:
@@ -126,7 +130,31 @@ extension SQLText {
             case .rightParen, .rightBracket, .rightBrace: depth -= 1
             case .unterminated, .other, .namedParameter, .symbol, .parameter:
                 if let error = fault(token) { throw error }
+            case .word where isWord(token, "case"): cases += 1
             default: break
+            }
+        }
+        if cases > 2 { try refuseRepeatedSubjects(tokens[range ?? 0..<tokens.count]) }
+    }
+
+    /// The engine's parser copies x of `CASE x WHEN …` for each WHEN: where x is such a CASE itself, the copies multiply.
+    private func refuseRepeatedSubjects(_ tokens: ArraySlice<Token>) throws(LeibrixError) {
+        // For each CASE that is open: its WHENs so far, and the most copies inside its subject and behind it.
+        var open: [(whens: Int, subject: Int, rest: Int)] = []
+        for token in tokens where token.kind == .word {
+            if isWord(token, "case") {
+                open.append((0, 0, 1))
+            } else if isWord(token, "when"), !open.isEmpty {
+                open[open.count - 1].whens += 1
+            } else if isWord(token, "end"), let own = open.popLast() {
+                guard own.subject * own.whens <= SyntaxLimits.subjectCopiesMax else {
+                    throw LeibrixError(
+                        .limitExceeded, "the statement is nested too deep to be planned", hint: "Compute the inner CASE as a column of a WITH, and name it.",
+                        position: position(token), sqlState: "54001")
+                }
+                guard let outer = open.indices.last else { continue }
+                let copies = max(own.rest, max(own.subject, 1) * own.whens)
+                if open[outer].whens == 0 { open[outer].subject = max(open[outer].subject, copies) } else { open[outer].rest = max(open[outer].rest, copies) }
             }
         }
     }

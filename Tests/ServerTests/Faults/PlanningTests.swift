@@ -29,6 +29,17 @@ import Testing
         #expect(sqlState(try connect(), sql) == "53200", "\(sql)")
     }
 
+    @Test(arguments: [
+        ("(SELECT ", ")"), ("EXISTS (SELECT WHERE ", ")"), ("nullif(", ", false)"), ("(", " BETWEEN true AND true)"), ("((", ", 1) < (true, 2))"),
+        ("CASE ", " WHEN true THEN true WHEN false THEN false END"),
+    ])
+    func whatDoublesTheWorkWithEachLevelIsRefused(opening: String, closing: String) throws {
+        func nested(_ levels: Int) -> String { "SELECT " + String(repeating: opening, count: levels) + "true" + String(repeating: closing, count: levels) }
+        let connection = try connect()
+        #expect(try connection.query(nested(5))[0].text(0, 0) == "t")
+        #expect(sqlState(connection, nested(40)) == "54001")
+    }
+
     @Test func theDistanceOfLongTextsEndsAtTheTimeout() throws {
         let connection = try connect()
         #expect(try connection.query("SELECT levenshtein('kitten', 'sitting'), levenshtein('', 'ab'), editdist3('abc', '')")[0].textRows == [["3", "2", "3"]])
