@@ -95,7 +95,8 @@ extension SQLSession {
         }
         let writer = changeText(
             alteration.table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(alteration.table.name, position: 1)]), range: 0..<0), parsed)
-        return try writer.value(syntax.defaultValue.map { .expression($0) } ?? .defaultValue, column)
+        let value = try writer.value(syntax.defaultValue.map { .expression($0) } ?? .defaultValue, withDomains(alteration.table).columns.last ?? column)
+        return column.userType.flatMap { tableCatalog.type($0)?.checkingMacro }.map { [.text($0 + "(")] + value + [.text(")")] } ?? value
     }
 
     private func dropColumn(_ name: Identifier, _ ifExists: Bool, _ cascade: Bool, _ alteration: inout Alteration) throws(LeibrixError) {
@@ -187,6 +188,12 @@ extension SQLSession {
         column.type = declared.type
         column.modifier = declared.modifier
         column.collation = type.collation
+        if var sequence = column.identity.flatMap({ tableCatalog.sequence($0.sequence) }) {
+            var options = SequenceOptions()
+            options.type = type
+            try SequenceRules.apply(options, to: &sequence, isNew: false)
+            alteration.sequences.append(sequence)
+        }
         alteration.table.columns[place] = column
         alteration.computed[column.attributeNumber] =
             [.text(column.opensCast)] + (using.map { [.source($0)] } ?? [.text(oldName)]) + [.text(column.closesCast)]

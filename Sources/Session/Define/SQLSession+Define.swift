@@ -288,9 +288,26 @@ extension SQLSession {
             target: ChangeTarget(name: SQLSyntax.ObjectName([Identifier("t", position: 1)]), range: 0..<0), text: parsed.text, defaultSQL: { _ in "NULL" })
         let composed = try parsed.text.composed([.text("SELECT ")] + (try writer.value(.expression(range), column)))
         do throws(LeibrixError) {
-            _ = try await enginePlan(parsed, [], composed: composed, tag: "SELECT")
+            let plan = try await enginePlan(parsed, [], composed: composed, tag: "SELECT")
+            // A text that is no value of the type would fail every INSERT.
+            if case let tokens = parsed.text.tokens(in: range), tokens.count == 1, tokens.allSatisfy(\.isString), column.type.base != .varchar {
+                _ = try await rows(of: plan, [], StatementControl())
+            }
         } catch {
             throw error.inAssignment()
+        }
+        try await requireOneRow(range, "DEFAULT expressions", from: "", parsed)
+    }
+
+    /// Refuses aggregates and windows, as the engine does in a condition.
+    private func requireOneRow(_ range: Range<Int>, _ place: String, from: String, _ parsed: ParsedQuery) async throws(LeibrixError) {
+        guard parsed.text.tokens(in: range).contains(where: { $0.kind == .leftParen }) else { return }
+        do throws(LeibrixError) {
+            _ = try await enginePlan(
+                parsed, [], composed: try parsed.text.composed([.text("SELECT 1\(from) WHERE ("), .source(range), .text("\n) IS NULL")]), tag: "SELECT")
+        } catch {
+            guard error.message.contains("WHERE clause cannot contain") else { throw error }
+            throw LeibrixError(.grouping, "aggregate and window functions are not allowed in \(place)", hint: "Compute it from the one row.", position: error.position)
         }
     }
 
@@ -303,6 +320,7 @@ extension SQLSession {
                 position: parsed.text.position(word))
         }
         _ = try await rowExpression(range, opens, closes, table, parsed)
+        try await requireOneRow(range, "check constraints and generated columns", from: Self.emptyRow(table), parsed)
     }
 
     /// An expression over a table's row, as the engine plans it.

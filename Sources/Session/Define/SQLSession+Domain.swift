@@ -6,10 +6,14 @@ internal import SQLSyntax
 internal import TableEngine
 
 extension TypeDefinition {
-    /// The macro that the dialect puts around every cast to a type of this name; it is dropped where there is nothing to look at.
+    private var macro: String { sqlIdentifier("lbx_domain_" + name) }
+
+    /// The name of the macro that checks a value; nil where there is nothing to look at.
+    var checkingMacro: String? { domain.map { $0.isNotNull || !$0.checks.isEmpty } == true ? macro : nil }
+
+    /// Makes or drops that macro, which the dialect puts around every cast to a type of this name.
     var castMacro: String {
-        let macro = sqlIdentifier("lbx_domain_" + name)
-        guard let domain, domain.isNotNull || !domain.checks.isEmpty else { return "DROP MACRO " + macro }
+        guard let domain, checkingMacro != nil else { return "DROP MACRO " + macro }
         func failure(_ state: String, _ message: String) -> String { "error(\(sqlString("\(ErrorCode.constraint.rawValue)/\(state): \(message)")))" }
         let missing = domain.isNotNull ? ["WHEN \"value\" IS NULL THEN " + failure("23502", "domain \(name) does not allow null values")] : []
         let checks = domain.checks.sorted { $0.name < $1.name }.map { check in

@@ -298,6 +298,7 @@ extension SQLSession {
             }
         }
         let functions = found
+        try await dropCallers(of: functions, cascade: cascade)
         try await defining(control) { (tables) async throws(LeibrixError) in try Self.drop(functions, cascade: cascade, tables) }
         for function in functions { try await announce(function: function.name, control) }
         return Defined(notices: notices)

@@ -120,7 +120,7 @@ extension SQLSession {
 
     /// A cast in a view would not look at a domain's constraints, so it is refused.
     func refuseDomainCasts(_ text: SQLText) throws(LeibrixError) {
-        let names = Set(tableCatalog.types.filter { $0.domain.map { !$0.checks.isEmpty || $0.isNotNull } ?? false }.map(\.name))
+        let names = Set(tableCatalog.types.filter { $0.checkingMacro != nil }.map(\.name))
         guard !names.isEmpty else { return }
         for (place, token) in text.tokens.enumerated().dropFirst() {
             guard let name = text.name(token), names.contains(name) else { continue }

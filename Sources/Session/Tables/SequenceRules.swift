@@ -6,6 +6,7 @@ internal import SQLSyntax
 /// What CREATE and ALTER SEQUENCE do to a definition.
 enum SequenceRules {
     static func apply(_ options: SequenceOptions, to sequence: inout SequenceDefinition, isNew: Bool) throws(LeibrixError) {
+        let earlier = bounds(sequence.type)
         if let type = options.type {
             guard let declared = try ColumnType(type), [DataType.smallInt, .integer, .bigInt].contains(declared.type) else {
                 throw LeibrixError(
@@ -19,12 +20,11 @@ enum SequenceRules {
         }
         let isUp = sequence.increment > 0
         let (low, high) = bounds(sequence.type)
-        if let minimum = options.minimum { sequence.minimum = minimum ?? (isUp ? 1 : low) } else if isNew || options.type != nil {
-            sequence.minimum = isUp ? 1 : low
-        }
-        if let maximum = options.maximum { sequence.maximum = maximum ?? (isUp ? high : -1) } else if isNew || options.type != nil {
-            sequence.maximum = isUp ? high : -1
-        }
+        // Bounds that were the type's follow it; those that somebody has set stay.
+        if sequence.minimum == earlier.0 { sequence.minimum = low }
+        if sequence.maximum == earlier.1 { sequence.maximum = high }
+        if isNew || options.minimum != nil { sequence.minimum = options.minimum.flatMap(\.self) ?? (isUp ? 1 : low) }
+        if isNew || options.maximum != nil { sequence.maximum = options.maximum.flatMap(\.self) ?? (isUp ? high : -1) }
         guard sequence.minimum < sequence.maximum else {
             throw invalid("MINVALUE (\(sequence.minimum)) must be less than MAXVALUE (\(sequence.maximum))")
         }
