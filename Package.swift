@@ -66,7 +66,7 @@ let rooms: [Room] = [
     Room(2, "DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
     Room(2, "LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
     Room(2, "Catalog", uses: ["Base", "Columnar", "Platform"]),
-    Room(2, "Analyzer", uses: ["CPostgresGrammar", "Base", "Columnar", "PostgresInput", "Catalog"]),
+    Room(2, "Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog"]),
     Room(2, "SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Coordination", uses: ["Base"]),

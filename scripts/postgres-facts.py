@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes Sources/PostgresCatalog/Facts, and operators and casts for Sources/Analyzer, from a running PostgreSQL 15: shapes and numbers of
+"""Writes Sources/PostgresCatalog/Facts, and signatures and casts for Sources/Analyzer, from a running PostgreSQL 15: shapes and numbers of
 its system catalogs.
 
 Usage: scripts/postgres-facts.py [psql arguments, such as -h 127.0.0.1 -p 5432 -U postgres]
@@ -28,6 +28,7 @@ def quoted(words):
 
 
 KEPT = f"(SELECT oid FROM pg_type WHERE typname IN ({quoted(TYPES)}))"
+CAST = f"(SELECT oid FROM pg_type WHERE typname IN ({quoted(TYPES + ['inet', 'cidr', 'varbit'])}))"
 OPERATOR_FILTER = f"(oprleft IN {KEPT} OR oprleft = 0) AND oprright IN {KEPT} AND oprname IN ({quoted(OPERATORS)})"
 
 RELATIONS = """
@@ -48,7 +49,7 @@ FROM pg_proc WHERE prokind = 'f' AND (oid IN (
     FROM pg_type WHERE typrelid = 0
   UNION SELECT amhandler FROM pg_am UNION SELECT unnest(array[rngcanonical::oid, rngsubdiff]) FROM pg_range
   UNION SELECT unnest(array[oprcode::oid, oprrest, oprjoin]) FROM pg_operator WHERE {OPERATOR_FILTER}
-  UNION SELECT castfunc FROM pg_cast WHERE castsource IN {KEPT} AND casttarget IN {KEPT})
+  UNION SELECT castfunc FROM pg_cast WHERE castsource IN {CAST} AND casttarget IN {CAST})
  OR (pronamespace = 11 AND proname IN ({quoted(FUNCTIONS)}))) ORDER BY oid"""
 
 OPERATORS_QUERY = f"""
@@ -60,7 +61,26 @@ FROM kept ORDER BY oid"""
 
 CASTS_QUERY = f"""
 SELECT oid, castsource, casttarget, castfunc, castcontext, castmethod FROM pg_cast
-WHERE castsource IN {KEPT} AND casttarget IN {KEPT} ORDER BY oid"""
+WHERE castsource IN {CAST} AND casttarget IN {CAST} ORDER BY oid"""
+
+# What statements call. Functions that only implement an operator, an aggregate or a type's input and output are left out.
+SIGNATURES_QUERY = """
+SELECT name, string_agg(signature, ' ' ORDER BY oid) FROM (
+  SELECT oid, name, signature, (row_number() OVER (PARTITION BY name ORDER BY oid) - 1) / 6 AS part FROM (
+    SELECT oid, oprname AS name, oprresult || ':' || concat_ws(',', nullif(oprleft, 0), oprright) AS signature FROM pg_operator
+    UNION ALL
+    SELECT oid, proname, prorettype || ':' || CASE WHEN provariadic = 0 THEN array_to_string(proargtypes::oid[], ',')
+        ELSE array_to_string(array_append((proargtypes::oid[])[0:pronargs - 2], provariadic), ',') || '*' END
+      || rtrim(concat(':', (
+          SELECT string_agg(name || '=' || type, ',' ORDER BY place)
+          FROM unnest(proargnames, proallargtypes, proargmodes) WITH ORDINALITY a(name, type, mode, place) WHERE mode IN ('o', 't'))),
+        CASE WHEN pronargdefaults = 0 THEN ':' ELSE '' END)
+      || CASE WHEN pronargdefaults = 0 THEN '' ELSE concat(':', pronargdefaults, ':', array_to_string(proargnames[1:pronargs], ',')) END
+    FROM pg_proc WHERE pronamespace = 11 AND NOT (proargtypes::oid[] || prorettype) && '{2275,2281}'
+      AND proname !~ '^(pg_stat_|pg_ls_|pg_control_|pg_event_|pg_show_|pg_lock_status|pg_get_replication|ts_debug|pg_replication_|pg_logical_|binary_upgrade_|RI_|lo_|in_range)'
+      AND coalesce(obj_description(oid, 'pg_proc'), '') !~ '^(implementation of|I/O|aggregate (transition|final|inverse|combine)|less-equal-greater|hash$)'
+  ) AS signatures
+) AS parts GROUP BY name, part ORDER BY name, part"""
 
 CLASSES_QUERY = """
 SELECT o.oid, opcmethod, opcname, opcfamily, opcintype, opcdefault::int, opckeytype
@@ -102,11 +122,13 @@ write("Relations", "One relation a line:\n// schema name oid kind rowType arrayT
       [("relationRows", rows(RELATIONS))])
 write("Functions", "oid name strict+set+volatility result arguments",
       [("functionRows", packed(rows(FUNCTIONS_QUERY)))])
-write("Operators", "Those over types of ours.\n"
-      "// Operators: oid name kind+merges+hashes left right result commutator negator function restriction join.\n"
-      "// Casts: oid source target function context method.",
-      [("operatorRows", packed(rows(OPERATORS_QUERY))), ("castRows", packed(rows(CASTS_QUERY)))],
-      owner="PostgresFacts", folder="Analyzer/Facts")
+write("Operators", "Those over types of ours.\n// oid name kind+merges+hashes left right result commutator negator function restriction join",
+      [("operatorRows", packed(rows(OPERATORS_QUERY)))])
+write("Casts", "Those between types of ours.\n// oid source target function context method",
+      [("castRows", packed(rows(CASTS_QUERY)))], owner="PostgresFacts", folder="Analyzer/Facts")
+write("Signatures", "Of functions and operators: a name, then for each overload\n"
+      "// result:arguments[:column=type,…[:defaults:names]]; * ends the arguments of a variadic one.",
+      [("signatureRows", packed(rows(SIGNATURES_QUERY), width=150))], owner="PostgresFacts", folder="Analyzer/Facts")
 write("Indexing", "B-tree and hash.\n// Classes: oid method name family type isDefault keyType. Families: oid method name.\n"
       "// Ranges: type subtype multirange collation class canonical difference.",
       [("classRows", packed(rows(CLASSES_QUERY))), ("familyRows", packed(rows(FAMILIES_QUERY))), ("rangeRows", rows(RANGES_QUERY))])

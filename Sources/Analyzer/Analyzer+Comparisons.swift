@@ -29,13 +29,11 @@ extension Analyzer {
         return nil
     }
 
-    private static let comparisons: Set<String> = ["=", "<>", "<", "<=", ">", ">="]
-
     private func compared(_ place: Int, _ name: String, _ constant: Constant, isLeft: Bool, _ position: Int) throws(LeibrixError) -> ComparedValue? {
         let column = table.columns[place]
-        guard Self.comparisons.contains(name), column.userType == nil, let own = column.comparedType else { return nil }
+        guard QueryAnalyzer.comparisons.contains(name), column.userType == nil, let own = column.comparedType else { return nil }
         let (left, right) = isLeft ? (own, constant.type) : (constant.type, own)
-        switch OperatorRules.resolve(name, left, right) {
+        switch TypeRules().operation(name, [left, right]) {
         case .several: return nil
         case .none:
             throw located(
@@ -46,7 +44,7 @@ extension Analyzer {
             if constant.value.isNull { return .nothing }
             guard constant.type == PostgresOID.unknown else { return equal(constant.value, column.type) }
             // The text has the type that the operator wants beside the column.
-            guard case .string(let text) = constant.value, (isLeft ? found.right : found.left) == own else { return nil }
+            guard case .string(let text) = constant.value, found.actual.arguments[isLeft ? 1 : 0] == own else { return nil }
             do throws(LeibrixError) {
                 guard let value = try reader.read(text, column.type) else { return nil }
                 return equal(value, column.type)

@@ -17,12 +17,13 @@ package struct WrittenUpdate: Sendable {
 }
 
 extension Analyzer {
-    package func update(_ update: UpdateSyntax) throws(LeibrixError) -> WrittenUpdate? {
+    package func update(_ update: ChangeSyntax) throws(LeibrixError) -> WrittenUpdate? {
+        guard let action = update.plainAction else { return nil }
         var assignments: [(place: Int, value: WrittenValue)] = []
         var isKnown = true
         // What is wrong is said whether or not the rest is known.
-        let key = try key(update.condition, update.relation, update.returning)
-        for target in update.assignments {
+        let key = try key(action.condition, update.relation, update.returning)
+        for target in action.targets {
             guard let place = table.position(ofColumn: target.name), !assignments.contains(where: { $0.place == place }), table.columns[place].identity?.kind != .always
             else { return nil }
             let isDefault = if case .defaultValue = target.value.kind { true } else { false }
@@ -36,8 +37,8 @@ extension Analyzer {
         return WrittenUpdate(key: key, assignments: assignments.sorted { $0.place < $1.place })
     }
 
-    package func delete(_ delete: DeleteSyntax) throws(LeibrixError) -> WrittenKey? {
-        let key = try key(delete.condition, delete.relation, delete.returning)
+    package func delete(_ delete: ChangeSyntax) throws(LeibrixError) -> WrittenKey? {
+        let key = try key(delete.plainAction?.condition, delete.relation, delete.returning)
         return catalog.foreignKeys(referencing: table.id).isEmpty ? key : nil
     }
 

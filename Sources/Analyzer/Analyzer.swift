@@ -37,9 +37,11 @@ package struct Analyzer: Sendable {
         reader = ConstantReader(zone: zone)
     }
 
-    package func insert(_ insert: InsertSyntax) throws(LeibrixError) -> WrittenRows? {
-        guard let places = places(insert), let returned = returned(insert.returning, insert.relation) else { return nil }
-        let isDefaultAsked = insert.rows.contains { row in row.contains { if case .defaultValue = $0.kind { true } else { false } } }
+    package func insert(_ insert: ChangeSyntax) throws(LeibrixError) -> WrittenRows? {
+        guard let action = insert.plainAction, let given = action.source?.plainRows, let places = places(action.targets, given),
+            let returned = returned(insert.returning, insert.relation)
+        else { return nil }
+        let isDefaultAsked = given.contains { row in row.contains { if case .defaultValue = $0.kind { true } else { false } } }
         var pattern: [WrittenValue] = []
         pattern.reserveCapacity(table.columns.count)
         for (place, column) in table.columns.enumerated() {
@@ -49,8 +51,8 @@ package struct Analyzer: Sendable {
             pattern.append(value)
         }
         var rows: [[WrittenValue]] = []
-        rows.reserveCapacity(insert.rows.count)
-        for row in insert.rows {
+        rows.reserveCapacity(given.count)
+        for row in given {
             // Too few and too many values the general way words.
             guard row.count == places.count else { return nil }
             var values = pattern
@@ -69,7 +71,7 @@ package struct Analyzer: Sendable {
         var returned: [(label: String, place: Int)] = []
         for target in targets {
             switch target.value.kind {
-            case .star(let names) where names.isEmpty || names == [relation.reference]: returned += table.columns.enumerated().map { ($1.name, $0) }
+            case .star(let names, _) where names.isEmpty || names == [relation.reference]: returned += table.columns.enumerated().map { ($1.name, $0) }
             case .column(let names):
                 guard let place = place(names, relation) else { return nil }
                 returned.append((target.name.isEmpty ? table.columns[place].name : target.name, place))
@@ -79,14 +81,14 @@ package struct Analyzer: Sendable {
         return returned
     }
 
-    private func places(_ insert: InsertSyntax) -> [Int]? {
-        guard !insert.columns.isEmpty else {
+    private func places(_ columns: [TargetSyntax], _ rows: [[ExpressionSyntax]]) -> [Int]? {
+        guard !columns.isEmpty else {
             // Fewer values than columns: the rest has its defaults.
-            guard let count = insert.rows.first?.count, count <= table.columns.count else { return nil }
+            guard let count = rows.first?.count, count <= table.columns.count else { return nil }
             return Array(0..<count)
         }
         var places: [Int] = []
-        for column in insert.columns {
+        for column in columns {
             guard let place = table.position(ofColumn: column.name), !places.contains(place) else { return nil }
             places.append(place)
         }
@@ -115,7 +117,7 @@ package struct Analyzer: Sendable {
     func defaultValue(_ column: TableColumn) throws(LeibrixError) -> WrittenValue? {
         if let identity = column.identity { return .next(of: identity.sequence) }
         guard let sql = column.defaultSQL else { return .value(.null) }
-        guard case .insert(let insert)? = StatementSyntax("INSERT INTO t VALUES (\(sql)\n)"), let row = insert.rows.first, insert.rows.count == 1, row.count == 1
+        guard case .query(let query)? = StatementSyntax("VALUES (\(sql)\n)"), let row = query.plainRows?.first, query.plainRows?.count == 1, row.count == 1
         else { return nil }
         if let sequence = sequence(row[0]) { return .next(of: sequence) }
         // A default that does not fit its column is an error of the rows that get it.
@@ -124,7 +126,7 @@ package struct Analyzer: Sendable {
 
     /// nextval('name'), as serial's default is written.
     private func sequence(_ expression: ExpressionSyntax) -> TableID? {
-        guard case .call(["nextval"], let arguments) = expression.kind, arguments.count == 1 else { return nil }
+        guard case .call(["nextval"], let arguments, nil) = expression.kind, arguments.count == 1 else { return nil }
         var argument = arguments[0]
         if case .cast(let inner, _) = argument.kind { argument = inner }
         guard case .string(let text) = argument.kind, !text.contains("\"") else { return nil }
@@ -149,7 +151,7 @@ extension ExpressionSyntax {
     /// Whether it is the transaction's beginning, as a timestamp with time zone.
     fileprivate var isNow: Bool {
         switch kind {
-        case .session(.currentTimestamp), .call(["now"], _), .call(["transaction_timestamp"], _): true
+        case .session(.currentTimestamp), .call(["now"], _, nil), .call(["transaction_timestamp"], _, nil): true
         default: false
         }
     }

@@ -31,7 +31,7 @@ MemoryContext pg_query_enter_memory_context(void);
 void pg_query_exit_memory_context(MemoryContext context);
 
 // Deeper expressions are `other`: nobody's stack is at stake.
-enum { DEPTH_MAX = 200 };
+enum { DEPTH_MAX = 120 };
 
 typedef struct {
     lbx_node *nodes;
@@ -39,202 +39,204 @@ typedef struct {
     int depth;
 } Writer;
 
-static size_t add(Writer *out, lbx_node_kind kind, int position) {
-    if (out->count == out->room) {
-        size_t room = out->room ? out->room * 2 : 64;
+static void write(Writer *out, const void *node);
+
+// A node whose children follow until `end`.
+static size_t begin(Writer *out, lbx_node node) {
+	if (out->count == out->room) {
+		size_t room = out->room ? out->room * 2 : 64;
         lbx_node *grown = realloc(out->nodes, room * sizeof(lbx_node));
         if (!grown) abort();
         out->nodes = grown;
         out->room = room;
-    }
-    out->nodes[out->count] = (lbx_node){.kind = kind, .position = position};
-    return out->count++;
+	}
+	node.length = node.text ? (uint32_t)strlen(node.text) : 0;
+	out->nodes[out->count] = node;
+	return out->count++;
 }
 
-static size_t add_text(Writer *out, lbx_node_kind kind, int position, const char *text) {
-    size_t at = add(out, kind, position);
-    out->nodes[at].text = text;
-    out->nodes[at].length = text ? (uint32_t)strlen(text) : 0;
-    return at;
+static void end(Writer *out, size_t at) {
+	out->nodes[at].end = (uint32_t)out->count;
 }
 
-static void write(Writer *out, const void *node);
+static void write_node(Writer *out, lbx_node node, const void *const *children, size_t count) {
+	size_t at = begin(out, node);
+	for (size_t child = 0; child < count; child++)
+		write(out, children[child]);
+	end(out, at);
+}
 
-static void write_name(Writer *out, const char *name) { add_text(out, name ? LBX_NODE_NAME : LBX_NODE_NONE, -1, name); }
+#define HEAD(name, ...) ((lbx_node){.kind = LBX_NODE_##name, .position = -1, __VA_ARGS__})
+#define LEAF(head) write_node(out, head, NULL, 0)
+#define NODE(head, ...) write_node(out, head, (const void *[]){__VA_ARGS__}, sizeof((const void *[]){__VA_ARGS__}) / sizeof(void *))
+// One case of a switch over `node`, which is `n` in it.
+#define WHEN(Type, statement)                                                                                                                                            \
+	case T_##Type: {                                                                                                                                                     \
+		const Type *n = (const Type *)node;                                                                                                                              \
+		statement;                                                                                                                                                       \
+		return true;                                                                                                                                                     \
+	}
 
 static void write_list(Writer *out, const List *list) {
-    size_t at = add(out, LBX_NODE_LIST, -1);
-    out->nodes[at].children = (uint32_t)list_length(list);
-    ListCell *cell;
-    foreach (cell, list) write(out, lfirst(cell));
+	size_t at = begin(out, HEAD(LIST));
+	ListCell *cell;
+	foreach (cell, list) write(out, lfirst(cell));
+	end(out, at);
 }
 
-static void write_constant(Writer *out, const A_Const *constant) {
-    if (constant->isnull) {
-        add(out, LBX_NODE_NULL, constant->location);
-        return;
-    }
-    size_t at;
-    switch (nodeTag(&constant->val.node)) {
-    case T_Integer:
-        at = add(out, LBX_NODE_INTEGER, constant->location);
-        out->nodes[at].number = constant->val.ival.ival;
-        break;
-    case T_Boolean:
-        at = add(out, LBX_NODE_BOOLEAN, constant->location);
-        out->nodes[at].number = constant->val.boolval.boolval;
-        break;
-    case T_Float: add_text(out, LBX_NODE_DECIMAL, constant->location, constant->val.fval.fval); break;
-    case T_String: add_text(out, LBX_NODE_STRING, constant->location, constant->val.sval.sval); break;
-    default: add_text(out, LBX_NODE_BITS, constant->location, constant->val.bsval.bsval); break;
-    }
+// Expressions
+
+static void write_constant(Writer *out, const A_Const *n) {
+	if (n->isnull)
+		return LEAF(HEAD(NULL, .position = n->location));
+	switch (nodeTag(&n->val.node)) {
+	case T_Integer:
+		return LEAF(HEAD(INTEGER, .position = n->location, .number = n->val.ival.ival));
+	case T_Boolean:
+		return LEAF(HEAD(BOOLEAN, .position = n->location, .number = n->val.boolval.boolval));
+	case T_Float:
+		return LEAF(HEAD(DECIMAL, .position = n->location, .text = n->val.fval.fval));
+	case T_String:
+		return LEAF(HEAD(STRING, .position = n->location, .text = n->val.sval.sval));
+	default:
+		return LEAF(HEAD(BITS, .position = n->location));
+	}
 }
 
-static void write_relation(Writer *out, const RangeVar *relation) {
-    size_t at = add_text(out, LBX_NODE_RELATION, relation->location, relation->relname);
-    // A name with its database, and ONLY: not here.
-    if (relation->catalogname || !relation->inh) out->nodes[at].kind = LBX_NODE_OTHER;
-    out->nodes[at].children = 2;
-    write_name(out, relation->schemaname);
-    write_name(out, relation->alias && !relation->alias->colnames ? relation->alias->aliasname : NULL);
+static lbx_node_kind kind_of_operation(A_Expr_Kind kind) {
+	switch (kind) {
+	case AEXPR_OP:
+	case AEXPR_LIKE:
+	case AEXPR_ILIKE:
+	case AEXPR_SIMILAR:
+		return LBX_NODE_OPERATION;
+	case AEXPR_OP_ANY:
+	case AEXPR_OP_ALL:
+		return LBX_NODE_QUANTIFIED;
+	case AEXPR_DISTINCT:
+	case AEXPR_NOT_DISTINCT:
+	case AEXPR_IN:
+		return LBX_NODE_AMONG;
+	case AEXPR_NULLIF:
+		return LBX_NODE_NULLIF;
+	default:
+		return LBX_NODE_BETWEEN;
+	}
 }
 
-static void write_type(Writer *out, const TypeName *type) {
-    size_t at = add(out, type->setof || type->pct_type ? LBX_NODE_OTHER : LBX_NODE_TYPE, type->location);
-    out->nodes[at].number = list_length(type->arrayBounds);
-    out->nodes[at].children = 2;
-    write_list(out, type->names);
-    write_list(out, type->typmods);
+static bool write_expression(Writer *out, const void *node) {
+	switch (nodeTag(node)) {
+		WHEN(A_Const, write_constant(out, n))
+		WHEN(SetToDefault, LEAF(HEAD(DEFAULT, .position = n->location)))
+		WHEN(ParamRef, LEAF(HEAD(PARAMETER, .position = n->location, .number = n->number)))
+		WHEN(ColumnRef, NODE(HEAD(COLUMN, .position = n->location), n->fields))
+		WHEN(A_Star, LEAF(HEAD(STAR)))
+		WHEN(TypeCast, NODE(HEAD(CAST, .position = n->location), n->arg, n->typeName))
+		WHEN(TypeName, NODE(HEAD(TYPE, .position = n->location, .number = list_length(n->arrayBounds)), n->names, n->typmods))
+		WHEN(A_Expr, NODE(HEAD(OPERATION, .kind = kind_of_operation(n->kind), .position = n->location, .text = strVal(llast(n->name))), n->lexpr, n->rexpr))
+		WHEN(BoolExpr, NODE(HEAD(LOGIC, .position = n->location, .number = n->boolop), n->args))
+		WHEN(BooleanTest, NODE(HEAD(LOGIC, .position = n->location, .number = NOT_EXPR), n->arg))
+		WHEN(NullTest, NODE(HEAD(NULL_TEST, .position = n->location), n->arg))
+		WHEN(FuncCall,
+		     NODE(HEAD(CALL, .position = n->location, .number = n->agg_within_group | n->func_variadic << 1), n->funcname, n->args, n->agg_order, n->agg_filter, n->over))
+		WHEN(NamedArgExpr, NODE(HEAD(NAMED, .text = n->name), n->arg))
+		WHEN(WindowDef, NODE(HEAD(WINDOW, .number = n->frameOptions & FRAMEOPTION_RANGE), n->partitionClause, n->orderClause, n->startOffset, n->endOffset))
+		WHEN(CoalesceExpr, NODE(HEAD(CHOICE, .text = "coalesce"), n->args))
+		WHEN(MinMaxExpr, NODE(HEAD(CHOICE, .text = n->op == IS_GREATEST ? "greatest" : "least"), n->args))
+		WHEN(GroupingFunc, NODE(HEAD(GROUPING), n->args))
+		WHEN(CaseExpr, NODE(HEAD(CASE), n->arg, n->args, n->defresult))
+		WHEN(CaseWhen, NODE(HEAD(LIST), n->expr, n->result))
+		WHEN(A_ArrayExpr, NODE(HEAD(ARRAY), n->elements))
+		WHEN(RowExpr, NODE(HEAD(ROW), n->args))
+		WHEN(GroupingSet, NODE(HEAD(ROW), n->content))
+		WHEN(SubLink, NODE(HEAD(SUBLINK, .number = n->subLinkType), n->testexpr, n->subselect))
+		WHEN(A_Indirection, NODE(HEAD(INDIRECTION), n->arg, n->indirection))
+		WHEN(A_Indices, NODE(HEAD(SUBSCRIPT, .number = n->is_slice), n->lidx, n->uidx))
+		WHEN(SQLValueFunction, LEAF(HEAD(SESSION_VALUE, .position = n->location, .number = n->op)))
+		// These change neither name nor type of what they hold.
+		WHEN(CollateClause, write(out, n->arg))
+		WHEN(SortBy, write(out, n->node))
+	default:
+		return false;
+	}
 }
 
-static void write_operation(Writer *out, const A_Expr *operation) {
-    size_t at = add_text(out, LBX_NODE_OPERATION, operation->location, strVal(llast(operation->name)));
-    if (list_length(operation->name) > 1) out->nodes[at].kind = LBX_NODE_OTHER;
-    out->nodes[at].number = operation->kind;
-    out->nodes[at].children = 2;
-    write(out, operation->lexpr);
-    write(out, operation->rexpr);
+// Queries and changes
+
+static bool has_clauses(const SelectStmt *n) {
+	return n->withClause || n->sortClause || n->limitOffset || n->limitCount;
 }
 
-static void write_call(Writer *out, const FuncCall *call) {
-    int is_plain = !call->agg_order && !call->agg_filter && !call->over && !call->agg_within_group && !call->agg_star && !call->agg_distinct && !call->func_variadic;
-    size_t at = add(out, is_plain ? LBX_NODE_CALL : LBX_NODE_OTHER, call->location);
-    out->nodes[at].children = 2;
-    write_list(out, call->funcname);
-    write_list(out, call->args);
+// A chain of thousands of UNIONs is one list, and not as many levels.
+static void write_branches(Writer *out, const SelectStmt *n) {
+	size_t count = 1;
+	for (const SelectStmt *left = n->larg; left->op != SETOP_NONE && !has_clauses(left); left = left->larg)
+		count++;
+	const void **branches = malloc((count + 1) * sizeof(void *));
+	if (!branches)
+		abort();
+	for (size_t place = count; place > 0; place--, n = n->larg)
+		branches[place] = n->rarg;
+	branches[0] = n;
+	write_node(out, HEAD(LIST), branches, count + 1);
+	free(branches);
 }
 
-static int is_plain_values(const SelectStmt *select) {
-    return select->valuesLists && !select->sortClause && !select->limitOffset && !select->limitCount && !select->lockingClause && !select->withClause;
+static void write_query(Writer *out, const SelectStmt *n) {
+	if (n->valuesLists)
+		return NODE(HEAD(VALUES), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->valuesLists);
+	if (n->op == SETOP_NONE) {
+		return NODE(HEAD(SELECT), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->targetList, n->fromClause, n->whereClause, n->groupClause,
+		            n->havingClause, n->windowClause, n->distinctClause);
+	}
+	size_t at = begin(out, HEAD(COMBINATION));
+	write(out, n->withClause);
+	write(out, n->sortClause);
+	write(out, n->limitOffset);
+	write(out, n->limitCount);
+	write_branches(out, n);
+	end(out, at);
 }
 
-static void write_insert(Writer *out, const InsertStmt *insert) {
-    size_t at = add(out, LBX_NODE_INSERT, -1);
-    out->nodes[at].number = insert->override;
-    out->nodes[at].children = 6;
-    write(out, insert->relation);
-    write_list(out, insert->cols);
-    write(out, insert->selectStmt);
-    write(out, insert->onConflictClause);
-    write_list(out, insert->returningList);
-    write(out, insert->withClause);
+static void write_relation(Writer *out, const RangeVar *n) {
+	String schema = {T_String, n->schemaname};
+	NODE(HEAD(RELATION, .position = n->location, .text = n->relname, .number = n->catalogname || !n->inh), n->alias, n->schemaname ? &schema : NULL);
 }
 
-static void write_update(Writer *out, const UpdateStmt *update) {
-    size_t at = add(out, LBX_NODE_UPDATE, -1);
-    out->nodes[at].children = 6;
-    write(out, update->relation);
-    write_list(out, update->targetList);
-    write(out, update->whereClause);
-    write_list(out, update->fromClause);
-    write_list(out, update->returningList);
-    write(out, update->withClause);
-}
-
-static void write_delete(Writer *out, const DeleteStmt *delete) {
-    size_t at = add(out, LBX_NODE_DELETE, -1);
-    out->nodes[at].children = 5;
-    write(out, delete->relation);
-    write(out, delete->whereClause);
-    write_list(out, delete->usingClause);
-    write_list(out, delete->returningList);
-    write(out, delete->withClause);
-}
-
-static void write_expression(Writer *out, const Node *node) {
-    size_t at;
-    switch (nodeTag(node)) {
-    case T_SetToDefault: add(out, LBX_NODE_DEFAULT, ((const SetToDefault *)node)->location); break;
-    case T_ParamRef:
-        at = add(out, LBX_NODE_PARAMETER, ((const ParamRef *)node)->location);
-        out->nodes[at].number = ((const ParamRef *)node)->number;
-        break;
-    case T_ColumnRef:
-        at = add(out, LBX_NODE_COLUMN, ((const ColumnRef *)node)->location);
-        out->nodes[at].children = 1;
-        write_list(out, ((const ColumnRef *)node)->fields);
-        break;
-    case T_A_Star: add(out, LBX_NODE_STAR, -1); break;
-    case T_TypeCast:
-        at = add(out, LBX_NODE_CAST, ((const TypeCast *)node)->location);
-        out->nodes[at].children = 2;
-        write(out, ((const TypeCast *)node)->arg);
-        write_type(out, ((const TypeCast *)node)->typeName);
-        break;
-    case T_A_Expr: write_operation(out, (const A_Expr *)node); break;
-    case T_BoolExpr:
-        at = add(out, LBX_NODE_LOGIC, ((const BoolExpr *)node)->location);
-        out->nodes[at].number = ((const BoolExpr *)node)->boolop;
-        out->nodes[at].children = 1;
-        write_list(out, ((const BoolExpr *)node)->args);
-        break;
-    case T_FuncCall: write_call(out, (const FuncCall *)node); break;
-    case T_SQLValueFunction:
-        at = add(out, LBX_NODE_SESSION_VALUE, ((const SQLValueFunction *)node)->location);
-        out->nodes[at].number = ((const SQLValueFunction *)node)->op;
-        break;
-    default: add(out, LBX_NODE_OTHER, -1);
-    }
+static bool write_clause(Writer *out, const void *node) {
+	switch (nodeTag(node)) {
+		WHEN(RawStmt, write(out, n->stmt))
+		WHEN(List, write_list(out, n))
+		WHEN(String, LEAF(HEAD(NAME, .text = n->sval)))
+		WHEN(InsertStmt, NODE(HEAD(INSERT, .number = n->override), n->relation, n->cols, n->selectStmt, n->onConflictClause, n->returningList, n->withClause))
+		WHEN(UpdateStmt, NODE(HEAD(UPDATE), n->relation, n->targetList, n->whereClause, n->fromClause, n->returningList, n->withClause))
+		WHEN(DeleteStmt, NODE(HEAD(DELETE), n->relation, NULL, n->whereClause, n->usingClause, n->returningList, n->withClause))
+		WHEN(MergeStmt, NODE(HEAD(MERGE), n->relation, n->mergeWhenClauses, n->joinCondition, n->sourceRelation, NULL, n->withClause))
+		WHEN(OnConflictClause, NODE(HEAD(ACTION), n->targetList, n->whereClause, NULL))
+		WHEN(MergeWhenClause, NODE(HEAD(ACTION, .number = !n->matched), n->targetList, n->condition, n->values))
+		WHEN(SelectStmt, write_query(out, n))
+		WHEN(WithClause, NODE(HEAD(WITH, .number = n->recursive), n->ctes))
+		WHEN(CommonTableExpr, NODE(HEAD(COMMON, .text = n->ctename), n->aliascolnames, n->ctequery))
+		WHEN(ResTarget, NODE(HEAD(TARGET, .position = n->location, .text = n->name, .number = n->indirection != NIL), n->val))
+		WHEN(RangeVar, write_relation(out, n))
+		WHEN(RangeTableSample, write(out, n->relation))
+		WHEN(RangeSubselect, NODE(HEAD(SUBQUERY, .number = n->lateral), n->alias, n->subquery))
+		WHEN(RangeFunction, NODE(HEAD(FUNCTIONS, .number = n->ordinality), n->alias, n->functions, n->coldeflist))
+		WHEN(JoinExpr, NODE(HEAD(JOIN, .number = n->jointype * 2 + n->isNatural), n->alias, n->larg, n->rarg, n->usingClause, n->quals))
+		WHEN(Alias, NODE(HEAD(ALIAS, .text = n->aliasname), n->colnames))
+		WHEN(ColumnDef, NODE(HEAD(DEFINITION, .text = n->colname), n->typeName))
+	default:
+		return false;
+	}
 }
 
 static void write(Writer *out, const void *node) {
-    if (!node) {
-        add(out, LBX_NODE_NONE, -1);
-        return;
-    }
-    if (++out->depth > DEPTH_MAX) {
-        add(out, LBX_NODE_OTHER, -1);
-        out->depth--;
-        return;
-    }
-    switch (nodeTag(node)) {
-    case T_RawStmt: write(out, ((const RawStmt *)node)->stmt); break;
-    case T_InsertStmt: write_insert(out, node); break;
-    case T_UpdateStmt: write_update(out, node); break;
-    case T_DeleteStmt: write_delete(out, node); break;
-    case T_SelectStmt:
-        if (is_plain_values(node)) {
-            size_t at = add(out, LBX_NODE_VALUES, -1);
-            out->nodes[at].children = 1;
-            write_list(out, ((const SelectStmt *)node)->valuesLists);
-        } else {
-            add(out, LBX_NODE_OTHER, -1);
-        }
-        break;
-    case T_List: write_list(out, node); break;
-    case T_RangeVar: write_relation(out, node); break;
-    case T_ResTarget: {
-        const ResTarget *target = node;
-        size_t at = add_text(out, target->indirection ? LBX_NODE_OTHER : LBX_NODE_TARGET, target->location, target->name);
-        out->nodes[at].children = 1;
-        write(out, target->val);
-        break;
-    }
-    case T_String: write_name(out, strVal(node)); break;
-    case T_A_Const: write_constant(out, node); break;
-    default: write_expression(out, node);
-    }
-    out->depth--;
+	if (!node)
+		return LEAF(HEAD(NONE));
+	out->depth++;
+	if (out->depth > DEPTH_MAX || !(write_expression(out, node) || write_clause(out, node)))
+		LEAF(HEAD(OTHER));
+	out->depth--;
 }
 
 lbx_tree lbx_grammar_parse(const char *sql) {

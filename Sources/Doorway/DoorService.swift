@@ -209,6 +209,8 @@ public final class PreparedStatement: Sendable {
 
     public let text: StatementText
     public let parameterTypes: [DataType]
+    /// pg_type's numbers by the n of $n, where they say more than the types: varchar for a text.
+    package let declaredParameters: [Int: UInt32]
     public let outcome: Outcome
     /// The session's own plan; opaque to doors.
     package let plan: any Sendable
@@ -221,9 +223,11 @@ public final class PreparedStatement: Sendable {
         self.outcome = outcome
         self.plan = plan
         object = nil
+        declaredParameters = [:]
     }
 
-    package init(text: StatementText, parameterTypes: [DataType], outcome: Outcome, object: any AnyObject & Sendable) {
+    package init(text: StatementText, parameterTypes: [DataType], outcome: Outcome, object: any AnyObject & Sendable, declaredParameters: [Int: UInt32]) {
+        self.declaredParameters = declaredParameters
         self.text = text
         self.parameterTypes = parameterTypes
         self.outcome = outcome

@@ -47,7 +47,6 @@ internal import Testing
         #expect(told == wanted)
     }
 
-    /// The shape of a statement is asked once: constants change neither names nor origins.
     @Test func constantsDoNotMatter() async throws {
         for number in 1...3 {
             #expect(try await columns("SELECT n, n + \(number) FROM numbers WHERE n < \(number * 2)").map(\.name) == ["n", "?column?"])

@@ -1,4 +1,4 @@
-// An expression as PostgreSQL's grammar reads it: no name is looked up yet and nothing has a type.
+// An expression as a grammar reads it: no name is looked up yet and nothing has a type.
 
 struct ExpressionSyntax: Sendable {
     indirect enum Kind: Sendable {
@@ -9,35 +9,105 @@ struct ExpressionSyntax: Sendable {
         case decimal(String)
         case string(String)
         case defaultValue
+        case parameter(Int)
         case column([String])
         /// `*`, or that of one relation.
-        case star([String])
+        case star([String], StarChanges = StarChanges())
         case cast(ExpressionSyntax, TypeSyntax)
-        /// A binary operator of one plain name.
         case operation(String, ExpressionSyntax, ExpressionSyntax)
+        case prefix(String, ExpressionSyntax)
+        /// `x = ANY (array)`
+        case quantified(String, ExpressionSyntax, ExpressionSyntax)
+        /// IN and IS DISTINCT FROM.
+        case among(ExpressionSyntax, [ExpressionSyntax])
+        case between(ExpressionSyntax, [ExpressionSyntax])
+        case nullIf(ExpressionSyntax, ExpressionSyntax)
         case and([ExpressionSyntax])
-        /// OR and NOT.
+        /// OR, NOT and IS TRUE.
         case logic([ExpressionSyntax])
-        /// A function by its names, called with nothing but arguments.
-        case call([String], [ExpressionSyntax])
+        case nullTest(ExpressionSyntax)
+        case call([String], [ExpressionSyntax], CallClauses? = nil)
+        /// coalesce, greatest and least.
+        case choice(String, [ExpressionSyntax])
+        case grouping([ExpressionSyntax])
+        case cases(subject: ExpressionSyntax?, [(condition: ExpressionSyntax, value: ExpressionSyntax)], otherwise: ExpressionSyntax?)
+        case array([ExpressionSyntax])
+        case row([ExpressionSyntax])
+        case subquery(SubqueryUse, QuerySyntax)
+        case element(of: ExpressionSyntax, at: [ExpressionSyntax], isSlice: Bool)
+        case field(of: ExpressionSyntax, String)
+        /// `(x).*`
+        case fields(of: ExpressionSyntax)
         case session(SessionValue)
-        /// What the analyzer has no rules for yet.
+        /// What the analyzer has no rules for.
         case other
     }
 
     var kind: Kind
     /// A byte of the text; -1 where the grammar notes none.
-    var position: Int
+    var position = -1
+}
+
+/// EXCLUDE, REPLACE and RENAME behind a star, which only DuckDB's grammar has. Names are in lower case.
+struct StarChanges: Sendable {
+    var excluded: Set<String> = []
+    var replaced: Set<String> = []
+    var renamed: [String: String] = [:]
+}
+
+/// What a call has besides plain arguments.
+struct CallClauses: Sendable {
+    var order: [ExpressionSyntax]
+    var filter: ExpressionSyntax?
+    var window: WindowSyntax?
+    /// WITHIN GROUP: what is ordered counts among the arguments.
+    var isWithinGroup: Bool
+    /// VARIADIC: the last argument is an array of several.
+    var isVariadic: Bool
+    /// Those of the last arguments, where they are given by name.
+    var names: [String]
+}
+
+struct WindowSyntax: Sendable {
+    var partition: [ExpressionSyntax]
+    var order: [ExpressionSyntax]
+    /// `n PRECEDING` and `n FOLLOWING`.
+    var offsets: [ExpressionSyntax]
+    var isRange: Bool
+}
+
+enum SubqueryUse: Sendable {
+    case exists, value, array
+    /// IN, ANY and ALL, with what stands on the left.
+    case compared(ExpressionSyntax)
 }
 
 /// What the standard writes without parentheses; the numbers are the grammar's.
 enum SessionValue: Int64, Sendable {
-    case currentTimestamp = 3
+    case currentDate, currentTime, currentTimeRounded, currentTimestamp, currentTimestampRounded, localTime, localTimeRounded, localTimestamp
+    case localTimestampRounded, currentRole, currentUser, user, sessionUser, currentCatalog, currentSchema
+
+    /// The name of its column, and that of its type.
+    var names: (column: String, type: String) {
+        switch self {
+        case .currentDate: ("current_date", "date")
+        case .currentTime, .currentTimeRounded: ("current_time", "timetz")
+        case .currentTimestamp, .currentTimestampRounded: ("current_timestamp", "timestamptz")
+        case .localTime, .localTimeRounded: ("localtime", "time")
+        case .localTimestamp, .localTimestampRounded: ("localtimestamp", "timestamp")
+        case .currentRole: ("current_role", "name")
+        case .currentUser: ("current_user", "name")
+        case .user: ("user", "name")
+        case .sessionUser: ("session_user", "name")
+        case .currentCatalog: ("current_catalog", "name")
+        case .currentSchema: ("current_schema", "name")
+        }
+    }
 }
 
 struct TypeSyntax: Sendable {
     /// As the grammar names it, with `pg_catalog` before the standard's own names.
     var names: [String]
-    var modifiers: [ExpressionSyntax]
-    var dimensions: Int
+    var modifiers: [ExpressionSyntax] = []
+    var dimensions = 0
 }

@@ -1,10 +1,10 @@
-// Changes as PostgreSQL's grammar reads them. What has a part that is not here has no `StatementSyntax`.
+// Queries and changes as a grammar reads them. Other statements have no `StatementSyntax`.
 
 package struct RelationSyntax: Sendable {
     package var schema: String?
     package var name: String
     package var alias: String?
-    package var position: Int
+    package var position = -1
 
     /// What expressions call it.
     var reference: String { alias ?? name }
@@ -15,32 +15,49 @@ struct TargetSyntax: Sendable {
     /// The column's name, or the label; empty for none.
     var name: String
     var value: ExpressionSyntax
-    var position: Int
+    /// An element or a field of the column is written.
+    var isPart = false
 }
 
-package struct InsertSyntax: Sendable {
-    package var relation: RelationSyntax
-    /// Empty for all.
-    var columns: [TargetSyntax]
-    var rows: [[ExpressionSyntax]]
-    var returning: [TargetSyntax]
-}
-
-package struct UpdateSyntax: Sendable {
-    package var relation: RelationSyntax
-    var assignments: [TargetSyntax]
+/// What is written to a table's columns: by INSERT, by UPDATE, by DO UPDATE or by a WHEN of MERGE.
+struct ActionSyntax: Sendable {
+    /// The columns of an INSERT, none for all; the assignments of others.
+    var targets: [TargetSyntax]
+    /// What is inserted.
+    var source: QuerySyntax?
     var condition: ExpressionSyntax?
-    var returning: [TargetSyntax]
 }
 
-package struct DeleteSyntax: Sendable {
+package struct ChangeSyntax: Sendable {
     package var relation: RelationSyntax
-    var condition: ExpressionSyntax?
+    var with: WithSyntax
+    /// FROM and USING.
+    var others: [SourceSyntax] = []
+    /// The statement's own, then that of ON CONFLICT or those of MERGE.
+    var actions: [ActionSyntax]
     var returning: [TargetSyntax]
+    /// Whether it has ONLY, OVERRIDING or the name of a database.
+    var hasOptions: Bool
+
+    /// The one action of a change that concerns whole columns of one table and nothing else.
+    var plainAction: ActionSyntax? {
+        guard !hasOptions, with.items.isEmpty, others.isEmpty, actions.count == 1, !actions[0].targets.contains(where: \.isPart) else { return nil }
+        return actions[0]
+    }
 }
 
 package enum StatementSyntax: Sendable {
-    case insert(InsertSyntax)
-    case update(UpdateSyntax)
-    case delete(DeleteSyntax)
+    case query(QuerySyntax)
+    case insert(ChangeSyntax)
+    case update(ChangeSyntax)
+    case delete(ChangeSyntax)
+    case merge(ChangeSyntax)
+}
+
+extension QuerySyntax {
+    /// The rows of a VALUES that is nothing else.
+    var plainRows: [[ExpressionSyntax]]? {
+        guard case .values(let rows) = body, with.items.isEmpty, order.isEmpty, counts.isEmpty else { return nil }
+        return rows
+    }
 }

@@ -30,12 +30,3 @@ enum CoercionRules {
 
     static func isPreferred(_ type: UInt32) -> Bool { PostgresType[type]?.isPreferred ?? false }
 }
-
-/// Numbers of pg_type that the analyzer names.
-enum PostgresOID {
-    static let bool: UInt32 = 16
-    static let int8: UInt32 = 20
-    static let int4: UInt32 = 23
-    static let unknown: UInt32 = 705
-    static let numeric: UInt32 = 1700
-}

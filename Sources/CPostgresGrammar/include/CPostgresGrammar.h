@@ -1,62 +1,115 @@
 // PostgreSQL 15's own grammar (libpg_query), its raw tree laid out as an array: each node is followed by its children, in a fixed order a
-// kind. What is no part of a change by constants and columns is one node of the kind `other`.
+// kind. An empty list is `none`. What is no part of a query or a change is one node of the kind `other`.
 #pragma once
 #include <stddef.h>
 #include <stdint.h>
 
 typedef enum {
-    // A pointer that is null, and lists, whose children are their items.
-    LBX_NODE_NONE,
-    LBX_NODE_LIST,
-    LBX_NODE_OTHER,
-    // Statements. INSERT: relation, columns, source, conflict, returning, with; number: OVERRIDING.
-    LBX_NODE_INSERT,
-    // relation, assignments, condition, from, returning, with
-    LBX_NODE_UPDATE,
-    // relation, condition, using, returning, with
-    LBX_NODE_DELETE,
-    // The lists of VALUES that is nothing else.
-    LBX_NODE_VALUES,
-    // text: the name; children: schema, alias
-    LBX_NODE_RELATION,
-    // A name by itself.
-    LBX_NODE_NAME,
-    // A column to be written or shown: text: its name or label; children: value
-    LBX_NODE_TARGET,
-    // Expressions. Constants: number, or text
-    LBX_NODE_NULL,
-    LBX_NODE_BOOLEAN,
-    LBX_NODE_INTEGER,
-    LBX_NODE_DECIMAL,
-    LBX_NODE_STRING,
-    LBX_NODE_BITS,
-    LBX_NODE_DEFAULT,
-    // number
-    LBX_NODE_PARAMETER,
-    // names; a star is a node of its own
-    LBX_NODE_COLUMN,
-    LBX_NODE_STAR,
-    // operand, type
-    LBX_NODE_CAST,
-    // names, modifiers; number: dimensions of an array
-    LBX_NODE_TYPE,
-    // text: the operator; number: A_Expr_Kind; left, right
-    LBX_NODE_OPERATION,
-    // number: 0 AND, 1 OR, 2 NOT; operands
-    LBX_NODE_LOGIC,
-    // A function and nothing but its arguments. names, arguments
-    LBX_NODE_CALL,
-    // CURRENT_TIMESTAMP and its like. number: SQLValueFunctionOp
-    LBX_NODE_SESSION_VALUE,
+	// A pointer that is null, and lists, whose children are their items.
+	LBX_NODE_NONE,
+	LBX_NODE_LIST,
+	LBX_NODE_OTHER,
+	// text
+	LBX_NODE_NAME,
+
+	// Statements. relation, columns, source, conflict, returning, with; number: OVERRIDING
+	LBX_NODE_INSERT,
+	// relation, assignments, condition, from, returning, with
+	LBX_NODE_UPDATE,
+	// As an update, without assignments.
+	LBX_NODE_DELETE,
+	// relation, clauses, condition, source, none, with
+	LBX_NODE_MERGE,
+	// DO UPDATE, or a WHEN of MERGE: assignments or columns, condition, values; number: whether it inserts
+	LBX_NODE_ACTION,
+	// Queries begin with: with, order, offset, limit. Then: targets, from, condition, groups, having, windows, distinct
+	LBX_NODE_SELECT,
+	// Then: rows
+	LBX_NODE_VALUES,
+	// Then: the queries of UNION, INTERSECT and EXCEPT, from left to right
+	LBX_NODE_COMBINATION,
+	// The items; number: RECURSIVE
+	LBX_NODE_WITH,
+	// text: the name; columns, statement
+	LBX_NODE_COMMON,
+	// A column to be written or shown: text: its name or label; value; number: whether it is a part of the column
+	LBX_NODE_TARGET,
+
+	// Items of FROM begin with their alias. text: the name; then schema; number: whether it has ONLY or a database
+	LBX_NODE_RELATION,
+	// Then: query; number: LATERAL
+	LBX_NODE_SUBQUERY,
+	// Then: calls, definitions of columns; number: WITH ORDINALITY
+	LBX_NODE_FUNCTIONS,
+	// Then: left, right, using, condition; number: JoinType times two, and one for NATURAL
+	LBX_NODE_JOIN,
+	// text; columns
+	LBX_NODE_ALIAS,
+	// text: the column; type
+	LBX_NODE_DEFINITION,
+
+	// Expressions. Constants: number, or text
+	LBX_NODE_NULL,
+	LBX_NODE_BOOLEAN,
+	LBX_NODE_INTEGER,
+	LBX_NODE_DECIMAL,
+	LBX_NODE_STRING,
+	LBX_NODE_BITS,
+	LBX_NODE_DEFAULT,
+	// number
+	LBX_NODE_PARAMETER,
+	// names; a star is a node of its own
+	LBX_NODE_COLUMN,
+	LBX_NODE_STAR,
+	// operand, type
+	LBX_NODE_CAST,
+	// names, modifiers; number: dimensions of an array
+	LBX_NODE_TYPE,
+	// text: the operator; left, right
+	LBX_NODE_OPERATION,
+	// The same with ANY or ALL of an array on the right.
+	LBX_NODE_QUANTIFIED,
+	// IN and IS DISTINCT FROM, BETWEEN, NULLIF: value, the other or the others
+	LBX_NODE_AMONG,
+	LBX_NODE_BETWEEN,
+	LBX_NODE_NULLIF,
+	// operands; number: 0 for AND
+	LBX_NODE_LOGIC,
+	// IS NULL and IS NOT NULL: operand
+	LBX_NODE_NULL_TEST,
+	// names, arguments, order, filter, window; number: 1 WITHIN GROUP, 2 VARIADIC
+	LBX_NODE_CALL,
+	// text: the parameter; value
+	LBX_NODE_NAMED,
+	// partition, order, start, end; number: whether the frame is a RANGE
+	LBX_NODE_WINDOW,
+	// text: coalesce, greatest or least; values
+	LBX_NODE_CHOICE,
+	// arguments
+	LBX_NODE_GROUPING,
+	// subject, lists of a condition and a value, otherwise
+	LBX_NODE_CASE,
+	// items
+	LBX_NODE_ARRAY,
+	LBX_NODE_ROW,
+	// what is compared or none, query; number: SubLinkType
+	LBX_NODE_SUBLINK,
+	// operand, a list of names, stars and subscripts
+	LBX_NODE_INDIRECTION,
+	// lower, upper; number: whether it is a slice
+	LBX_NODE_SUBSCRIPT,
+	// CURRENT_TIMESTAMP and its like. number: SQLValueFunctionOp
+	LBX_NODE_SESSION_VALUE,
 } lbx_node_kind;
 
 typedef struct {
     lbx_node_kind kind;
     // A byte of the text; -1 where the grammar notes none.
     int32_t position;
-    uint32_t children;
-    uint32_t length;
-    int64_t number;
+	// The place of the first node that is not below this one.
+	uint32_t end;
+	uint32_t length;
+	int64_t number;
     // `length` bytes, or null.
     const char *text;
 } lbx_node;

@@ -11,3 +11,16 @@ public struct TableID: RawRepresentable, Hashable, Sendable, Comparable, CustomS
     public static func < (a: TableID, b: TableID) -> Bool { a.rawValue < b.rawValue }
     public var description: String { String(rawValue) }
 }
+
+extension TableID {
+    /// The number of an object that has no identity of its own: FNV-1a over its kind and names. Below 2^30, so that signed readers are safe.
+    package static func derived(from names: [String]) -> UInt32 {
+        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
+        for part in names {
+            for byte in part.utf8 { hash = (hash ^ UInt64(byte)) &* 0x0000_0100_0000_01B3 }
+            hash = (hash ^ 0xFF) &* 0x0000_0100_0000_01B3
+        }
+        hash ^= hash >> 29
+        return first.rawValue + UInt32(hash % ((1 << 30) - UInt64(first.rawValue)))
+    }
+}

@@ -14,6 +14,9 @@ public struct TypeDefinition: Sendable, Hashable {
             self.type = type
             self.modifier = modifier
         }
+
+        /// The base type's number and modifier, as for a column that is declared with it.
+        package var postgres: (oid: UInt32, modifier: Int32) { modifier?.postgres(type) ?? type.postgres }
     }
 
     public var id: TableID
@@ -36,6 +39,9 @@ public struct TypeDefinition: Sendable, Hashable {
         self.owner = owner
         self.comment = comment
     }
+
+    /// pg_type's number of the array of the type.
+    package var arrayOID: UInt32 { TableID.derived(from: ["array type", schema, name]) }
 
     /// How values of it are stored.
     public var storedType: DataType { domain?.type ?? (fields.isEmpty ? .enumeration(labels) : .structure(fields.map { DataType.Field($0.name, $0.type) })) }

@@ -69,8 +69,8 @@ final class TenantParts: Sendable {
             streams: streams, metrics: metrics,
             relationNumbers: { schema, name in
                 catalog.model.relationNumbers(schema: schema, name: name).map { numbers in
-                    let declared = numbers.columns.map { $0.declared.map { DeclaredType(oid: $0.oid, modifier: $0.modifier) } }
-                    return RelationNumbers(oid: numbers.oid, columns: numbers.columns.map(\.name), declared: declared)
+                    RelationNumbers(
+                        oid: numbers.oid, columns: numbers.columns.map { ($0.name, DeclaredType(oid: $0.type.oid, modifier: $0.type.modifier), $0.isDeclared) })
                 }
             }, home: home, tenant: isHome ? nil : tenant.name)
         description.completed(by: sql)

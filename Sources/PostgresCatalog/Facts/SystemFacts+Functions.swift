@@ -67,7 +67,7 @@ extension SystemFacts {
         480 int4 10i 23 20; 481 int8 10i 20 23; 482 float8 10i 701 20; 483 int8 10i 20 701; 652 float4 10i 700 20
         653 int8 10i 20 700; 655 namelt 10i 16 19,19; 656 namele 10i 16 19,19; 657 namegt 10i 16 19,19
         658 namege 10i 16 19,19; 659 namene 10i 16 19,19; 668 bpchar 10i 1042 1042,23,16; 669 varchar 10i 1043 1043,23,16
-        714 int2 10i 21 20; 716 oidlt 10i 16 26,26; 717 oidle 10i 16 26,26; 740 text_lt 10i 16 25,25
+        714 int2 10i 21 20; 716 oidlt 10i 16 26,26; 717 oidle 10i 16 26,26; 730 text 10i 25 869; 740 text_lt 10i 16 25,25
         741 text_le 10i 16 25,25; 742 text_gt 10i 16 25,25; 743 text_ge 10i 16 25,25; 744 array_eq 10i 16 2277,2277
         750 array_in 10s 2277 2275,26,23; 751 array_out 10s 2275 2277; 754 int8 10i 20 21; 837 int82pl 10i 20 20,21
         838 int82mi 10i 20 20,21; 839 int82mul 10i 20 20,21; 840 int82div 10i 20 20,21; 841 int28pl 10i 20 21,20
@@ -124,16 +124,16 @@ extension SystemFacts {
         1661 bpcharicnlike 10i 16 1042,25; 1665 pg_get_serial_sequence 10s 25 25,25; 1673 bitand 10i 1560 1560,1560
         1674 bitor 10i 1560 1560,1560; 1675 bitxor 10i 1560 1560,1560; 1676 bitnot 10i 1560 1560
         1677 bitshiftleft 10i 1560 1560,23; 1678 bitshiftright 10i 1560 1560,23; 1683 bit 10i 1560 23,23
-        1684 int4 10i 23 1560; 1685 bit 10i 1560 1560,23,16; 1686 pg_get_keywords 11s 2249
+        1684 int4 10i 23 1560; 1685 bit 10i 1560 1560,23,16; 1686 pg_get_keywords 11s 2249; 1687 varbit 10i 1562 1562,23,16
         1690 time_mi_time 10i 1186 1083,1083; 1691 boolle 10i 16 16,16; 1692 boolge 10i 16 16,16
         1701 numeric_in 10i 1700 2275,26,23; 1702 numeric_out 10i 2275 1700; 1703 numeric 10i 1700 1700,23
-        1716 pg_get_expr 10s 25 194,26; 1718 numeric_eq 10i 16 1700,1700; 1719 numeric_ne 10i 16 1700,1700
-        1720 numeric_gt 10i 16 1700,1700; 1721 numeric_ge 10i 16 1700,1700; 1722 numeric_lt 10i 16 1700,1700
-        1723 numeric_le 10i 16 1700,1700; 1724 numeric_add 10i 1700 1700,1700; 1725 numeric_sub 10i 1700 1700,1700
-        1726 numeric_mul 10i 1700 1700,1700; 1727 numeric_div 10i 1700 1700,1700; 1729 numeric_mod 10i 1700 1700,1700
-        1739 numeric_power 10i 1700 1700,1700; 1740 numeric 10i 1700 23; 1742 numeric 10i 1700 700
-        1743 numeric 10i 1700 701; 1744 int4 10i 23 1700; 1745 float4 10i 700 1700; 1746 float8 10i 701 1700
-        1747 time_pl_interval 10i 1083 1083,1186; 1748 time_mi_interval 10i 1083 1083,1186
+        1715 cidr 10i 650 869; 1716 pg_get_expr 10s 25 194,26; 1718 numeric_eq 10i 16 1700,1700
+        1719 numeric_ne 10i 16 1700,1700; 1720 numeric_gt 10i 16 1700,1700; 1721 numeric_ge 10i 16 1700,1700
+        1722 numeric_lt 10i 16 1700,1700; 1723 numeric_le 10i 16 1700,1700; 1724 numeric_add 10i 1700 1700,1700
+        1725 numeric_sub 10i 1700 1700,1700; 1726 numeric_mul 10i 1700 1700,1700; 1727 numeric_div 10i 1700 1700,1700
+        1729 numeric_mod 10i 1700 1700,1700; 1739 numeric_power 10i 1700 1700,1700; 1740 numeric 10i 1700 23
+        1742 numeric 10i 1700 700; 1743 numeric 10i 1700 701; 1744 int4 10i 23 1700; 1745 float4 10i 700 1700
+        1746 float8 10i 701 1700; 1747 time_pl_interval 10i 1083 1083,1186; 1748 time_mi_interval 10i 1083 1083,1186
         1749 timetz_pl_interval 10i 1266 1266,1186; 1750 timetz_mi_interval 10i 1266 1266,1186
         1771 numeric_uminus 10i 1700 1700; 1779 int8 10i 20 1700; 1781 numeric 10i 1700 20; 1782 numeric 10i 1700 21
         1783 int2 10i 21 1700; 1798 oidin 10i 26 2275; 1799 oidout 10i 2275 26; 1814 iclikesel 10s 701 2281,26,2281,23

@@ -1,5 +1,4 @@
 // Functions, operators and what the access methods of PostgreSQL are made of.
-internal import Analyzer
 internal import Columnar
 
 extension PostgresModel {
@@ -27,7 +26,7 @@ extension PostgresModel {
     }
 
     private func operatorRows(_ shape: TableShape) -> [[Value]] {
-        PostgresFacts.operators.map { cells in
+        SystemFacts.operators.map { cells in
             let flags = Array(cells[2])
             return shape.row([
                 "oid": number(cells[0]), "oprname": .string(String(cells[1])), "oprnamespace": oid(SystemOID.pgCatalog),

@@ -1,7 +1,7 @@
 // pg_type: the built-in types, the domains of information_schema, and a row type and its array for each relation.
 // typarray and typelem always agree, and every function number is in pg_proc.
 internal import Analyzer
-package import Catalog
+internal import Catalog
 internal import Columnar
 
 extension PostgresModel {
@@ -185,11 +185,6 @@ extension PostgresModel {
 
     /// The number of a type's support function by its name.
     private func function(_ name: String) -> Value { .integer(Int64(SupportFunctions.byName[name] ?? 0)) }
-}
-
-extension TypeDefinition {
-    /// pg_type's number of the array of the type.
-    package var arrayOID: UInt32 { SystemOID.derived("array type", schema, name) }
 }
 
 /// PostgreSQL's support functions, by number and by name.

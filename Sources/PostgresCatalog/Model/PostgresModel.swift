@@ -91,14 +91,14 @@ public final class PostgresModel: Sendable {
         relationsByName[SQLNameKey(schema: schema == "main" ? "public" : schema, name: name)]?.oid
     }
 
-    /// A column's name, and its type where one was declared for it that says more than what is stored: a domain's is its base.
-    public typealias NumberedColumn = (name: String, declared: (oid: UInt32, modifier: Int32)?)
+    /// A column's name and type, a domain's being its base; whether that was declared and says more than what is stored.
+    public typealias NumberedColumn = (name: String, type: (oid: UInt32, modifier: Int32), isDeclared: Bool)
 
     /// The same with its columns, the first being number 1.
     public func relationNumbers(schema: String, name: String) -> (oid: UInt32, columns: [NumberedColumn])? {
         let schema = schema == "main" ? "public" : schema.lowercased()
         let relation = relationsByName[SQLNameKey(schema: schema, name: name)] ?? relationsByName[SQLNameKey(schema: schema, name: name.lowercased())]
-        return relation.map { relation in (relation.oid, relation.columns.map { ($0.name, $0.isDeclared ? base($0) : nil) }) }
+        return relation.map { relation in (relation.oid, relation.columns.map { ($0.name, base($0), $0.isDeclared) }) }
     }
 
     func base(_ column: DescribedRelation.Column) -> (oid: UInt32, modifier: Int32) {

@@ -1,3 +1,5 @@
+internal import Catalog
+
 /// Numbers of objects. PostgreSQL's own where clients have them compiled in; all others derive from the object's name,
 /// so that they are the same after every restart and on every node.
 enum SystemOID {
@@ -22,20 +24,9 @@ enum SystemOID {
     static let classes: (type: UInt32, attribute: UInt32, function: UInt32, relation: UInt32, namespace: UInt32, database: UInt32) =
         (1247, 1249, 1255, 1259, 2615, 1262)
 
-    /// PostgreSQL gives numbers from here on to users' objects. Below 2^30, so that signed readers are safe.
-    static let userFirst: UInt32 = 16_384
-    private static let userCount: UInt64 = (1 << 30) - 16_384
+    static let userFirst = TableID.first.rawValue
 
-    /// FNV-1a over the kind and the names.
-    static func derived(_ kind: String, _ names: String...) -> UInt32 {
-        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-        for part in [kind] + names {
-            for byte in part.utf8 { hash = (hash ^ UInt64(byte)) &* 0x0000_0100_0000_01B3 }
-            hash = (hash ^ 0xFF) &* 0x0000_0100_0000_01B3
-        }
-        hash ^= hash >> 29
-        return userFirst + UInt32(hash % userCount)
-    }
+    static func derived(_ kind: String, _ names: String...) -> UInt32 { TableID.derived(from: [kind] + names) }
 
     static func schema(_ name: String) -> UInt32 {
         switch name {

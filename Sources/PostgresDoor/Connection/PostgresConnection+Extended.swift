@@ -56,12 +56,17 @@ extension PostgresConnection {
             portals[""] = nil
             await old.close()
         }
-        _ = try bindNow(bind)
+        guard try !bindNow(bind), let session else { return }
+        // To PostgreSQL an array's dimensions belong to the value, and to the engine to its type.
+        let statement = try statement(bind.statement)
+        let values = try ParameterDecoder(context: context).values(bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
+        _ = try open(bind, try await session.prepare(statement.text, parameterTypes: zip(statement.parameterTypes, values).map { $0.holding($1) }))
     }
 
-    /// As `bind`; false, with nothing done, where the portal before it has to be waited for.
-    func bindNow(_ bind: BindMessage) throws(LeibrixError) -> Bool {
-        let statement = try statement(bind.statement)
+    /// As `bind`; false, with nothing done, where the portal before it has to be waited for, or the statement planned for other types.
+    func bindNow(_ bind: BindMessage) throws(LeibrixError) -> Bool { try open(bind, try statement(bind.statement), mayDecline: true) }
+
+    private func open(_ bind: BindMessage, _ statement: PreparedStatement, mayDecline: Bool = false) throws(LeibrixError) -> Bool {
         if !bind.portal.isEmpty, portals[bind.portal] != nil {
             throw LeibrixError(.duplicateCursor, "cursor \"\(bind.portal)\" already exists", hint: "Close it first, or use another name.")
         }
@@ -70,6 +75,9 @@ extension PostgresConnection {
         }
         let decoder = ParameterDecoder(context: context)
         let parameters = try decoder.values(bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
+        for place in parameters.indices where mayDecline {
+            if case .list = parameters[place], statement.parameterTypes[place].holding(parameters[place]) != statement.parameterTypes[place] { return false }
+        }
         let formats = try WireFormat.expand(bind.resultFormats, count: statement.columns.count, of: "result")
         if bind.portal.isEmpty, let old = portals[""], !old.closeNow() { return false }
         portals[bind.portal] = Portal(statement: statement, parameters: parameters, formats: formats)
@@ -82,7 +90,9 @@ extension PostgresConnection {
         switch target {
         case .statement(let name):
             let statement = try statement(name)
-            output.parameterDescription(statement.parameterTypes, declared: statements.declared(of: name)) { session?.compositeOID($0) }
+            output.parameterDescription(statement.parameterTypes, declared: statements.declared(of: name), found: statement.declaredParameters) {
+                session?.compositeOID($0)
+            }
             describe(statement, [WireFormat](repeating: .text, count: statement.columns.count))
         case .portal(let name):
             // A cursor of SQL's DECLARE is a portal too; its rows are fetched as text unless FETCH itself is bound otherwise.

@@ -105,12 +105,12 @@ extension ByteBuffer {
     func commandComplete(_ tag: String) { message("C") { $0.append(cString: tag) } }
 
     /// A type that the client has declared is told as declared (varchar and text are one here), as PostgreSQL does.
-    func parameterDescription(_ types: [DataType], declared: [UInt32] = [], composite: (DataType) -> UInt32? = { _ in nil }) {
+    func parameterDescription(_ types: [DataType], declared: [UInt32] = [], found: [Int: UInt32] = [:], composite: (DataType) -> UInt32? = { _ in nil }) {
         message("t") { out in
             out.append(integer: Int16(truncatingIfNeeded: types.count))
             for (place, type) in types.enumerated() {
                 let said = place < declared.count ? declared[place] : 0
-                out.append(integer: composite(type) ?? (PostgresType[said]?.dataType == nil ? type.postgres.oid : said))
+                out.append(integer: composite(type) ?? (PostgresType[said]?.dataType == nil ? found[place + 1] ?? type.postgres.oid : said))
             }
         }
     }

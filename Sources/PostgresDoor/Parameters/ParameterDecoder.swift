@@ -65,3 +65,12 @@ extension LeibrixError {
         LeibrixError(.invalidValue, "incorrect binary data for type \(type): \(reason)", sqlState: "22P03")
     }
 }
+
+extension DataType {
+    /// The same with as many dimensions as the array has, where those are more.
+    func holding(_ value: Value) -> DataType {
+        guard case .list(let element) = self, case .list(let items) = value, let first = items.first, case .list = first else { return self }
+        if case .list = element { return .list(element.holding(first)) }
+        return .list(holding(first))
+    }
+}

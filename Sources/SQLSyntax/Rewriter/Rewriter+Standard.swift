@@ -2,6 +2,7 @@
 //
 //   FROM unnest(a, b) t(x, y)               -> (SELECT unnest(a), unnest(b)) t(x, y)
 //   … WITH ORDINALITY t(x, y, n)             -> (SELECT unnest(a), unnest(b), unnest(range(1, …))) t(x, y, n)
+//   FROM unnest(rows) t                     -> (SELECT unnest(rows, max_depth := 2)) t
 //   FROM string_to_table(s, ',') t          -> unnest(string_to_array(s, ',')) t(t)
 //   FROM (VALUES (1, 2)) v                  -> … v(column1, column2)
 //   substring(s SIMILAR p ESCAPE e)         -> substring(s, p, e)
@@ -90,9 +91,10 @@ extension Rewriter {
     private mutating func rewriteUnnest(from first: Int, nameAt name: Int) -> Bool {
         guard isItemOfFrom(first) else { return false }
         let commas = commas(name + 1)
-        guard !commas.isEmpty else { return false }
+        guard !commas.isEmpty || text.expansions.contains(first) else { return false }
         for comma in commas { swaps[comma] = "), unnest(" }
         let end = afterBracket(name + 1)
+        if commas.isEmpty { closeWith(", max_depth := 2", at: end - 1) }
         guard isWord(end, "with"), isWord(end + 1, "ordinality") else { return open(from: first, nameAt: name, "(SELECT unnest(", close: ")", at: end) }
         // Rows are numbered by the longest array.
         let arrays = zip([name + 1] + commas, commas + [end - 1]).map { open, close in

@@ -78,6 +78,7 @@ struct Rewriter {
 
     private mutating func step(_ token: Token) throws(LeibrixError) {
         if let other = swaps[index] { return replace(index, index + 1, with: other) }
+        if let type = text.coercions[index] { closeWith("::" + type, at: index + 1) }
         if token.isName, kind(index + 1) == .dot { rewriteWholeRow() }
         if token.kind == .leftParen, isItemStart(index) { rewriteFields() }
         switch token.kind {

@@ -1,5 +1,6 @@
 // WITH x AS (INSERT … RETURNING …) SELECT …: several changes and a query as one statement, at one snapshot. Each change is planned as a
 // statement of its own; what it returns reaches those behind it as a parameter, a list of structures.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -40,10 +41,12 @@ final class CombinedPlan: Sendable {
     let main: Main
     /// The client's parameters; those of the server are numbered behind them.
     let parameterTypes: [DataType]
+    /// nil where the main statement gives no rows.
+    let columns: [ResultColumn]?
 
     init(
         parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], statement: CombinedStatement, version: PlanVersion, parts: [Part], main: Main,
-        parameterTypes: [DataType]
+        parameterTypes: [DataType], analyzed: [AnalyzedColumn]?
     ) {
         self.parsed = parsed
         self.text = text
@@ -53,14 +56,13 @@ final class CombinedPlan: Sendable {
         self.parts = parts
         self.main = main
         self.parameterTypes = parameterTypes
-    }
-
-    /// nil where the main statement gives no rows.
-    var columns: [ResultColumn]? {
-        switch main {
-        case .query(let plan): plan.columns
-        case .change(let plan): plan.returned
-        }
+        let own =
+            switch main {
+            case .query(let plan): plan.columns as [ResultColumn]?
+            case .change(let plan): plan.returned
+            }
+        // The main statement has seen the changes' rows, and not their tables.
+        columns = own.map { own in analyzed?.count == own.count ? zip(own, analyzed ?? []).map { $0.name == $1.name ? $0.being($1) : $0 } : own }
     }
 }
 
@@ -110,7 +112,7 @@ extension SQLSession {
         }
         return CombinedPlan(
             parsed: parsed, text: text, clientTypes: types, statement: combined, version: version, parts: parts, main: main,
-            parameterTypes: Self.parameterTypes(given, types, parts, main))
+            parameterTypes: Self.parameterTypes(given, types, parts, main), analyzed: analysis(parsed, nil, types)?.columns)
     }
 
     private func work(_ sql: String, _ types: [DataType?]) async throws(LeibrixError) -> (CombinedPlan.Work, returned: [ResultColumn]?) {

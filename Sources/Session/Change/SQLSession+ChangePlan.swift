@@ -1,3 +1,4 @@
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -13,11 +14,17 @@ extension SQLSession {
         let point = isGeneral ? nil : await pointChange(parsed, text, types, plan)
         return PreparedStatement(
             text: text, parameterTypes: plan.parameterTypes, outcome: plan.returned.map { .rows($0) } ?? .command,
-            plan: point.map { StatementPlan.point($0) } ?? .change(plan))
+            plan: point.map { StatementPlan.point($0) } ?? .change(plan), declaredParameters: plan.parsed.analysis?.declaredParameters(plan.parameterTypes) ?? [:])
     }
 
     func makeChangePlan(
         _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement, viewChecks: [CheckConstraint] = []
+    ) async throws(LeibrixError) -> ChangePlan {
+        try await analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in try await planned(change, parsed, text, types, viewChecks) }
+    }
+
+    private func planned(
+        _ change: ChangeStatement, _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ viewChecks: [CheckConstraint]
     ) async throws(LeibrixError) -> ChangePlan {
         let version = planVersion
         let source = try changedSource(change.target.name, change.command)
@@ -52,30 +59,21 @@ extension SQLSession {
                 refits[kind] = try await planner.refit(kind, returning: conflict?.update == nil ? change.returning : nil)
             }
         }
-        let returned = change.returning.map { returning -> [ResultColumn] in
+        let returned = change.returning.map { returning in
+            // The engine has seen rows, and no table.
             let columns = returningPlan?.plan.columns ?? steps.first.map { Array($0.plan.columns.suffix($0.returning)) } ?? []
-            return told(columns, returning, table, as: change.target.reference.name)
+            return ResultColumn.all(
+                columns.map { DataType.Field($0.name, $0.type) }, parsed.analysis?.columns ?? analyzed(returning, parsed, table, change), tableCatalog.types)
         }
         return ChangePlan(
             parsed: parsed, text: text, clientTypes: types, statement: change, table: table, version: version, steps: steps, conflict: conflict,
             returningPlan: returningPlan, refits: refits, returned: returned)
     }
 
-    /// RETURNING tells of the table's own columns what a SELECT does. The engine has seen rows, and no table.
-    private func told(_ columns: [ResultColumn], _ returning: Returning, _ table: TableDefinition, as reference: String) -> [ResultColumn] {
-        var places: [Int?] = []
-        for item in returning.items {
-            switch item {
-            case .all(let qualifier): places += qualifier == nil || qualifier?.name == reference ? table.columns.indices.map { $0 } : []
-            case .column(let qualifier, let name, _):
-                places.append(qualifier == nil || qualifier?.name == reference ? table.position(ofColumn: name.name) : nil)
-            case .expression: places.append(nil)
-            }
-        }
-        // Of relations beside it * has columns whose number is not known here.
-        guard places.count == columns.count else { return columns }
-        let origin = relationNumbers(table.schema, table.name)
-        return zip(columns, places).map { column, place in place.map { column.from($0, of: origin) } ?? column }
+    /// Of a change that could not be analyzed as a whole.
+    private func analyzed(_ returning: Returning, _ parsed: ParsedQuery, _ table: TableDefinition, _ change: ChangeStatement) -> [AnalyzedColumn]? {
+        let relation = "\(sqlIdentifier(table.schema)).\(sqlIdentifier(table.name)) AS \(sqlIdentifier(change.target.reference.name))"
+        return StatementSyntax("SELECT \(parsed.text.string(returning.range))\nFROM \(relation)").flatMap { QueryAnalyzer.analyze($0, in: namespace).columns }
     }
 
     func changeText(_ table: TableDefinition, _ target: ChangeTarget, _ parsed: ParsedQuery) -> ChangeText {

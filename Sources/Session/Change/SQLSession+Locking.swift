@@ -1,5 +1,6 @@
 // SELECT … FOR UPDATE and its kind: the query also gives the row ids of the relations it locks; those are locked before a row
 // of the answer is given out. A row that somebody has changed or holds makes the whole query run again on a newer snapshot.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -25,11 +26,14 @@ final class LockingPlan: Sendable {
     let query: LockingQuery
     /// The row ids as items of the select list.
     let rowIDs: String
+    /// The client's, without the row ids.
+    let columns: [ResultColumn]
 
     init(
         parsed: ParsedQuery, plan: EnginePlan, targets: [Target], version: PlanVersion, text: StatementText, clientTypes: [DataType?], query: LockingQuery,
-        rowIDs: String
+        rowIDs: String, types: [TypeDefinition]
     ) {
+        columns = ResultColumn.all(plan.description.columns.dropLast(targets.count), parsed.analysis?.columns, types)
         self.rowIDs = rowIDs
         self.parsed = parsed
         self.plan = plan
@@ -39,8 +43,6 @@ final class LockingPlan: Sendable {
         self.clientTypes = clientTypes
         self.query = query
     }
-
-    var columns: [ResultColumn] { Array(plan.columns.dropLast(targets.count)) }
 }
 
 extension SQLSession {
@@ -82,10 +84,12 @@ extension SQLSession {
                 .notSupported, "FOR UPDATE needs a table in FROM", hint: "Name the table outside brackets.", position: query.clauses.first?.position)
         }
         let items = rowIDs.joined(separator: ", ")
-        let composed = try parsed.text.composed(Self.parts(query, items, more: 0), database: server.configuration.database)
-        let plan = try await enginePlan(parsed, types, composed: composed, tag: "SELECT")
-        return LockingPlan(
-            parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: items)
+        return try await analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in
+            let composed = try parsed.text.composed(Self.parts(query, items, more: 0), database: server.configuration.database)
+            let plan = try await enginePlan(parsed, types, composed: composed, tag: "SELECT")
+            return LockingPlan(
+                parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: items, types: tableCatalog.types)
+        }
     }
 
     /// The query with row ids, and for so many rows more than its LIMIT says.

@@ -1,3 +1,4 @@
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -29,7 +30,8 @@ extension SQLSession {
                 throw LeibrixError(.duplicateObject, "column \"\(column)\" specified more than once", hint: "Name the columns.", position: create.name.position, sqlState: "42701")
             }
             // NULL alone is a text.
-            let isNull = plan.description.output?[index].isNull ?? false
+            let isNull =
+                [.null, .integer].contains(field.type) && [PostgresOID.unknown, PostgresOID.text].contains(plan.description.output?.dropFirst(index).first?.type?.oid)
             let type = isNull ? DataType.varchar : plan.columns[index].tableOID == 0 || field.type.isEarlierNumeric ? field.type.open : field.type
             table.columns.append(TableColumn(attributeNumber: Int16(index + 1), name: column, type: type.stored))
             if type == .varchar, let declared = plan.columns[index].declared, declared.oid == 1_043 || declared.oid == 1_042 && declared.modifier > 4 {

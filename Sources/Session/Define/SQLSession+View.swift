@@ -168,7 +168,7 @@ extension SQLSession {
         let profile = profile
         let tree = try await tracked { (control) async throws(LeibrixError) in
             try await server.engine.withExecutor(profile, scanToken: token, control) { (executor) throws(LeibrixError) in
-                OutputQuestion.tree(text, executor.connection)
+                executor.connection.syntaxTree(of: text)
             }
         }
         guard let tree, let references = ViewText.references(in: tree) else {

@@ -1,8 +1,9 @@
 // What a statement's parameters and columns are, without running it.
 //
-// The engine tells most of it. Where it leaves a parameter open ($1 || 'x', SELECT $1), the text gets a cast: to the
-// client's type if it named one, or else to the first of a few types with which the statement can be planned, text first,
-// as PostgreSQL takes unknown parameters for text.
+// The engine tells how values are held. Where it takes a parameter for something else than the client or the analyzer says, the text gets a cast. Where
+// nobody can tell its type (SELECT $1), it is cast to the first of a few with which the statement can be planned, text first, as PostgreSQL takes
+// unknown parameters for text.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -15,6 +16,8 @@ struct Describer {
     let prefix: String
     let suffix: String
     let clientTypes: [DataType?]
+    /// What the analyzer has found for those that the client gives none.
+    let wantedTypes: [Int: DataType]
     let session: @Sendable (SessionReference) -> String
     let volatileNames: Set<String>
     let datasetNames: Set<String>
@@ -42,7 +45,7 @@ struct Describer {
         var casts: [Int: DataType] = [:]
         var plan = try planned(executor, casts)
         var types = self.types(of: plan)
-        let documents = numbers.filter { types[$0]??.isJSONB == true && clientType($0) == nil }
+        let documents = numbers.filter { (givenType($0) ?? types[$0].flatMap(\.self))?.isJSONB == true }
         var columns = plan.columns
         let isOpen = plan.columns == nil || types.values.contains { $0 == nil }
         if isOpen && !numbers.isEmpty {
@@ -67,11 +70,10 @@ struct Describer {
             output: outputs(sql, relations, executor))
     }
 
-    /// In DuckDB's dialect a cast to char(n) gives a plain text.
-    private func outputs(_ sql: String, _ relations: [String], _ executor: Executor) -> [OutputColumn]? {
+    private func outputs(_ sql: String, _ relations: [String], _ executor: Executor) -> [AnalyzedColumn]? {
         let dialect = executor.profile?.dialect
         let isDuckDB = dialect == .duckDB || dialect == .automatic && relations.contains { datasetNames.contains(Self.lastName($0)) }
-        return output?.ask(executor.connection, engineText: sql)?.map { isDuckDB ? $0.withoutCast : $0 }
+        return output?.ask(executor.connection, engineText: sql, isPostgres: !isDuckDB)
     }
 
     /// The relations that the text names; nil where nobody can tell, so that it must be taken for one that reads tables. The engine
@@ -85,21 +87,20 @@ struct Describer {
         question = AbridgedText(question)?.sql ?? question
         if let names = try? executor.connection.tableNames(of: question) { return names }
         let query = prefix.isEmpty ? sql : String(sql.dropFirst(prefix.count))
-        return OutputQuestion.tree(AbridgedText(query)?.sql ?? query, executor.connection).flatMap(ViewText.references)?.map(\.sqlName)
+        return executor.connection.syntaxTree(of: AbridgedText(query)?.sql ?? query).flatMap(ViewText.references)?.map(\.sqlName)
     }
 
     /// The engine's own list has the relations behind a view in its place.
     private func named(_ sql: String, _ relations: [String], _ executor: Executor) -> [String]? {
         guard hasViews, !relations.isEmpty else { return nil }
         let query = prefix.isEmpty ? sql : String(sql.dropFirst(prefix.count))
-        return OutputQuestion.tree(AbridgedText(query)?.sql ?? query, executor.connection).flatMap(ViewText.references)?.map(\.sqlName)
+        return executor.connection.syntaxTree(of: AbridgedText(query)?.sql ?? query).flatMap(ViewText.references)?.map(\.sqlName)
     }
 
+    private func givenType(_ number: Int) -> DataType? { (number <= clientTypes.count ? clientTypes[number - 1] : nil) ?? wantedTypes[number] }
+
     /// jsonb comes as a text, which the engine's cast makes canonical.
-    private func clientType(_ number: Int) -> DataType? {
-        let type = number <= clientTypes.count ? clientTypes[number - 1] : nil
-        return type?.isJSONB == true ? .varchar : type
-    }
+    private func clientType(_ number: Int) -> DataType? { givenType(number).map { $0.isJSONB ? .varchar : $0 } }
 
     private func text(_ casts: [Int: DataType]) -> EngineText {
         let assembled = rewritten.assemble(session: session) { number, name in
@@ -166,7 +167,11 @@ struct Describer {
     private func guess(
         _ executor: Executor, open: [Int]
     ) throws(LeibrixError) -> (CachedPlan, [Int: DataType], [DataType.Field]?) {
-        let choices = open.map { number in clientType(number).map { [$0] } ?? (writtenType(number, executor).map { [$0] } ?? []) + guesses(number) }
+        let places = Dictionary(grouping: parsed.text.tokens.indices) { parsed.text.parameterNumber(parsed.text.tokens[$0]) }
+        var written: [String: DataType?] = [:]
+        let choices = open.map { number in
+            clientType(number).map { [$0] } ?? (writtenType(at: places[number]?.first, executor, &written).map { [$0] } ?? []) + guesses(at: places[number] ?? [])
+        }
         var indexes = [Int](repeating: 0, count: open.count)
         var first: LeibrixError?
         for _ in 0..<Self.attemptsMax {
@@ -184,22 +189,23 @@ struct Describer {
     }
 
     /// Beside an operator of ranges a parameter is rather a range than one of its elements.
-    private func guesses(_ number: Int) -> [DataType] {
+    private func guesses(at places: [Int]) -> [DataType] {
         let text = parsed.text
-        let isBeside = zip(text.tokens, text.tokens.dropFirst()).contains { left, right in
-            [(left, right), (right, left)].contains { text.parameterNumber($0) == number && ["&&", "@>", "<@", "-|-", "<<", ">>", "&<", "&>"].contains(text.string($1)) }
+        let isBeside = places.contains { place in
+            [max(place - 1, 0), place + 1].contains { ["&&", "@>", "<@", "-|-", "<<", ">>", "&<", "&>"].contains(text.string(text.tokens[$0])) }
         }
         let ranges = isBeside ? DataType.rangeElements.keys.filter { !$0.contains("multi") }.sorted().map { DataType.alias($0, .varchar) } : []
         return Self.guesses.prefix(1) + ranges + Self.guesses.dropFirst()
     }
 
     /// What the text casts a parameter to, `$1::integer`: the engine forgets it where the result is cast again.
-    private func writtenType(_ number: Int, _ executor: Executor) -> DataType? {
-        let text = parsed.text
-        guard let place = text.tokens.firstIndex(where: { $0.kind == .parameter && text.string($0) == "$\(number)" }),
-            let type = text.castType(after: place), let cast = try? SQLText("SELECT NULL::\(type)").rewritten()
-        else { return nil }
-        return (try? executor.connection.prepare(cast.assemble { _ in "NULL" }.sql))?.columns?.first?.type
+    private func writtenType(at place: Int?, _ executor: Executor, _ known: inout [String: DataType?]) -> DataType? {
+        guard let name = place.flatMap(parsed.text.castType) else { return nil }
+        if let type = known[name] { return type }
+        let cast = try? SQLText("SELECT NULL::\(name)").rewritten()
+        let type = cast.flatMap { try? executor.connection.prepare($0.assemble { _ in "NULL" }.sql).columns?.first?.type }
+        known[name] = .some(type)
+        return type
     }
 
     /// A table function's arguments (range($1)) are wanted with values to be planned at all: the columns are then those
@@ -207,7 +213,12 @@ struct Describer {
     private func sampledColumns(_ executor: Executor, _ casts: [Int: DataType]) -> [DataType.Field]? {
         let assembled = rewritten.assemble(session: session) { number, _ in
             guard let type = casts[number] else { return "NULL" }
-            return type == .varchar ? "'1'" : type.isNumber ? "CAST(1 AS \(type))" : "CAST(NULL AS \(type))"
+            switch type {
+            case .varchar: return "'1'"
+            case .date, .timestamp, .timestampTZ: return "CAST('2000-01-01' AS \(type))"
+            case .interval: return "INTERVAL '1 day'"
+            default: return "CAST(\(type.isNumber ? "1" : "NULL") AS \(type))"
+            }
         }
         return try? executor.connection.prepare(prefix + assembled.sql + suffix).columns
     }
@@ -236,7 +247,7 @@ struct Describer {
             let (wanted, bound) = (clientType(number), bindTypes[number])
             // numeric says nothing of digits behind the point: those of the column count.
             if wanted?.isDecimal == true, let bound, bound.isDecimal { return bound }
-            return wanted ?? bound ?? (flags.contains(number) ? .boolean : .varchar)
+            return (bound?.isJSONB == true ? bound : wanted) ?? bound ?? (flags.contains(number) ? .boolean : .varchar)
         }
     }
 

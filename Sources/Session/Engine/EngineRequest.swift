@@ -1,3 +1,4 @@
+internal import Analyzer
 internal import Base
 internal import Columnar
 internal import DuckDBKit
@@ -92,5 +93,5 @@ struct Description: Sendable {
     /// Whether it names tables, so that it must be read at a transaction's snapshot.
     var readsTables: Bool
     /// The columns' names on the wire and where they come from, where they are known: one a column.
-    var output: [OutputColumn]?
+    var output: [AnalyzedColumn]?
 }

@@ -87,7 +87,7 @@ extension SQLSession {
         let profile = profile
         return try await tracked { (control) async throws(LeibrixError) in
             try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in
-                OutputQuestion.tree(sql, executor.connection).map { TimePredicates($0, times: times) }
+                executor.connection.syntaxTree(of: sql).map { TimePredicates($0, times: times) }
             }
         }
     }

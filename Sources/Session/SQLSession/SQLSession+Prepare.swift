@@ -1,7 +1,7 @@
+internal import Analyzer
 public import Base
 internal import Catalog
 public import Columnar
-internal import PostgresCatalog
 internal import SQLSyntax
 internal import Platform
 internal import TableEngine
@@ -109,8 +109,9 @@ extension SQLSession {
     private func rows(
         _ text: StatementText, _ plan: EnginePlan, _ columns: [ResultColumn], _ statement: StatementPlan
     ) -> PreparedStatement {
-        PreparedStatement(
-            text: text, parameterTypes: plan.description.parameterTypes, outcome: .rows(columns), plan: statement)
+        let types = plan.description.parameterTypes
+        return PreparedStatement(
+            text: text, parameterTypes: types, outcome: .rows(columns), plan: statement, declaredParameters: plan.parsed.analysis?.declaredParameters(types) ?? [:])
     }
 
     private static func tag(_ head: QueryHead) -> String {
@@ -145,20 +146,32 @@ extension SQLSession {
     /// Describes a query, or a part of a statement that is one. One hop, unless it was described before.
     func enginePlan(
         _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String = "",
-        suffix: String = "", tag: String, isWrapped: Bool = false
+        suffix: String = "", tag: String
+    ) async throws(LeibrixError) -> EnginePlan {
+        guard composed == nil else { return try await described(parsed, types, composed: composed, prefix: prefix, suffix: suffix, tag: tag, isClients: false) }
+        return try await analyzing(parsed, range, types) { (parsed) async throws(LeibrixError) in
+            let plan = try await described(parsed, types, range: range, prefix: prefix, suffix: suffix, tag: tag, isClients: prefix.isEmpty)
+            guard prefix.isEmpty, plan.sourceNames.isEmpty, let named = NamedNumbers(plan.description.columns) else { return plan }
+            return try await described(parsed, types, range: NamedNumbers.body(parsed.text, range), prefix: named.prefix, suffix: named.suffix, tag: tag, isClients: true)
+        }
+    }
+
+    /// `isClients` where the columns are those of the client's query.
+    private func described(
+        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String, suffix: String, tag: String, isClients: Bool
     ) async throws(LeibrixError) -> EnginePlan {
         let rewritten = if let composed { composed } else { try parsed.text.rewritten(range, database: server.configuration.database) }
         let session = describing()
         let names = server.datasets?.datasetNames ?? []
         let describer = Describer(
-            rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, session: session,
+            rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
             volatileNames: volatileNames, datasetNames: Set(names), tableNames: tableNames, hasViews: !tableCatalog.views.isEmpty,
-            output: composed == nil && (prefix.isEmpty || isWrapped) && !namesTwins(parsed) ? outputQuestion(parsed, range) : nil)
+            output: isClients ? outputQuestion(parsed, range) : nil)
         let profile = profile
         let key = DescriptionCache.Key(
             sql: prefix + rewritten.assemble(session: session).sql + suffix, parameters: rewritten.parameters, profile: profile, version: server.relationVersion,
-            tables: planVersion, clientTypes: types)
-        let description: Description
+            tables: planVersion, clientTypes: types, wantedTypes: describer.wantedTypes)
+        var description: Description
         // A transaction that has changed definitions is described with them, for itself.
         let token = definitions == 0 ? 0 : try tableTransaction().scanToken
         if let known = server.descriptions.lookup(key) {
@@ -180,41 +193,15 @@ extension SQLSession {
             }
             if definitions == 0 { server.descriptions.insert(key, description) }
         }
-        if prefix.isEmpty, composed == nil, let named = NamedNumbers(description.columns) {
-            let body = NamedNumbers.body(parsed.text, range)
-            return try await enginePlan(parsed, types, range: body, prefix: named.prefix, suffix: named.suffix, tag: tag, isWrapped: true)
-        }
+        if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
         return EnginePlan(
             parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag, types: tableCatalog.types)
     }
-
-    /// Whether the text has names that only the engine knows relations and columns by.
-    private func namesTwins(_ parsed: ParsedQuery) -> Bool { !tableCatalog.twins.isEmpty && TwinNames.shown(parsed.sql) != parsed.sql }
 
     /// Functions that may answer otherwise each time: the engine's, and all whose statements the session runs.
     private var volatileNames: Set<String> {
         let own = tableCatalog.functions.filter(\.runsStatements)
         return own.isEmpty ? server.volatileNames : server.volatileNames.union(own.map { $0.name.lowercased() })
-    }
-
-    private func outputQuestion(_ parsed: ParsedQuery, _ range: Range<Int>?) -> OutputQuestion? {
-        let schemas = searchSchemas.map { $0 == "main" ? "public" : $0 }
-        let key = OutputCache.Key(
-            shape: parsed.fingerprint.text, searchPath: schemas.joined(separator: ","), version: server.relationVersion, tables: planVersion)
-        return OutputQuestion(
-            text: range.map { parsed.text.string($0) } ?? parsed.sql, searchPath: schemas + ["pg_catalog"], lookup: relationNumbers,
-            cache: server.outputs, key: range == nil && definitions == 0 && !parsed.text.namesLength ? key : nil)
-    }
-
-    /// A transaction that has changed definitions has its own tables.
-    var relationNumbers: RelationLookup {
-        guard definitions != 0 else { return server.relationNumbers }
-        return { [catalog = tableCatalog, committed = server.relationNumbers] schema, name in
-            guard case .table(let id)? = catalog.lookup(schema: schema, engineName: name), let table = catalog.table(id) else { return committed(schema, name) }
-            let declared = table.columns.map { $0.userType.flatMap { catalog.type($0) }?.domain?.postgres ?? $0.declared }
-            return RelationNumbers(
-                oid: id.rawValue, columns: table.columns.map(\.name), declared: declared.map { $0.map { DeclaredType(oid: $0.oid, modifier: $0.modifier) } })
-        }
     }
 
     private func executePlan(

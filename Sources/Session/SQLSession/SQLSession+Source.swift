@@ -116,7 +116,7 @@ struct SourceReads: Sendable {
 
     /// nil for a text that the engine's parser does not take for one query.
     static func read(_ text: String, _ names: Set<String>, _ connection: Connection) -> SourceReads? {
-        guard let tree = OutputQuestion.tree(text, connection), let statements = tree["statements"]?.array, statements.count == 1 else { return nil }
+        guard let tree = connection.syntaxTree(of: text), let statements = tree["statements"]?.array, statements.count == 1 else { return nil }
         var reads = SourceReads()
         reads.walk(statements[0], names, [])
         return reads

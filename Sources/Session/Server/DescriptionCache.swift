@@ -11,6 +11,7 @@ final class DescriptionCache: Sendable {
         var version: UInt64
         var tables: PlanVersion
         var clientTypes: [DataType?]
+        var wantedTypes: [Int: DataType]
     }
 
     private let cache = Lock(LRUCache<Key, Description>(countMax: SessionLimits.descriptionsMax))

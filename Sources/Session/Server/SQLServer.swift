@@ -22,7 +22,7 @@ public final class SQLServer: DoorService {
     let parsed: ParsedQueries
     let descriptions = DescriptionCache()
     let points = PointCache()
-    let outputs = OutputCache()
+    let analyses = AnalysisCache()
     /// Numbers of relations and columns for result columns.
     let relationNumbers: RelationLookup
     let statements = StatementCache()

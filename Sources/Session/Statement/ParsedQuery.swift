@@ -1,3 +1,4 @@
+internal import Analyzer
 internal import Base
 internal import SQLSyntax
 internal import Platform
@@ -14,10 +15,13 @@ final class ParsedQuery: Sendable {
     let withLockingItems: String?
     /// The text for leibrix.queries. Passwords and what else is secret do not appear in it.
     let shownText: String
+    /// What its types are in one session at one moment, while it is planned there.
+    let analysis: Analysis?
 
     init(_ sql: String) throws(LeibrixError) {
         let parsed = try ParsedStatement(sql)
         self.sql = sql
+        analysis = nil
         text = parsed.text
         statement = parsed.statement
         fingerprint = Fingerprint(parsed.text)
@@ -30,7 +34,8 @@ final class ParsedQuery: Sendable {
     }
 
     /// The same statement with another text for the engine.
-    init(_ other: ParsedQuery, _ text: SQLText) {
+    init(_ other: ParsedQuery, _ text: SQLText, analysis: Analysis? = nil) {
+        self.analysis = analysis
         (sql, statement, fingerprint, shape) = (other.sql, other.statement, other.fingerprint, other.shape)
         (withLockingItems, shownText) = (other.withLockingItems, other.shownText)
         self.text = text

@@ -9,8 +9,13 @@ private final class SessionPlan: Sendable {
 }
 
 extension PreparedStatement {
+    // With a default value for the last argument the compiler would take Doorway's, for a plan of any type.
     convenience init(text: StatementText, parameterTypes: [DataType], outcome: Outcome, plan: StatementPlan) {
-        self.init(text: text, parameterTypes: parameterTypes, outcome: outcome, object: SessionPlan(plan))
+        self.init(text: text, parameterTypes: parameterTypes, outcome: outcome, plan: plan, declaredParameters: [:])
+    }
+
+    convenience init(text: StatementText, parameterTypes: [DataType], outcome: Outcome, plan: StatementPlan, declaredParameters: [Int: UInt32]) {
+        self.init(text: text, parameterTypes: parameterTypes, outcome: outcome, object: SessionPlan(plan), declaredParameters: declaredParameters)
     }
 
     /// nil for a statement that another server prepared.
@@ -19,6 +24,6 @@ extension PreparedStatement {
     /// The same under another text.
     func renamed(_ text: StatementText) -> PreparedStatement {
         guard let plan = sessionPlan else { return self }
-        return PreparedStatement(text: text, parameterTypes: parameterTypes, outcome: outcome, plan: plan)
+        return PreparedStatement(text: text, parameterTypes: parameterTypes, outcome: outcome, plan: plan, declaredParameters: declaredParameters)
     }
 }

@@ -1,7 +1,6 @@
 internal import Base
 internal import Catalog
 internal import Columnar
-internal import PostgresCatalog
 internal import SQLSyntax
 
 /// What a `PreparedStatement` holds for the session that runs it.
@@ -69,23 +68,8 @@ final class EnginePlan: Sendable {
         self.description = description
         self.tag = tag
         self.sourceNames = sourceNames
-        let output = description.output.flatMap { $0.count == description.columns.count ? $0 : nil }
-        columns = description.columns.enumerated().map { index, field in
-            let known = output?[index]
-            return ResultColumn(
-                known?.name ?? TwinNames.shown(field.name), field.type, tableOID: known?.origin?.table ?? 0,
-                attributeNumber: known?.origin?.attribute ?? 0, declared: known?.origin?.declared ?? Self.declared(field.type, types))
-        }
+        columns = ResultColumn.all(description.columns, description.output, types)
         plainText = rewritten.references.isEmpty ? Self.text(parsed, rewritten, prefix, suffix, description.casts) { _ in "NULL" } : nil
-    }
-
-    /// The engine knows an enumeration by its labels alone, and a composite type by its fields.
-    private static func declared(_ type: DataType, _ types: [TypeDefinition]) -> DeclaredType? {
-        for own in types where own.domain == nil {
-            if type == own.storedType { return DeclaredType(oid: own.id.rawValue, modifier: -1) }
-            if type == .list(own.storedType) { return DeclaredType(oid: own.arrayOID, modifier: -1) }
-        }
-        return nil
     }
 
     /// Whether the text asks nothing of the session, so that it is the same for all.

@@ -53,11 +53,10 @@ extension SQLSession {
             let name = try streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             if let notice = try await replacedComputed(create, parsed) { return [notice] }
-            var (object, query) = try stream(create, name, parsed)
-            // A query over sources is no SELECT, and their columns have no such types.
-            if create.isView, let plan = try? await enginePlan(parsed, [], range: create.query, tag: "SELECT") {
-                object.declared = plan.columns.filter { $0.declared != nil }.map { ColumnDefinition($0.name, showing: $0) }
-            }
+            // A view has the casts and the declared types of its SELECT. A query over sources is none.
+            let plan = create.isView ? try? await enginePlan(parsed, [], range: create.query, tag: "SELECT") : nil
+            var (object, query) = try stream(create, name, plan?.parsed ?? parsed)
+            object.declared = (plan?.columns ?? []).filter { $0.declared != nil }.map { ColumnDefinition($0.name, showing: $0) }
             try checkLateName(create)
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return [try await computed(create, object, parsed, host, instead: error)]

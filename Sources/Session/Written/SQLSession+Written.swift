@@ -23,6 +23,7 @@ extension SQLSession {
             case .insert(let insert): try analyzer.insert(insert).map { .insert($0) }
             case .update(let update): try analyzer.update(update).map { .update($0) }
             case .delete(let delete): try analyzer.delete(delete).map { .delete($0) }
+            case .query, .merge: nil
             }
         guard let known, let columns = columns(of: known.returned, table) else { return nil }
         return WrittenStatement(parsed: parsed, text: text, table: table, version: planVersion, change: known, columns: columns)
@@ -32,8 +33,8 @@ extension SQLSession {
     private func columns(of returned: [(label: String, place: Int)], _ table: TableDefinition) -> [ResultColumn]? {
         guard !returned.isEmpty else { return [] }
         guard returned.allSatisfy({ PointLayout.holds(table.columns[$0.place].type) }) else { return nil }
-        let origin = relationNumbers(table.schema, table.name)
-        return returned.map { label, place in ResultColumn(label, table.columns[place].type).from(place, of: origin) }
+        let origin = namespace.relation(schema: table.schema, name: table.name)?.columns
+        return returned.map { label, place in ResultColumn(label, table.columns[place].type).being(origin?.dropFirst(place).first) }
     }
 
     func write(_ statement: WrittenStatement) async throws(LeibrixError) -> SQLExecution {
@@ -166,14 +167,5 @@ extension ChangeStatement {
         case .delete(let delete): return delete.with == nil && delete.using == nil
         case .merge: return false
         }
-    }
-}
-
-extension ResultColumn {
-    /// The same as what it is: a column of a table.
-    func from(_ place: Int, of table: RelationNumbers?) -> ResultColumn {
-        guard let table else { return self }
-        let declared = table.declared.indices.contains(place) ? table.declared[place] : nil
-        return ResultColumn(name, type, tableOID: table.oid, attributeNumber: Int16(clamping: place + 1), declared: declared ?? self.declared)
     }
 }

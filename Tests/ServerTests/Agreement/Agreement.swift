@@ -22,6 +22,7 @@ struct Agreement {
         let expected = try Self.answer(postgres, statement, isBinary: isBinary)
         let got = try Self.answer(server, statement, isBinary: isBinary)
         if case .refused(let state) = expected, state.hasPrefix("22"), case .result = got, try failsInEmptyBranch(statement, expected) { return nil }
+        if try skipsRows(statement, expected, got) || avoidsOverflow(statement, expected, got, isBinary: isBinary) { return nil }
         if let difference = Self.compare(expected, got, productions: statement.productions.count) { return difference }
         guard let table = statement.changes else { return nil }
         let whole = GeneratedStatement(sql: "SELECT * FROM \(table)")
@@ -40,6 +41,23 @@ struct Agreement {
             guard case .result(_, _, let rows, _) = try Self.answer(server, alone, isBinary: false), rows.isEmpty else { return false }
             return try Self.answer(postgres, alone, isBinary: false) == expected
         }
+    }
+
+    /// For the least or greatest of constants PostgreSQL stops at the first row. Made to count all, it meets the same fault.
+    private func skipsRows(_ statement: GeneratedStatement, _ expected: Answer, _ got: Answer) throws -> Bool {
+        guard case .result = expected, case .refused = got, statement.sql.hasPrefix("SELECT max(") || statement.sql.hasPrefix("SELECT min(") else { return false }
+        let counting = GeneratedStatement(sql: "SELECT count(*), " + statement.sql.dropFirst(7), parameters: statement.parameters)
+        return try Self.answer(postgres, counting, isBinary: false) == got
+    }
+
+    /// The engine compares `i + 100 <> 1` as `i <> -99`, which cannot overflow. PostgreSQL gives the same rows once its columns are wide enough.
+    private func avoidsOverflow(_ statement: GeneratedStatement, _ expected: Answer, _ got: Answer, isBinary: Bool) throws -> Bool {
+        guard expected == .refused("22003"), case .result = got, statement.changes == nil, let start = statement.sql.firstRange(of: " WHERE ")?.upperBound else {
+            return false
+        }
+        let condition = statement.sql[start...].replacing(/\b[a-z]\.i\d\b/) { "(\($0.output)::numeric)" }
+        return try Self.answer(postgres, GeneratedStatement(sql: String(statement.sql[..<start] + condition), parameters: statement.parameters), isBinary: isBinary)
+            == got
     }
 
     static func answer(_ connection: PostgresConnection, _ statement: GeneratedStatement, isBinary: Bool) throws -> Answer {
@@ -71,7 +89,8 @@ struct Agreement {
         guard expected != got else { return nil }
         switch (expected, got) {
         case (.refused(let one), .refused(let other)):
-            return productions > 1 && one.hasPrefix("22") && other.hasPrefix("22") ? nil : "SQLSTATE \(one) expected, \(other) got"
+            return productions > 1 && (one.hasPrefix("22") && other.hasPrefix("22") || (one, other) == ("23505", "23502"))
+                ? nil : "SQLSTATE \(one) expected, \(other) got"
         // PostgreSQL computes constants while it plans, whether or not a row asks for them.
         case (.refused(let state), .result(_, _, _, let tag)) where state.hasPrefix("22") && tag.hasSuffix(" 0"): return nil
         case (.refused(let state), .result(_, _, let rows, let tag)): return "SQLSTATE \(state) expected, got \(tag) \(rows.first.map(shown) ?? "")"

@@ -66,6 +66,30 @@ import Testing
         #expect(differences.isEmpty, "\(differences.count) of \(run.done) differ:\n\(differences.joined(separator: "\n"))")
     }
 
+    /// Seeds that have found something.
+    @Test func earlierFindingsStayMended() throws {
+        let servers = try Servers()
+        let agreement = try servers.connect()
+        var answered = 0
+        for seed in [52, 69] as [UInt64] { #expect(try differences(seed, agreement, answered: &answered) == []) }
+    }
+
+    @Test func parametersHaveTheTypesOfTheirPlaces() throws {
+        let servers = try Servers()
+        let agreement = try servers.connect()
+        for sql in ParameterPlaces.preparation { try agreement.run(sql) }
+        for sql in ParameterPlaces.statements {
+            let values = try agreement.postgres.prepare("", sql).parameters.map { ParameterPlaces.values[$0] }
+            try agreement.run("BEGIN")
+            let difference = try agreement.difference(GeneratedStatement(sql: sql, parameters: values), isBinary: false)
+            #expect(difference == nil, "\(sql)")
+            try agreement.run("ROLLBACK")
+        }
+        for (sql, value) in [("SELECT $1::int2[]", "{{1,2},{3,NULL}}"), ("SELECT $1::text[], cardinality($1::text[])", "{{{a}},{{b}}}")] {
+            #expect(try agreement.difference(GeneratedStatement(sql: sql, parameters: [value]), isBinary: true) == nil, "\(sql)")
+        }
+    }
+
     /// Every production by itself, without restrictions: what still differs, and which restrictions are needed no longer.
     @Test(.enabled(if: environment["LEIBRIX_SURVEY"] != nil, "LEIBRIX_SURVEY is not set")) func survey() throws {
         let servers = try Servers()
@@ -90,7 +114,7 @@ import Testing
 
     /// A restriction that names nothing hides nothing.
     @Test func restrictionsNameWhatIsGenerated() {
-        var known = Productions.all.union(["NULL", "ten parameters"])
+        var known = Productions.all
         for kind in SQLKind.allCases {
             known.insert("\(kind) parameter")
             for value in kind.common { known.insert("\(kind) \(value)") }

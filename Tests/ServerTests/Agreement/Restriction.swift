@@ -4,7 +4,7 @@ import Foundation
 /// shorter: `LEIBRIX_SURVEY=1 swift test --filter AgreementTests` says which entries are no longer needed.
 struct Restriction {
     let reason: String
-    /// Productions by their text; `column TYPE` for a type of columns, `TYPE VALUE` for a value, `TYPE parameter`, and NULL with a type.
+    /// Productions by their text; `column TYPE` for a type of columns, `TYPE VALUE` for a value, and `TYPE parameter`.
     let leavesOut: [String]
 
     init(_ reason: String, _ leavesOut: [String]) {
@@ -13,10 +13,6 @@ struct Restriction {
     }
 
     static let all: [Restriction] = [
-        Restriction("a NULL with a type loses it beside an operator", ["NULL"]),
-        Restriction("of ten parameters and more the last may be described as text", ["ten parameters"]),
-        Restriction("a cast to varchar is described as text", ["{text}::varchar(2)"]),
-        Restriction("CASE, coalesce and greatest of varchar, and its parameters, are described as text", ["column varchar", "column varchar(12)"]),
         Restriction("the age of an infinite timestamp is NULL", ["age({timestamp}, {timestamp})"]),
         Restriction("of equal intervals another is the greatest", ["max({interval})"]),
     ]

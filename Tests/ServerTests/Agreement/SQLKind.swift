@@ -10,7 +10,7 @@ enum SQLKind: String, CaseIterable {
         case .int4: ["integer"]
         case .int8: ["bigint"]
         case .float8: ["double precision"]
-        case .numeric: ["numeric(12,2)", "numeric(9,0)", "numeric(18,6)", "numeric"]
+        case .numeric: ["numeric(12,2)", "numeric(9,0)", "numeric(18,6)", "numeric(38,0)", "numeric"]
         case .text: ["text", "varchar(12)", "varchar"]
         default: [rawValue]
         }

@@ -90,7 +90,7 @@ struct StatementGenerator {
     }
 
     private func mayBind(_ kind: SQLKind) -> Bool {
-        !left.contains("\(kind) parameter") && (statement.parameters.count < 9 || !left.contains("ten parameters"))
+        !left.contains("\(kind) parameter")
     }
 
     private mutating func parameter(_ value: String?) -> String {

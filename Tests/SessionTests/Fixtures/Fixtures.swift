@@ -31,8 +31,8 @@ struct Fixture {
             configuration, engine: database, principals: principals, datasets: datasets, tables: tables,
             relationNumbers: { schema, name in
                 switch (schema, name) {
-                case ("public", "numbers"): RelationNumbers(oid: 5_001, columns: ["n"])
-                case ("public", "words"): RelationNumbers(oid: 5_002, columns: ["w"])
+                case ("public", "numbers"): RelationNumbers(oid: 5_001, columns: [("n", DeclaredType(oid: 20, modifier: -1), false)])
+                case ("public", "words"): RelationNumbers(oid: 5_002, columns: [("w", DeclaredType(oid: 25, modifier: -1), false)])
                 default: nil
                 }
             })

@@ -1,0 +1,92 @@
+internal import CPostgresGrammar
+
+extension GrammarNode {
+    var expression: ExpressionSyntax { kind == LBX_NODE_NAMED ? self[0].expression : ExpressionSyntax(kind: operand ?? operation ?? construction, position: position) }
+    var expressions: [ExpressionSyntax] { items.map(\.expression) }
+    var type: TypeSyntax { TypeSyntax(names: self[0].names, modifiers: self[1].expressions, dimensions: Int(number)) }
+
+    var window: WindowSyntax {
+        WindowSyntax(partition: self[0].expressions, order: self[1].expressions, offsets: self[2].expressions + self[3].expressions, isRange: number != 0)
+    }
+
+    private var operand: ExpressionSyntax.Kind? {
+        switch kind {
+        case LBX_NODE_NULL: return .null
+        case LBX_NODE_BOOLEAN: return .boolean(number != 0)
+        case LBX_NODE_INTEGER: return .integer(number)
+        case LBX_NODE_DECIMAL: return .decimal(text)
+        case LBX_NODE_STRING: return .string(text)
+        case LBX_NODE_DEFAULT: return .defaultValue
+        case LBX_NODE_PARAMETER: return .parameter(Int(number))
+        case LBX_NODE_SESSION_VALUE: return SessionValue(rawValue: number).map { .session($0) }
+        case LBX_NODE_COLUMN:
+            let parts = self[0].items
+            return parts.last?.kind == LBX_NODE_STAR ? .star(parts.dropLast().map(\.text)) : .column(parts.map(\.text))
+        default: return nil
+        }
+    }
+
+    private var operation: ExpressionSyntax.Kind? {
+        switch kind {
+        case LBX_NODE_CAST: .cast(self[0].expression, self[1].type)
+        case LBX_NODE_OPERATION: self[0].present.map { .operation(text, $0.expression, self[1].expression) } ?? .prefix(text, self[1].expression)
+        case LBX_NODE_QUANTIFIED: .quantified(text, self[0].expression, self[1].expression)
+        case LBX_NODE_AMONG: .among(self[0].expression, self[1].expressions)
+        case LBX_NODE_BETWEEN: .between(self[0].expression, self[1].expressions)
+        case LBX_NODE_NULLIF: .nullIf(self[0].expression, self[1].expression)
+        case LBX_NODE_LOGIC: number == 0 ? .and(self[0].expressions) : .logic(self[0].expressions)
+        case LBX_NODE_NULL_TEST: .nullTest(self[0].expression)
+        default: nil
+        }
+    }
+
+    private var construction: ExpressionSyntax.Kind {
+        switch kind {
+        case LBX_NODE_CALL: .call(self[0].names, self[1].expressions, clauses)
+        case LBX_NODE_CHOICE: .choice(text, self[0].expressions)
+        case LBX_NODE_GROUPING: .grouping(self[0].expressions)
+        case LBX_NODE_CASE:
+            .cases(subject: self[0].present?.expression, self[1].items.map { ($0[0].expression, $0[1].expression) }, otherwise: self[2].present?.expression)
+        case LBX_NODE_ARRAY: .array(self[0].expressions)
+        case LBX_NODE_ROW: .row(self[0].expressions)
+        case LBX_NODE_SUBLINK: .subquery(use, self[1].query)
+        case LBX_NODE_INDIRECTION: indirection
+        default: .other
+        }
+    }
+
+    private var clauses: CallClauses? {
+        let names = self[1].items.filter { $0.kind == LBX_NODE_NAMED }.map(\.text)
+        guard number != 0 || !names.isEmpty || (2...4).contains(where: { self[$0].present != nil }) else { return nil }
+        return CallClauses(
+            order: self[2].expressions, filter: self[3].present?.expression, window: self[4].present?.window, isWithinGroup: number & 1 != 0,
+            isVariadic: number & 2 != 0, names: names)
+    }
+
+    private var use: SubqueryUse {
+        if let compared = self[0].present { return .compared(compared.expression) }
+        return number == 0 ? .exists : number == 6 ? .array : .value
+    }
+
+    /// `x.a[1][2].b`: subscripts that follow each other are those of one array.
+    private var indirection: ExpressionSyntax.Kind {
+        let steps = self[1].items
+        guard steps.count <= Self.stepsMax else { return .other }
+        var value = self[0].expression
+        var isSubscripted = false
+        for step in steps {
+            if step.kind != LBX_NODE_SUBSCRIPT {
+                value = ExpressionSyntax(kind: step.kind == LBX_NODE_STAR ? .fields(of: value) : .field(of: value, step.text))
+            } else if isSubscripted, case .element(let array, let places, let isSlice) = value.kind {
+                value.kind = .element(of: array, at: places + step[0].expressions + step[1].expressions, isSlice: isSlice || step.number != 0)
+            } else {
+                value = ExpressionSyntax(kind: .element(of: value, at: step[0].expressions + step[1].expressions, isSlice: step.number != 0))
+            }
+            isSubscripted = step.kind == LBX_NODE_SUBSCRIPT
+        }
+        return value.kind
+    }
+
+    /// Each is a level of the syntax, which the grammar's bound on depth does not count.
+    private static let stepsMax = 8
+}

@@ -1,0 +1,73 @@
+internal import CPostgresGrammar
+
+extension GrammarNode {
+    var statement: StatementSyntax? {
+        switch kind {
+        case LBX_NODE_SELECT, LBX_NODE_VALUES, LBX_NODE_COMBINATION: return .query(query)
+        case LBX_NODE_INSERT:
+            let own = ActionSyntax(targets: self[1].targets, source: self[2].present?.query ?? QuerySyntax(body: .other))
+            return .insert(change([own] + self[3].items.map(\.action), others: []))
+        case LBX_NODE_UPDATE, LBX_NODE_DELETE, LBX_NODE_MERGE:
+            let isMerge = kind == LBX_NODE_MERGE
+            let own = ActionSyntax(targets: isMerge ? [] : self[1].targets, condition: self[2].present?.expression)
+            let change = change([own] + (isMerge ? self[1].items.map(\.action) : []), others: self[3].items.map(\.source))
+            return isMerge ? .merge(change) : kind == LBX_NODE_UPDATE ? .update(change) : .delete(change)
+        default: return nil
+        }
+    }
+
+    private func change(_ actions: [ActionSyntax], others: [SourceSyntax]) -> ChangeSyntax {
+        ChangeSyntax(
+            relation: self[0].relation, with: self[5].with, others: others, actions: actions, returning: self[4].targets,
+            hasOptions: number != 0 || self[0].number != 0)
+    }
+
+    private var action: ActionSyntax {
+        ActionSyntax(targets: self[0].targets, source: number == 0 ? nil : QuerySyntax(body: .values([self[2].expressions])), condition: self[1].present?.expression)
+    }
+
+    private var targets: [TargetSyntax] { items.map { TargetSyntax(name: $0.text, value: $0[0].expression, isPart: $0.number != 0) } }
+
+    // MARK: Queries
+
+    var query: QuerySyntax {
+        let body: QuerySyntax.Body
+        switch kind {
+        case LBX_NODE_VALUES: body = .values(self[4].items.map(\.expressions))
+        case LBX_NODE_COMBINATION: body = .combination(self[4].items.map(\.query))
+        case LBX_NODE_SELECT:
+            body = .select(
+                SelectSyntax(
+                    targets: self[4].targets, from: self[5].items.map(\.source), conditions: self[6].expressions + self[8].expressions,
+                    keys: self[7].expressions + self[10].expressions, windows: self[9].items.map(\.window)))
+        default: return QuerySyntax(body: .other)
+        }
+        return QuerySyntax(body: body, with: self[0].with, order: self[1].expressions, counts: self[2].expressions + self[3].expressions)
+    }
+
+    private var with: WithSyntax {
+        guard kind == LBX_NODE_WITH else { return WithSyntax() }
+        return WithSyntax(items: self[0].items.map { ($0.alias, $0[1].statement) }, isRecursive: number != 0)
+    }
+
+    private var alias: AliasSyntax { AliasSyntax(name: text, columns: self[0].names) }
+
+    private var relation: RelationSyntax { RelationSyntax(schema: self[1].present?.text, name: text, alias: self[0].present?.text, position: position) }
+
+    private var source: SourceSyntax {
+        let own: SourceSyntax.Kind
+        switch kind {
+        case LBX_NODE_RELATION: own = .relation(relation)
+        case LBX_NODE_SUBQUERY: own = .query(self[1].query, isLateral: number != 0)
+        case LBX_NODE_FUNCTIONS:
+            own = .functions(self[1].items.map { $0[0].expression }, columns: self[2].items.map { ($0.text, $0[0].type) }, hasOrdinality: number != 0)
+        case LBX_NODE_JOIN:
+            own = .join(
+                JoinSyntax(
+                    kind: JoinSyntax.Kind(rawValue: number / 2) ?? .inner, left: self[1].source, right: self[2].source, using: self[3].names, isNatural: number % 2 == 1,
+                    condition: self[4].present?.expression))
+        default: return SourceSyntax(kind: .other)
+        }
+        return SourceSyntax(kind: own, alias: self[0].present?.alias)
+    }
+}

@@ -1,0 +1,72 @@
+// The nodes that PostgreSQL's grammar has made of a text. They lie in an array, each followed by its children, in the order that
+// CPostgresGrammar.h gives for its kind.
+internal import CPostgresGrammar
+
+extension StatementSyntax {
+    /// The one statement that the text holds; nil for what PostgreSQL's grammar refuses or misreads, and for what has no syntax here.
+    package init?(_ sql: String) {
+        // C's texts end at the first zero.
+        guard !sql.utf8.contains(0) else { return nil }
+        let tree = unsafe sql.withCString { unsafe lbx_grammar_parse($0) }
+        defer { unsafe lbx_grammar_free(tree) }
+        guard let nodes = unsafe tree.nodes, unsafe tree.statements == 1 else { return nil }
+        let root = unsafe GrammarNode(nodes, 0)
+        guard !root.hasEngineWords, let statement = root.statement else { return nil }
+        self = statement
+    }
+}
+
+/// Valid until its tree is freed.
+@safe
+struct GrammarNode {
+    private let nodes: UnsafePointer<lbx_node>
+    private let place: Int
+
+    fileprivate init(_ nodes: UnsafePointer<lbx_node>, _ place: Int) {
+        unsafe self.nodes = nodes
+        self.place = place
+    }
+
+    var kind: lbx_node_kind { unsafe nodes[place].kind }
+    var position: Int { unsafe Int(nodes[place].position) }
+    var number: Int64 { unsafe nodes[place].number }
+    private var end: Int { unsafe Int(nodes[place].end) }
+    var text: String { unsafe String(decoding: UnsafeRawBufferPointer(start: nodes[place].text, count: Int(nodes[place].length)), as: UTF8.self) }
+
+    /// nil for what the text leaves out.
+    var present: GrammarNode? { kind == LBX_NODE_NONE ? nil : self }
+
+    /// A child. What is nested too deep has none, and stands for them itself.
+    subscript(number: Int) -> GrammarNode {
+        var child = place + 1
+        for _ in 0..<number where child < end { child = unsafe Int(nodes[child].end) }
+        return child < end ? unsafe GrammarNode(nodes, child) : self
+    }
+
+    /// The items of a list. Anything else is a list of itself.
+    var items: [GrammarNode] {
+        guard kind == LBX_NODE_LIST else { return kind == LBX_NODE_NONE ? [] : [self] }
+        var items: [GrammarNode] = []
+        var child = place + 1
+        while child < end {
+            items.append(unsafe GrammarNode(nodes, child))
+            child = unsafe Int(nodes[child].end)
+        }
+        return items
+    }
+
+    var names: [String] { items.map(\.text) }
+
+    /// Whether it has what DuckDB's grammar reads otherwise: `a SEMI JOIN b` would be a relation with an alias, `COLUMNS(…)` a call, `#1` an operation.
+    fileprivate var hasEngineWords: Bool {
+        (place..<end).contains { place in
+            let node = unsafe GrammarNode(nodes, place)
+            switch node.kind {
+            case LBX_NODE_ALIAS: return ["asof", "semi", "anti"].contains(node.text)
+            case LBX_NODE_CALL: return node[0][0].text == "columns"
+            case LBX_NODE_OPERATION: return node[0].present == nil && node.text == "#"
+            default: return false
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+/// What a statement means, as far as types decide it. What the analyzer has no rules for is left out, and so is all that depends on it.
+package struct Analysis: Sendable {
+    /// A constant without a type, by its first byte, and the type that its place gives it.
+    package struct Coercion: Sendable, Hashable {
+        package var position: Int
+        package var type: String
+        /// It is written to a column, so that no other type is possible.
+        package var isAssigned = false
+    }
+
+    /// Those of a query, or of RETURNING; nil where not even their number is known.
+    package var columns: [AnalyzedColumn]?
+    /// What their places make of parameters that the client has given no type.
+    package var parameters: [Int: SQLType] = [:]
+    /// Parameters that have their type from the column that they are written to.
+    package var assigned: Set<Int> = []
+    /// Not those beside a comparison, under a cast or in an assignment: there the engine finds the same type, and indexes know the constant.
+    package var coercions: [Coercion] = []
+    /// The first bytes of calls in FROM that unnest an array of rows: each field is a column.
+    package var expansions: [Int] = []
+
+    package init(columns: [AnalyzedColumn]? = nil) { self.columns = columns }
+}
+
+package struct AnalyzedColumn: Sendable, Equatable {
+    /// A relation's own column, perhaps through subqueries.
+    package struct Origin: Sendable, Equatable {
+        package var relation: UInt32
+        package var attribute: Int16
+        /// Whether its type says more than how it is stored: a length, a user's type.
+        package var isDeclared: Bool
+    }
+
+    /// nil for a reference that was not found.
+    package var name: String?
+    package var type: SQLType?
+    package var origin: Origin?
+
+    package init(name: String?, type: SQLType? = nil) { (self.name, self.type) = (name, type) }
+
+    /// The column of a relation, counted from 0.
+    package init(_ name: String, _ type: SQLType?, of relation: UInt32, at place: Int, isDeclared: Bool) {
+        self.init(name: name, type: type)
+        origin = Origin(relation: relation, attribute: Int16(clamping: place + 1), isDeclared: isDeclared)
+    }
+
+    /// Without the type of what is computed, which is the engine's there.
+    package var inDuckDB: AnalyzedColumn { origin != nil || type?.oid == PostgresOID.unknown ? self : AnalyzedColumn(name: name) }
+
+    /// What an expression's column is called when nothing in it has a name.
+    static let unnamed = "?column?"
+}

@@ -1,0 +1,71 @@
+internal import Catalog
+
+extension QueryAnalyzer {
+    static let comparisons: Set<String> = ["=", "<>", "<", "<=", ">", ">="]
+
+    mutating func operation(_ name: String, _ operands: [Typed]) -> Typed {
+        let isComparison = operands.count == 2 && Self.comparisons.contains(name)
+        if isComparison, let left = operands[0].fields, let right = operands[1].fields {
+            for (own, other) in zip(left, right) { _ = operation(name, [own, other]) }
+            return Typed(oid: PostgresOID.bool)
+        }
+        let found = overload(name, operands)
+        return Typed(oid: isComparison ? PostgresOID.bool : found?.actual.result)
+    }
+
+    /// The operator for these operands, which get its types.
+    mutating func overload(_ name: String, _ operands: [Typed]) -> Overload? {
+        guard let types = Self.types(operands), let found = rules.operation(name, types).overload else { return nil }
+        pass(operands, to: found, isWritten: !Self.comparisons.contains(name))
+        return found
+    }
+
+    mutating func call(_ names: [String], _ arguments: [ExpressionSyntax], _ clauses: CallClauses?, _ scope: Scope) -> Typed {
+        var values = expressions(arguments, scope)
+        if let clauses {
+            let ordered = expressions(clauses.order, scope)
+            if clauses.isWithinGroup { values += ordered }
+            if let filter = clauses.filter { conditions([filter], scope) }
+            if let own = clauses.window { window(own, scope) }
+        }
+        let name = names.last ?? ""
+        let candidates = clauses?.isVariadic == true ? [] : signatures(names).compactMap { $0.taking(values.count, named: clauses?.names ?? []) }
+        guard let types = Self.types(values), let found = rules.choose(candidates, types).overload else { return Typed(nil, .own(name)) }
+        pass(values, to: found, isWritten: true)
+        var result = Typed(oid: found.actual.result, .own(name))
+        if !found.actual.columns.isEmpty { result.fields = found.actual.columns.map { Typed(oid: $0.type, .own($0.name.isEmpty ? nil : $0.name)) } }
+        if found.actual.result == PostgresOID.bpchar {
+            // max() and lag() give one of their values, with its blanks.
+            result.type?.modifier = Self.modifier(of: zip(values, found.actual.arguments).filter { $1 == PostgresOID.bpchar }.map(\.0), as: PostgresOID.bpchar)
+        }
+        return result
+    }
+
+    mutating func window(_ window: WindowSyntax, _ scope: Scope) {
+        let key = expressions(window.order, scope).first?.type?.oid
+        _ = expressions(window.partition, scope)
+        // A range of numbers is measured in numbers, and one of times in intervals.
+        let measure = key.flatMap { rules.category($0) == "N" ? $0 : "DT".contains(rules.category($0)) ? PostgresOID.interval : nil }
+        for offset in window.offsets { coerce(expression(offset, scope), to: window.isRange ? measure : PostgresOID.int8, writing: .texts) }
+    }
+
+    /// None where one of that name has a type that is not known here: another might be taken for it.
+    private mutating func signatures(_ names: [String]) -> [Signature] {
+        guard let name = names.last else { return [] }
+        guard let own = functions[name] else { return names.count == 1 || names[0] == "pg_catalog" ? Signature.builtIn(name) : [] }
+        let known = own.compactMap(namespace.signature)
+        return known.count == own.count ? known : []
+    }
+
+    private static func types(_ values: [Typed]) -> [UInt32]? {
+        let types = values.compactMap { $0.type?.oid }
+        return types.count == values.count ? types : nil
+    }
+
+    /// A NULL that stands for any type stays as it is: as a numeric it would take the values beside it out of the engine's fast decimals.
+    private mutating func pass(_ values: [Typed], to overload: Overload, isWritten: Bool) {
+        for (place, value) in values.enumerated() {
+            coerce(value, to: overload.actual.arguments[place], writing: !isWritten ? .none : TypeRules.isPolymorphic(overload.declared.arguments[place]) ? .texts : .all)
+        }
+    }
+}

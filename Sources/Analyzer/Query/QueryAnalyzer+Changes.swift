@@ -1,0 +1,36 @@
+extension QueryAnalyzer {
+    /// The values of its RETURNING.
+    mutating func change(_ change: ChangeSyntax, _ outer: Scope, isInsert: Bool) -> [Typed]? {
+        let around = with(change.with, outer)
+        let table = namespace.relation(schema: change.relation.schema, name: change.relation.name)
+        let own = Sources(schema: table?.schema, name: change.relation.reference, columns: table?.columns)
+        let others = from(change.others, around)
+        var all = own
+        all += others
+        var beside = all
+        if isInsert { beside.relations += Sources(name: "excluded", columns: table?.columns).relations }
+        for action in change.actions {
+            // New rows are made of others, and not of the table's.
+            let scope = around.adding(action.source == nil ? beside : others)
+            if let condition = action.condition { conditions([condition], scope) }
+            if let source = action.source {
+                insert(source, action.targets.isEmpty ? table?.columns ?? [] : action.targets.map { column($0, of: table?.columns) }, scope)
+            } else {
+                for target in action.targets { assign(expression(target.value, scope), to: column(target, of: table?.columns)) }
+            }
+        }
+        return targets(change.returning, around.adding(all))
+    }
+
+    private func column(_ target: TargetSyntax, of columns: [AnalyzedColumn]?) -> AnalyzedColumn? { target.isPart ? nil : columns?.column(named: target.name) }
+
+    /// The rows of VALUES are assigned one by one: they need no common types.
+    private mutating func insert(_ source: QuerySyntax, _ columns: [AnalyzedColumn?], _ scope: Scope) {
+        guard let rows = source.plainRows else { return assign(query(source, scope), to: columns) }
+        for row in rows { assign(items(row, scope), to: columns) }
+    }
+
+    private mutating func assign(_ row: [Typed]?, to columns: [AnalyzedColumn?]) {
+        for (value, column) in zip(row ?? [], columns) { assign(value, to: column) }
+    }
+}

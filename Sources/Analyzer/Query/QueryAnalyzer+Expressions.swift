@@ -1,0 +1,149 @@
+internal import Catalog
+
+extension QueryAnalyzer {
+    mutating func expression(_ expression: ExpressionSyntax, _ scope: Scope) -> Typed {
+        switch expression.kind {
+        case .null: return Typed(.null(expression.position))
+        case .string: return Typed(.text(expression.position))
+        case .parameter(let number): return parameter(number)
+        case .boolean: return Typed(oid: PostgresOID.bool)
+        case .integer: return Typed(oid: PostgresOID.int4)
+        case .decimal(let text): return Typed(oid: Int32(text) != nil ? PostgresOID.int4 : Int64(text) != nil ? PostgresOID.int8 : PostgresOID.numeric)
+        case .session(let value): return Typed(oid: PostgresType[value.names.type]?.oid, .own(value.names.column))
+        case .column(let names): return scope.column(names).map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
+        case .star: return Typed(nil, .own(nil))
+        case .cast(let operand, let type): return cast(operand, type, scope)
+        case .operation(let name, let left, let right): return operation(name, [self.expression(left, scope), self.expression(right, scope)])
+        case .prefix(let name, let operand): return operation(name, [self.expression(operand, scope)])
+        case .call(let names, let arguments, let clauses): return call(names, arguments, clauses, scope)
+        case .subquery(let use, let query): return subquery(use, query, scope)
+        case .defaultValue, .other: return Typed(oid: nil)
+        case .quantified, .among, .between, .and, .logic, .nullTest:
+            predicate(expression.kind, scope)
+            return Typed(oid: PostgresOID.bool)
+        case .nullIf, .choice, .cases, .grouping: return choice(expression.kind, scope)
+        case .array, .row, .element, .field, .fields: return container(expression.kind, scope)
+        }
+    }
+
+    mutating func expressions(_ items: [ExpressionSyntax], _ scope: Scope) -> [Typed] { items.map { expression($0, scope) } }
+
+    private mutating func cast(_ operand: ExpressionSyntax, _ syntax: TypeSyntax, _ scope: Scope) -> Typed {
+        var type = namespace.type(syntax)
+        let value: Typed
+        if case .array = operand.kind {
+            cast(operand, toArrayOf: type.flatMap { rules.element(of: $0.oid) }, scope)
+            value = Typed(nil, .own("array"))
+        } else {
+            value = expression(operand, scope)
+            coerce(value, to: type?.oid)
+            if type == SQLType(PostgresOID.bpchar), value.type?.oid == PostgresOID.bpchar { type = value.type }
+        }
+        let name = syntax.names.last ?? ""
+        return Typed(type, value.name(or: type == nil ? TypeSyntax.engineNames[name] ?? name : name))
+    }
+
+    /// The elements of an ARRAY under a cast are cast one by one: they need no common type.
+    private mutating func cast(_ item: ExpressionSyntax, toArrayOf element: UInt32?, _ scope: Scope) {
+        guard case .array(let items) = item.kind else { return coerce(expression(item, scope), to: element) }
+        for inner in items { cast(inner, toArrayOf: element, scope) }
+    }
+
+    private mutating func predicate(_ kind: ExpressionSyntax.Kind, _ scope: Scope) {
+        switch kind {
+        case .quantified(let name, let left, let right):
+            let (value, array) = (expression(left, scope), expression(right, scope))
+            let element = array.untyped == nil ? array.type.flatMap { rules.element(of: $0.oid) } : PostgresOID.unknown
+            guard let own = value.type, let element, let found = rules.operation(name, [own.oid, element]).overload else { return }
+            coerce(value, to: found.actual.arguments[0])
+            coerce(array, to: rules.array(of: found.actual.arguments[1]))
+        case .among(let left, let others):
+            let values = expressions([left] + others, scope)
+            if others.count > 1, values[0].fields == nil, unify(values, writing: .none) != nil { return }
+            for other in values.dropFirst() { _ = operation("=", [values[0], other]) }
+        case .between(let left, let bounds):
+            let value = expression(left, scope)
+            for bound in bounds { _ = operation("<=", [value, expression(bound, scope)]) }
+        case .and(let items), .logic(let items): conditions(items, scope)
+        case .nullTest(let operand): _ = expression(operand, scope)
+        default: break
+        }
+    }
+
+    private mutating func choice(_ kind: ExpressionSyntax.Kind, _ scope: Scope) -> Typed {
+        switch kind {
+        case .nullIf(let left, let right):
+            let values = expressions([left, right], scope)
+            // It has the type that the comparison makes of the first.
+            let compared = overload("=", values)?.actual.arguments[0]
+            return Typed(compared == nil || compared == values[0].type?.oid ? values[0].type : compared.map { SQLType($0) }, .own("nullif"))
+        case .choice(let name, let items): return Typed(unify(expressions(items, scope)), .own(name))
+        case .grouping(let items):
+            _ = expressions(items, scope)
+            return Typed(oid: PostgresOID.int4, .own("grouping"))
+        case .cases(let subject, let branches, let otherwise):
+            let compared = subject.map { expression($0, scope) }
+            var values: [Typed] = []
+            for (condition, value) in branches {
+                if let compared { _ = operation("=", [compared, expression(condition, scope)]) } else { conditions([condition], scope) }
+                values.append(expression(value, scope))
+            }
+            // ELSE is asked first for the type.
+            let last = otherwise.map { expression($0, scope) } ?? Typed(.null(-1))
+            return Typed(unify([last] + values), last.name(or: "case"))
+        default: return Typed(oid: nil)
+        }
+    }
+
+    // MARK: Arrays and rows
+
+    private mutating func container(_ kind: ExpressionSyntax.Kind, _ scope: Scope) -> Typed {
+        switch kind {
+        case .array(let items): return Typed(items.isEmpty ? nil : array(of: unify(expressions(items, scope))), .own("array"))
+        case .row(let items):
+            var row = Typed(oid: PostgresOID.record, .own("row"))
+            row.fields = self.items(items, scope)?.enumerated().map { place, field in
+                var named = field
+                named.name = .own("f\(place + 1)")
+                return named
+            }
+            return row
+        case .element(let operand, let places, let isSlice):
+            let value = expression(operand, scope)
+            let element = value.type.flatMap { type in rules.element(of: type.oid).map { SQLType($0, modifier: type.modifier) } }
+            for place in places { coerce(expression(place, scope), to: element == nil ? nil : PostgresOID.int4) }
+            return Typed(value.type?.oid == PostgresOID.jsonb || isSlice && element != nil ? value.type : element, value.name)
+        case .field(let operand, let name): return Typed(fields(of: expression(operand, scope))?.map(\.column).column(named: name)?.type, .own(name))
+        case .fields(let operand):
+            _ = expression(operand, scope)
+            return Typed(nil, .own(nil))
+        default: return Typed(oid: nil)
+        }
+    }
+
+    /// An array of arrays has their type.
+    private func array(of element: SQLType?) -> SQLType? {
+        element.flatMap { type in rules.category(type.oid) == "A" ? type : rules.array(of: type.oid).map { SQLType($0, modifier: type.modifier) } }
+    }
+
+    func fields(of row: Typed) -> [Typed]? {
+        row.fields ?? row.type.flatMap { rules.fields(of: $0.oid) }?.map { Typed(namespace.type(of: $0), .own($0.name)) }
+    }
+
+    private mutating func subquery(_ use: SubqueryUse, _ query: QuerySyntax, _ scope: Scope) -> Typed {
+        let columns = columns(of: self.query(query, scope))
+        switch use {
+        case .exists: return Typed(oid: PostgresOID.bool, .own("exists"))
+        case .array: return Typed(array(of: columns?.first?.type), .own("array"))
+        case .value:
+            guard let columns, let first = columns.first else { return Typed(nil, .own(nil)) }
+            var value = Typed(columns.count == 1 ? first.type : nil, first.name == AnalyzedColumn.unnamed ? .none : .own(first.name))
+            if columns.count > 1 { value.fields = columns.map { Typed($0) } }
+            return value
+        case .compared(let left):
+            let value = expression(left, scope)
+            for (own, other) in zip(value.fields ?? [value], columns ?? []) { _ = operation("=", [own, Typed(other)]) }
+            return Typed(oid: PostgresOID.bool)
+        }
+    }
+}

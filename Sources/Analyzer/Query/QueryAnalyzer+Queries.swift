@@ -1,0 +1,101 @@
+extension QueryAnalyzer {
+    /// Its columns. Constants and parameters that stand there by themselves have no type yet: a UNION or an INSERT around it may give them one.
+    /// `recursing` is the name by which its later branches read the first.
+    mutating func query(_ query: QuerySyntax, _ outer: Scope, recursing: AliasSyntax? = nil) -> [Typed]? {
+        let scope = with(query.with, outer)
+        let values: [Typed]?
+        switch query.body {
+        case .select(let select): values = self.select(select, order: query.order, scope)
+        case .values(let rows): values = merged(rows.map { items($0, scope) })?.enumerated().map { Typed($1, .own("column\($0 + 1)")) }
+        case .combination(let branches): values = combination(branches, scope, recursing)
+        case .other: values = nil
+        }
+        for count in query.counts { coerce(expression(count, scope), to: PostgresOID.int8) }
+        return values
+    }
+
+    /// The columns as a query around it has them: what has no type by then is a text.
+    func columns(of values: [Typed]?) -> [AnalyzedColumn]? {
+        values?.map { value in
+            var column = value.column
+            if value.untyped != nil { column.type = SQLType(PostgresOID.text) }
+            return column
+        }
+    }
+
+    mutating func with(_ with: WithSyntax, _ outer: Scope) -> Scope {
+        var scope = outer
+        // They may read each other in any order.
+        if with.isRecursive { for item in with.items { scope.common[item.alias.name.lowercased()] = .some(nil) } }
+        for (alias, statement) in with.items {
+            let own = if with.isRecursive, case .query(let syntax)? = statement { query(syntax, scope, recursing: alias) } else { values(of: statement, scope) }
+            scope.common[alias.name.lowercased()] = .some(columns(of: own)?.renamed(alias.columns))
+        }
+        return scope
+    }
+
+    private mutating func combination(_ branches: [QuerySyntax], _ outer: Scope, _ recursing: AliasSyntax?) -> [Typed]? {
+        var scope = outer
+        var rows: [[Typed]?] = []
+        for branch in branches {
+            rows.append(query(branch, scope))
+            if let recursing, rows.count == 1 { scope.common[recursing.name.lowercased()] = .some(columns(of: rows[0])?.renamed(recursing.columns)) }
+        }
+        // The names are the first branch's, and no column is any relation's.
+        guard case let first?? = rows.first else { return nil }
+        let types = merged(rows)
+        return first.indices.map { Typed(types?[$0], first[$0].name) }
+    }
+
+    /// The types of rows that stand below each other.
+    private mutating func merged(_ rows: [[Typed]?]) -> [SQLType?]? {
+        let known = rows.compactMap(\.self)
+        guard let first = known.first, known.count == rows.count, known.allSatisfy({ $0.count == first.count }) else { return nil }
+        return first.indices.map { place in unify(known.map { $0[place] }) }
+    }
+
+    // MARK: SELECT
+
+    private mutating func select(_ select: SelectSyntax, order: [ExpressionSyntax], _ outer: Scope) -> [Typed]? {
+        let scope = outer.adding(from(select.from, outer))
+        let values = targets(select.targets, scope)
+        conditions(select.conditions, scope)
+        for key in order + select.keys { _ = expression(key, scope) }
+        for window in select.windows { self.window(window, scope) }
+        return values
+    }
+
+    mutating func conditions(_ conditions: [ExpressionSyntax], _ scope: Scope) {
+        for condition in conditions { coerce(expression(condition, scope), to: PostgresOID.bool) }
+    }
+
+    mutating func items(_ items: [ExpressionSyntax], _ scope: Scope) -> [Typed]? { targets(items.map { TargetSyntax(name: "", value: $0) }, scope) }
+
+    /// A value a column, with those that stars stand for. nil where these are not known; all items are looked at nevertheless.
+    mutating func targets(_ targets: [TargetSyntax], _ scope: Scope) -> [Typed]? {
+        var values: [Typed]? = []
+        for target in targets {
+            var found: [Typed]?
+            switch target.value.kind {
+            case .star(let names, let changes): found = scope.star(names)?.compactMap(changes.applied)
+            case .fields(let row): found = fields(of: expression(row, scope))
+            default:
+                var value = expression(target.value, scope)
+                if !target.name.isEmpty { value.name = .own(target.name) }
+                found = [value]
+            }
+            if let found { values? += found } else { values = nil }
+        }
+        return values
+    }
+}
+
+extension StarChanges {
+    fileprivate func applied(to column: AnalyzedColumn) -> Typed? {
+        guard !excluded.isEmpty || !replaced.isEmpty || !renamed.isEmpty, let name = column.name?.lowercased() else { return Typed(column) }
+        if excluded.contains(name) { return nil }
+        var value = replaced.contains(name) ? Typed(nil, .own(column.name)) : Typed(column)
+        if let other = renamed[name] { value.name = .own(other) }
+        return value
+    }
+}

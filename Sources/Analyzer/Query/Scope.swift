@@ -1,0 +1,91 @@
+// The columns that an expression can name: those of its own query's FROM, then those of the queries around it.
+
+/// What FROM, or a part of it, gives.
+struct Sources {
+    struct Relation {
+        var schema: String?
+        var name: String
+        /// nil where they are not known.
+        var columns: [AnalyzedColumn]?
+    }
+
+    var relations: [Relation] = []
+    /// What is found without a relation's name: USING makes one column of two.
+    var columns: [AnalyzedColumn] = []
+    /// Whether there are more columns than these.
+    var isOpen = false
+
+    init() {}
+
+    init(schema: String? = nil, name: String?, columns: [AnalyzedColumn]?) {
+        relations = name.map { [Relation(schema: schema, name: $0, columns: columns)] } ?? []
+        self.columns = columns ?? []
+        isOpen = columns == nil
+    }
+
+    /// What a star stands for.
+    var all: [AnalyzedColumn]? { isOpen ? nil : columns }
+
+    static func += (left: inout Sources, right: Sources) {
+        left.relations += right.relations
+        left.columns += right.columns
+        left.isOpen = left.isOpen || right.isOpen
+    }
+}
+
+struct Scope {
+    /// From the outermost query to the innermost.
+    private var levels: [Sources] = []
+    /// The items of WITH by their names in lower case, each with its columns where they are known.
+    var common: [String: [AnalyzedColumn]?] = [:]
+
+    func adding(_ sources: Sources) -> Scope {
+        var scope = self
+        scope.levels.append(sources)
+        return scope
+    }
+
+    /// `t` or `schema.t`.
+    func relation(_ names: some BidirectionalCollection<String>) -> Sources.Relation? {
+        guard let name = names.last else { return nil }
+        let schema = names.dropLast().last
+        for level in levels.reversed() {
+            let candidates = schema == nil ? level.relations : level.relations.filter { $0.schema == schema }
+            if let place = candidates.places(of: name, \.name).first { return candidates[place] }
+        }
+        return nil
+    }
+
+    /// nil where there is none, or several, or where it may be one that is not known.
+    func column(_ names: [String]) -> AnalyzedColumn? {
+        guard let name = names.last else { return nil }
+        guard names.count == 1 else { return relation(names.dropLast())?.columns?.column(named: name) }
+        return levels.last { $0.isOpen || !$0.columns.places(of: name, \.name).isEmpty }?.columns.column(named: name)
+    }
+
+    /// What `*` or `t.*` stands for.
+    func star(_ names: [String]) -> [AnalyzedColumn]? { names.isEmpty ? levels.last?.all : relation(names)?.columns }
+}
+
+extension Array {
+    /// Of those that have the name. Datasets keep their sources' spelling and the engine finds it in any case, so that counts where none has it exactly.
+    func places(of name: String, _ own: (Element) -> String?) -> [Int] {
+        let exact = indices.filter { own(self[$0]) == name }
+        return exact.isEmpty
+            ? indices.filter { own(self[$0])?.utf8.elementsEqual(name.utf8) { $0 == $1 || $0 ^ $1 == 0x20 && (0x61...0x7A).contains($0 | 0x20) } ?? false } : exact
+    }
+}
+
+extension [AnalyzedColumn] {
+    func column(named name: String) -> AnalyzedColumn? {
+        let found = places(of: name, \.name)
+        return found.count == 1 ? self[found[0]] : nil
+    }
+
+    /// `AS t(a, b)`: the first columns have other names.
+    func renamed(_ names: [String]) -> [AnalyzedColumn] {
+        var columns = self
+        for (place, name) in zip(indices, names) { columns[place].name = name }
+        return columns
+    }
+}

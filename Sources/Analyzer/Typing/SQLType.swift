@@ -1,0 +1,61 @@
+internal import Catalog
+package import Columnar
+
+/// A type as PostgreSQL has it: pg_type's number and pg_attribute's modifier, -1 for none.
+package struct SQLType: Sendable, Hashable {
+    package var oid: UInt32
+    package var modifier: Int32
+
+    package init(_ oid: UInt32, modifier: Int32 = -1) { (self.oid, self.modifier) = (oid, modifier) }
+
+    /// nil for what PostgreSQL has no type of its own for.
+    package init?(_ type: DataType) {
+        switch type.base {
+        case .null, .map, .union, .other, .structure, .enumeration: return nil
+        case .list(let element) where SQLType(element) == nil, .array(let element, _) where SQLType(element) == nil: return nil
+        default: self.init(type.postgres.oid, modifier: type.postgres.modifier)
+        }
+    }
+
+    /// The engine's type for a parameter of it; nil for those that the engine is left to find: names, numbers of objects, users' types.
+    package var parameterType: DataType? {
+        guard let type = PostgresType[oid], let element = type.isArray ? PostgresType[type.elementOID] : type else { return nil }
+        return element.isOfValues ? type.dataType : nil
+    }
+
+    /// The name in a cast that gives a constant this type. nil for texts, which need none, and for arrays whose elements' modifiers would be lost.
+    var castName: String? {
+        guard let type = PostgresType[oid] else { return nil }
+        guard type.isArray else { return type.isOfValues && type.category != "S" ? type.name : nil }
+        guard let element = PostgresType[type.elementOID], element.isOfValues, !["numeric", "bpchar"].contains(element.name) else { return nil }
+        return element.name + "[]"
+    }
+}
+
+extension PostgresType {
+    fileprivate var isOfValues: Bool { kind == .range || kind == .multirange || Self.namesOfValues.contains(name) }
+
+    private static let namesOfValues: Set<String> = [
+        "bool", "int2", "int4", "int8", "float4", "float8", "numeric", "text", "varchar", "bpchar", "bytea", "date", "time", "timetz", "timestamp", "timestamptz",
+        "interval", "uuid", "json", "jsonb", "inet", "cidr", "macaddr", "tsvector", "tsquery",
+    ]
+}
+
+/// Numbers of pg_type that the analyzer names.
+package enum PostgresOID {
+    static let bool: UInt32 = 16
+    package static let name: UInt32 = 19
+    static let int8: UInt32 = 20
+    static let int4: UInt32 = 23
+    package static let text: UInt32 = 25
+    static let json: UInt32 = 114
+    package static let unknown: UInt32 = 705
+    package static let varcharArray: UInt32 = 1015
+    package static let bpchar: UInt32 = 1042
+    package static let varchar: UInt32 = 1043
+    static let interval: UInt32 = 1186
+    static let numeric: UInt32 = 1700
+    static let record: UInt32 = 2249
+    static let any: UInt32 = 2276
+    static let jsonb: UInt32 = 3802
+}

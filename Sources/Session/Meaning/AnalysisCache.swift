@@ -1,0 +1,27 @@
+internal import Analyzer
+internal import Columnar
+internal import Platform
+
+/// What the analyzer has said of statements, for all sessions. A key holds everything that it depends on.
+final class AnalysisCache: Sendable {
+    struct Key: Hashable, Sendable {
+        /// The text, or its shape where only names are asked for.
+        var sql: String
+        var isShape = false
+        var profile: ExecutionProfile
+        var version: UInt64
+        var tables: PlanVersion
+        var clientTypes: [DataType?]
+    }
+
+    private let cache = Lock(LRUCache<Key, Analysis?>(countMax: SessionLimits.descriptionsMax))
+
+    /// Without a key nothing is kept.
+    func analysis(_ key: Key?, _ analyze: () -> Analysis?) -> Analysis? {
+        guard let key else { return analyze() }
+        if let known = cache.withLock({ $0.value(for: key) }) { return known }
+        let analysis = analyze()
+        cache.withLock { $0.insert(analysis, for: key) }
+        return analysis
+    }
+}
