@@ -125,7 +125,7 @@ let tests: [(name: String, uses: [String])] = [
     ("SQLSyntaxTests", ["SQLSyntax", "Base"]),
     ("LearnedIndexTests", ["LearnedIndex", "Columnar", "Base", "Platform"]),
     ("DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
-    ("AnalyzerTests", ["Analyzer", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
+    ("AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQLPlanningTests", ["SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQLPlanningOracleTests", ["SQLPlanning", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),

@@ -13,17 +13,17 @@
 
 // libpg_query's, which its public header leaves out.
 typedef struct {
-    char *message;
-    char *funcname;
-    char *filename;
-    int lineno;
-    int cursorpos;
-    char *context;
+	char *message;
+	char *funcname;
+	char *filename;
+	int lineno;
+	int cursorpos;
+	char *context;
 } PgQueryError;
 typedef struct {
-    List *tree;
-    char *stderr_buffer;
-    PgQueryError *error;
+	List *tree;
+	char *stderr_buffer;
+	PgQueryError *error;
 } Parsed;
 Parsed pg_query_raw_parse(const char *input);
 void pg_query_free_error(PgQueryError *error);
@@ -34,9 +34,9 @@ void pg_query_exit_memory_context(MemoryContext context);
 enum { DEPTH_MAX = 120 };
 
 typedef struct {
-    lbx_node *nodes;
-    size_t count, room;
-    int depth;
+	lbx_node *nodes;
+	size_t count, room;
+	int depth;
 } Writer;
 
 static void write(Writer *out, const void *node);
@@ -45,10 +45,11 @@ static void write(Writer *out, const void *node);
 static size_t begin(Writer *out, lbx_node node) {
 	if (out->count == out->room) {
 		size_t room = out->room ? out->room * 2 : 64;
-        lbx_node *grown = realloc(out->nodes, room * sizeof(lbx_node));
-        if (!grown) abort();
-        out->nodes = grown;
-        out->room = room;
+		lbx_node *grown = realloc(out->nodes, room * sizeof(lbx_node));
+		if (!grown)
+			abort();
+		out->nodes = grown;
+		out->room = room;
 	}
 	node.length = node.text ? (uint32_t)strlen(node.text) : 0;
 	out->nodes[out->count] = node;
@@ -80,7 +81,8 @@ static void write_node(Writer *out, lbx_node node, const void *const *children, 
 static void write_list(Writer *out, const List *list) {
 	size_t at = begin(out, HEAD(LIST));
 	ListCell *cell;
-	foreach (cell, list) write(out, lfirst(cell));
+	foreach (cell, list)
+		write(out, lfirst(cell));
 	end(out, at);
 }
 
@@ -240,24 +242,25 @@ static void write(Writer *out, const void *node) {
 }
 
 lbx_tree lbx_grammar_parse(const char *sql) {
-    MemoryContext context = pg_query_enter_memory_context();
-    Parsed parsed = pg_query_raw_parse(sql);
-    free(parsed.stderr_buffer);
-    lbx_tree tree = {.context = context};
-    if (parsed.error) {
-        pg_query_free_error(parsed.error);
-        return tree;
-    }
-    Writer out = {0};
-    ListCell *cell;
-    foreach (cell, parsed.tree) write(&out, lfirst(cell));
-    tree.nodes = out.nodes;
-    tree.count = out.count;
-    tree.statements = (size_t)list_length(parsed.tree);
-    return tree;
+	MemoryContext context = pg_query_enter_memory_context();
+	Parsed parsed = pg_query_raw_parse(sql);
+	free(parsed.stderr_buffer);
+	lbx_tree tree = {.context = context};
+	if (parsed.error) {
+		pg_query_free_error(parsed.error);
+		return tree;
+	}
+	Writer out = {0};
+	ListCell *cell;
+	foreach (cell, parsed.tree)
+		write(&out, lfirst(cell));
+	tree.nodes = out.nodes;
+	tree.count = out.count;
+	tree.statements = (size_t)list_length(parsed.tree);
+	return tree;
 }
 
 void lbx_grammar_free(lbx_tree tree) {
-    free(tree.nodes);
-    pg_query_exit_memory_context(tree.context);
+	free(tree.nodes);
+	pg_query_exit_memory_context(tree.context);
 }

@@ -2,6 +2,7 @@
 import Analyzer
 import Catalog
 import Columnar
+import SQLSyntax
 import Synchronization
 import Testing
 
@@ -38,9 +39,13 @@ import Testing
         ("SELECT id * '2', day - NULL, NULL FROM t", ["'2' int4", "NUL date", "NUL text"]), ("SELECT day FROM t UNION SELECT '2020-01-01'", ["'20 date"]),
         ("SELECT * FROM t WHERE id = '1' AND day BETWEEN '2020-01-01' AND '2020-02-01' AND id IN ('1', '2') AND name || 'x' LIKE 'a%'", []),
         ("SELECT coalesce(id / 2.0, NULL), lag(id / 2.0, 1, NULL) OVER () FROM t", []), ("INSERT INTO t (id, day) VALUES ('1', NULL)", []),
+        ("SELECT id / 2.0 > '1.5', 'is ' || id / 2.0 FROM t", ["'1. numeric"]),
     ])
     func castsAreWrittenWhereTheEngineWouldGuess(sql: String, wanted: [String]) throws {
-        #expect(try analysis(sql).coercions.map { "\(sql.dropFirst($0.position).prefix(3)) \($0.type)" } == wanted)
+        let casts = try analysis(sql).meanings.sorted { $0.key < $1.key }.map { start, meaning in
+            if case .cast(let type) = meaning { "\(sql.dropFirst(start).prefix(3)) \(type)" } else { "\(meaning)" }
+        }
+        #expect(casts == wanted)
     }
 
     @Test func theFirstPlaceOfAParameterDecides() throws {
@@ -52,7 +57,7 @@ import Testing
         let sql = "SELECT *, 1 + '1' FROM (SELECT id, day FROM t) a JOIN (SELECT day FROM t) b USING (day)"
         #expect(try analysis(sql).columns?.map(\.name) == ["day", "id", "?column?"])
         let other = try analysis(sql, isPostgres: false)
-        #expect(other.columns?.map(\.name) == ["id", "day", "?column?"] && other.coercions.isEmpty)
+        #expect(other.columns?.map(\.name) == ["id", "day", "?column?"] && other.meanings.isEmpty)
     }
 
     @Test(arguments: ["SELECT * FROM t SEMI JOIN t u ON true", "SELECT COLUMNS('id') FROM t", "SELECT #1 FROM t", "SELECT 1; SELECT 2", "CREATE TABLE u ()"])
@@ -62,6 +67,13 @@ import Testing
         #expect(try analysis("SELECT 1 AS a" + String(repeating: " UNION ALL SELECT 2", count: 3_000)).columns?.map(\.name) == ["a"])
         #expect(try analysis("SELECT 1" + String(repeating: " + 1", count: 3_000)).columns?.map(\.type) == [nil])
         #expect(try analysis("SELECT " + String(repeating: "(SELECT ", count: 200) + "1" + String(repeating: ")", count: 200)).columns?.count == 1)
+    }
+
+    @Test func wideTextsAreBounded() throws {
+        let doubling = (1...60).map { ", c\($0) AS (SELECT *, * FROM c\($0 - 1))" }.joined()
+        #expect(try analysis("WITH c0 AS (SELECT 1)\(doubling) SELECT * FROM c5").columns?.count == 32)
+        #expect(try analysis("WITH c0 AS (SELECT 1)\(doubling) SELECT * FROM c60").columns == nil)
+        #expect(try analysis("SELECT 'a'::char(3), 'a'::char(2000000000)").columns?.map(\.type?.modifier) == [7, -1])
     }
 
     /// It is there when it is first asked for, and dropped a moment later.

@@ -122,7 +122,7 @@ import Testing
         let moment = Value.timestamp(1_000_000_600_000)
         #expect(try await session.run(insert, [1, "abcd", "a  ", moment], types: [.integer, .varchar, .varchar, .timestamp]) == [])
         #expect(try await route(session, "INSERT INTO c VALUES (2, 'äöü   ', 'xyz', NULL)") == "point")
-        #expect(try await session.run("SELECT v, f, ts FROM c WHERE id = 1") == [["abcd", "a", .timestamp(1_000_001_000_000)]])
+        #expect(try await session.run("SELECT v, f, ts FROM c WHERE id = 1") == [["abcd", "a  ", .timestamp(1_000_001_000_000)]])
         #expect(try await session.run("SELECT v, f FROM c WHERE id = 2") == [["äöü ", "xyz"]])
         #expect(await session.failure("INSERT INTO c VALUES (3, 'abcde', NULL, NULL)")?.sqlState == "22001")
         #expect(await session.failure("UPDATE c SET f = 'wxyz' WHERE id = 1")?.sqlState == "22001")

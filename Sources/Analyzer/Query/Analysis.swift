@@ -1,23 +1,18 @@
+package import SQLSyntax
+
 /// What a statement means, as far as types decide it. What the analyzer has no rules for is left out, and so is all that depends on it.
 package struct Analysis: Sendable {
-    /// A constant without a type, by its first byte, and the type that its place gives it.
-    package struct Coercion: Sendable, Hashable {
-        package var position: Int
-        package var type: String
-        /// It is written to a column, so that no other type is possible.
-        package var isAssigned = false
-    }
-
     /// Those of a query, or of RETURNING; nil where not even their number is known.
     package var columns: [AnalyzedColumn]?
     /// What their places make of parameters that the client has given no type.
     package var parameters: [Int: SQLType] = [:]
     /// Parameters that have their type from the column that they are written to.
     package var assigned: Set<Int> = []
-    /// Not those beside a comparison, under a cast or in an assignment: there the engine finds the same type, and indexes know the constant.
-    package var coercions: [Coercion] = []
-    /// The first bytes of calls in FROM that unnest an array of rows: each field is a column.
-    package var expansions: [Int] = []
+    /// What the engine is to be told in the text, by the tokens' first bytes. Constants have no cast beside a comparison or in an assignment: there the engine
+    /// finds the same type, and indexes know the constant.
+    package var meanings: [Int: TokenMeaning] = [:]
+    /// Those of them that no leniency of the engine's may take the place of.
+    package var required: Set<Int> = []
 
     package init(columns: [AnalyzedColumn]? = nil) { self.columns = columns }
 }

@@ -57,7 +57,9 @@ package struct Namespace: Sendable {
         if schema == nil || schema == "pg_catalog", let known = PostgresType[name] {
             guard syntax.dimensions == 0 || known.arrayOID != 0 else { return nil }
             var type = SQLType(syntax.dimensions == 0 ? known.oid : known.arrayOID)
-            if known.category == "S", case .integer(let length)? = syntax.modifiers.first?.kind { type.modifier = Int32(clamping: length + 4) }
+            if known.category == "S", case .integer(let length)? = syntax.modifiers.first?.kind, (1...AnalysisLimits.lengthMax).contains(length) {
+                type.modifier = Int32(length + 4)
+            }
             return type
         }
         guard let own = (schema.map { [$0] } ?? searchPath).lazy.compactMap({ catalog.type(schema: $0, name: name) }).first else { return nil }

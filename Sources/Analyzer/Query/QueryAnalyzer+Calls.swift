@@ -17,6 +17,9 @@ extension QueryAnalyzer {
     mutating func overload(_ name: String, _ operands: [Typed]) -> Overload? {
         guard let types = Self.types(operands), let found = rules.operation(name, types).overload else { return nil }
         pass(operands, to: found, isWritten: !Self.comparisons.contains(name))
+        if Self.comparisons.contains(name) {
+            for (value, other) in zip(operands, operands.reversed()) where value.isRounded(beside: other) { coerce(value, to: PostgresOID.numeric, writing: .texts) }
+        }
         return found
     }
 

@@ -1,16 +1,23 @@
 internal import Catalog
+internal import SQLSyntax
 
 extension QueryAnalyzer {
     mutating func expression(_ expression: ExpressionSyntax, _ scope: Scope) -> Typed {
         switch expression.kind {
         case .null: return Typed(.null(expression.position))
-        case .string: return Typed(.text(expression.position))
+        case .string(let text):
+            var value = Typed(.text(expression.position))
+            value.text = text
+            return value
         case .parameter(let number): return parameter(number)
         case .boolean: return Typed(oid: PostgresOID.bool)
         case .integer: return Typed(oid: PostgresOID.int4)
         case .decimal(let text): return Typed(oid: Int32(text) != nil ? PostgresOID.int4 : Int64(text) != nil ? PostgresOID.int8 : PostgresOID.numeric)
         case .session(let value): return Typed(oid: PostgresType[value.names.type]?.oid, .own(value.names.column))
-        case .column(let names): return scope.column(names).map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
+        case .column(let names):
+            guard affords(scope.size) else { return Typed(nil, .own(nil)) }
+            if names.count == 1, expression.position >= 0, let owner = scope.owner(ofLured: names[0]) { analysis.meanings[expression.position] = .column(of: owner) }
+            return scope.column(names).map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
         case .star: return Typed(nil, .own(nil))
         case .cast(let operand, let type): return cast(operand, type, scope)
         case .operation(let name, let left, let right): return operation(name, [self.expression(left, scope), self.expression(right, scope)])
@@ -57,10 +64,14 @@ extension QueryAnalyzer {
             guard let own = value.type, let element, let found = rules.operation(name, [own.oid, element]).overload else { return }
             coerce(value, to: found.actual.arguments[0])
             coerce(array, to: rules.array(of: found.actual.arguments[1]))
+            // The engine would round the elements to the scale of the value.
+            if case .text(let position)? = array.untyped, found.actual.arguments[1] == PostgresOID.numeric {
+                analysis.meanings[position] = .cast("numeric[]")
+            }
         case .among(let left, let others):
             let values = expressions([left] + others, scope)
-            if others.count > 1, values[0].fields == nil, unify(values, writing: .none) != nil { return }
-            for other in values.dropFirst() { _ = operation("=", [values[0], other]) }
+            let hasCommonType = others.count > 1 && values[0].fields == nil && unify(values, writing: .none) != nil
+            for other in values.dropFirst() where !hasCommonType || other.isRounded(beside: values[0]) { _ = operation("=", [values[0], other]) }
         case .between(let left, let bounds):
             let value = expression(left, scope)
             for bound in bounds { _ = operation("<=", [value, expression(bound, scope)]) }

@@ -1,3 +1,5 @@
+internal import SQLSyntax
+
 extension QueryAnalyzer {
     mutating func from(_ items: [SourceSyntax], _ outer: Scope, beside first: Sources = Sources()) -> Sources {
         var sources = first
@@ -7,6 +9,7 @@ extension QueryAnalyzer {
 
     /// `left` is what LATERAL sees.
     private mutating func source(_ item: SourceSyntax, _ outer: Scope, left: Sources) -> Sources {
+        guard affords(left.size) else { return Sources(name: nil, columns: nil) }
         let columns: [AnalyzedColumn]?
         var name = item.alias?.name
         switch item.kind {
@@ -16,14 +19,13 @@ extension QueryAnalyzer {
             columns = common ?? found?.columns
             if item.alias == nil { return Sources(schema: found?.schema, name: syntax.name, columns: columns) }
         case .query(let syntax, let isLateral):
-            // The engine lets every subquery see what is to its left. Such a name is not looked for further out.
             var hidden = Sources()
-            hidden.columns = left.columns.map { AnalyzedColumn(name: $0.name) }
+            hidden.lures = Set(left.columns.compactMap(\.name))
             columns = self.columns(of: query(syntax, outer.adding(isLateral ? left : hidden)))
         case .functions(let calls, let defined, let hasOrdinality):
             let scope = outer.adding(left)
             let values = calls.map { expression($0, scope) }
-            if case .call(let names, _, nil)? = calls.first?.kind, names.last == "unnest", fields(of: values[0]) != nil { analysis.expansions.append(calls[0].position) }
+            if case .call(let names, _, nil)? = calls.first?.kind, names.last == "unnest", fields(of: values[0]) != nil { analysis.meanings[calls[0].position] = .fields }
             name = name ?? values.first?.column.name
             let own = defined.isEmpty ? rows(of: values, alias: item.alias?.name) : defined.map { AnalyzedColumn(name: $0.name, type: namespace.type($0.type)) }
             columns = own.map { $0 + (hasOrdinality ? [AnalyzedColumn(name: "ordinality", type: SQLType(PostgresOID.int8))] : []) }
@@ -51,6 +53,9 @@ extension QueryAnalyzer {
         var joined = left
         joined += right
         if let condition = join.condition { conditions([condition], outer.adding(joined)) }
+        guard !join.isNatural && join.using.isEmpty || affords(joined.size * (join.isNatural ? joined.size : join.using.count)) else {
+            return Sources(name: nil, columns: nil)
+        }
         let using = join.isNatural ? left.columns.compactMap(\.name).filter { right.columns.column(named: $0) != nil } : join.using
         guard !using.isEmpty else { return joined }
         let pairs = using.map { (left.columns.places(of: $0, \.name), right.columns.places(of: $0, \.name)) }

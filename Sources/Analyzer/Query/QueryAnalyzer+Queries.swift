@@ -57,10 +57,16 @@ extension QueryAnalyzer {
     // MARK: SELECT
 
     private mutating func select(_ select: SelectSyntax, order: [ExpressionSyntax], _ outer: Scope) -> [Typed]? {
-        let scope = outer.adding(from(select.from, outer))
+        var sources = from(select.from, outer)
+        sources.lures = Set(select.targets.map(\.name))
+        let scope = outer.adding(sources)
         let values = targets(select.targets, scope)
         conditions(select.conditions, scope)
-        for key in order + select.keys { _ = expression(key, scope) }
+        for key in order + select.keys {
+            // A name by itself may be a label.
+            if case .column = key.kind { continue }
+            _ = expression(key, scope)
+        }
         for window in select.windows { self.window(window, scope) }
         return values
     }
@@ -77,14 +83,14 @@ extension QueryAnalyzer {
         for target in targets {
             var found: [Typed]?
             switch target.value.kind {
-            case .star(let names, let changes): found = scope.star(names)?.compactMap(changes.applied)
+            case .star(let names, let changes): found = affords(scope.size) ? scope.star(names)?.compactMap(changes.applied) : nil
             case .fields(let row): found = fields(of: expression(row, scope))
             default:
                 var value = expression(target.value, scope)
                 if !target.name.isEmpty { value.name = .own(target.name) }
                 found = [value]
             }
-            if let found { values? += found } else { values = nil }
+            if let found, found.count + (values?.count ?? 0) <= AnalysisLimits.columnsMax { values? += found } else { values = nil }
         }
         return values
     }

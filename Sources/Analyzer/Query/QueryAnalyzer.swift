@@ -1,6 +1,7 @@
 // Names and types of a query or a change by PostgreSQL's rules, clause by clause in PostgreSQL's order, since the first place of a parameter decides its
 // type. It refuses nothing: the engine has functions and leniencies of its own that programs use, and what is wrong it says itself.
 internal import Catalog
+internal import SQLSyntax
 
 package struct QueryAnalyzer {
     let namespace: Namespace
@@ -12,6 +13,7 @@ package struct QueryAnalyzer {
     /// The client's; nil for a type that PostgreSQL has not.
     private let given: [Int: SQLType?]
     var analysis = Analysis()
+    private var work = 0
 
     package static func analyze(_ statement: StatementSyntax, in namespace: Namespace, parameters: [Int: SQLType?] = [:], isPostgres: Bool = true) -> Analysis {
         var analyzer = QueryAnalyzer(namespace: namespace, rules: namespace.rules, isPostgres: isPostgres, given: parameters)
@@ -37,6 +39,12 @@ package struct QueryAnalyzer {
         }
     }
 
+    /// Counts columns that are about to be looked at; false when they have become too many.
+    mutating func affords(_ count: Int) -> Bool {
+        work += count
+        return work <= AnalysisLimits.workMax
+    }
+
     // MARK: What has no type yet
 
     func parameter(_ number: Int) -> Typed { (given[number] ?? analysis.parameters[number].map { $0 }).map { Typed($0) } ?? Typed(.parameter(number)) }
@@ -51,7 +59,7 @@ package struct QueryAnalyzer {
         case .parameter(let number): if analysis.parameters[number] == nil { analysis.parameters[number] = SQLType(type) }
         case .text(let position) where writing != .none, .null(let position) where writing == .all:
             let name = value.isNull && type == PostgresOID.text ? "text" : SQLType(type).castName
-            if position >= 0, let name { analysis.coercions.append(Analysis.Coercion(position: position, type: name)) }
+            if position >= 0, let name { analysis.meanings[position] = .cast(name) }
         case .text, .null: break
         }
     }
@@ -61,7 +69,8 @@ package struct QueryAnalyzer {
         coerce(value, to: column?.type?.oid)
         // The engine's cast in an assignment takes texts for JSON that are none.
         if case .text(let position)? = value.untyped, column?.type?.oid == PostgresOID.json {
-            analysis.coercions.append(Analysis.Coercion(position: position, type: "json", isAssigned: true))
+            analysis.meanings[position] = .cast("json")
+            analysis.required.insert(position)
         }
     }
 

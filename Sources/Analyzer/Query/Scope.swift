@@ -14,6 +14,9 @@ struct Sources {
     var columns: [AnalyzedColumn] = []
     /// Whether there are more columns than these.
     var isOpen = false
+    /// Names that mean nothing here to PostgreSQL, and that the engine would find: the labels of the select list, and columns to the left of a subquery
+    /// without LATERAL.
+    var lures: Set<String> = []
 
     init() {}
 
@@ -22,6 +25,9 @@ struct Sources {
         self.columns = columns ?? []
         isOpen = columns == nil
     }
+
+    /// How much there is to look through.
+    var size: Int { columns.count + relations.count }
 
     /// What a star stands for.
     var all: [AnalyzedColumn]? { isOpen ? nil : columns }
@@ -38,6 +44,8 @@ struct Scope {
     private var levels: [Sources] = []
     /// The items of WITH by their names in lower case, each with its columns where they are known.
     var common: [String: [AnalyzedColumn]?] = [:]
+
+    var size: Int { levels.reduce(0) { $0 + $1.size } }
 
     func adding(_ sources: Sources) -> Scope {
         var scope = self
@@ -61,6 +69,16 @@ struct Scope {
         guard let name = names.last else { return nil }
         guard names.count == 1 else { return relation(names.dropLast())?.columns?.column(named: name) }
         return levels.last { $0.isOpen || !$0.columns.places(of: name, \.name).isEmpty }?.columns.column(named: name)
+    }
+
+    /// The relation to write before the name of an outer query's column, where the engine would find something nearer by that name.
+    func owner(ofLured name: String) -> String? {
+        guard levels.contains(where: { $0.lures.contains(name) }), let depth = levels.lastIndex(where: { $0.isOpen || !$0.columns.places(of: name, \.name).isEmpty })
+        else { return nil }
+        let (nearer, owners) = (levels[(depth + 1)...], levels[depth].relations.filter { $0.columns?.column(named: name) != nil })
+        guard owners.count == 1, nearer.contains(where: { $0.lures.contains(name) }), !nearer.contains(where: { $0.relations.contains { $0.name == owners[0].name } })
+        else { return nil }
+        return owners[0].name
     }
 
     /// What `*` or `t.*` stands for.

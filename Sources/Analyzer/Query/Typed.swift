@@ -24,6 +24,8 @@ struct Typed {
     var untyped: Untyped?
     var name = Name.none
     var origin: AnalyzedColumn.Origin?
+    /// Of a text without a type.
+    var text: String?
     /// Of a row.
     var fields: [Typed]?
 
@@ -40,6 +42,16 @@ struct Typed {
     }
 
     var isNull: Bool { if case .null? = untyped { true } else { false } }
+
+    /// Whether it is a text that the engine, which gives it the type of the number beside it, may not read as it is written.
+    func isRounded(beside number: Typed) -> Bool {
+        guard let text, let type = number.type, type.oid == PostgresOID.numeric else { return false }
+        // A column without a precision keeps every digit. Of what is computed only the engine knows.
+        guard type.modifier >= 4 else { return number.origin == nil }
+        let (precision, scale) = (Int((type.modifier - 4) >> 16), Int((type.modifier - 4) & 0x7FF))
+        let parts = text.utf8.dropFirst(text.hasPrefix("-") ? 1 : 0).split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        return parts.count > 2 || zip(parts, [precision - scale, scale]).contains { digits, room in digits.count > room || digits.contains { $0 < 0x30 || $0 > 0x39 } }
+    }
 
     var column: AnalyzedColumn {
         var column = AnalyzedColumn(name: AnalyzedColumn.unnamed, type: type)

@@ -315,6 +315,7 @@ void AddTypes(ClientContext &context, Catalog &catalog) {
 }
 
 void AddConstants(Functions &functions) {
+	functions.Add(Planned("lbx_integer", 1, [](FunctionBindExpressionInput &input) { return CastTo(input.context, std::move(input.children[0]), INT4); }));
 	functions.Add(Planned("lbx_as_array", 2, [](FunctionBindExpressionInput &input) {
 		auto type = input.children[1]->return_type;
 		while (DimensionsOf(type) < DimensionsOf(input.children[0]->return_type)) {

@@ -153,6 +153,9 @@ private:
 		if (!keeps_sets) {
 			ShapeNumericOrder(expression);
 		}
+		if (is_postgres && !keeps_sets && expression->GetExpressionType() == ExpressionType::GROUPING_FUNCTION) {
+			expression = Wrapped("lbx_integer", std::move(expression));
+		}
 		if (is_postgres && !keeps_sets) {
 			ShapeOverRows(expression);
 		}

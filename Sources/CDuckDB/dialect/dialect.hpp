@@ -32,6 +32,8 @@ public:
 	std::optional<bool> prepares_postgres;
 	// Set when a plan was refused because it would round numbers that meet (lost_digits.cpp).
 	bool loses_digits = false;
+	// While that statement is bound once more: casts to numeric are widened also where its tree does not show them, in macros.
+	bool widens = false;
 	// The catalog of a view that was looked up since this was last cleared.
 	optional_ptr<duckdb::Catalog> viewed;
 

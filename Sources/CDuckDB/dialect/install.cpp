@@ -170,7 +170,9 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 		WidenDecimals(*QueryOf(*statement));
 	}
 	state.prepares_postgres = is_postgres;
+	state.widens = widens;
 	auto planned = connection.Prepare(std::move(statement));
+	state.widens = false;
 	state.prepares_postgres.reset();
 	// The engine notes the catalogs of tables alone: a plan over a view that reads none would outlive the view.
 	if (state.viewed && !planned->HasError()) {

@@ -29,6 +29,12 @@ static bool CutsDigits(const LogicalType &from, const LogicalType &to) {
 	if (from.id() == LogicalTypeId::LIST && to.id() == LogicalTypeId::LIST) {
 		return CutsDigits(ListType::GetChildType(from), ListType::GetChildType(to));
 	}
+	if (from.id() == LogicalTypeId::STRUCT && to.id() == LogicalTypeId::STRUCT) {
+		auto &fields = StructType::GetChildTypes(from);
+		auto &others = StructType::GetChildTypes(to);
+		return fields.size() == others.size() &&
+		       !std::equal(fields.begin(), fields.end(), others.begin(), [](auto &a, auto &b) { return !CutsDigits(a.second, b.second); });
+	}
 	return from.id() == LogicalTypeId::DECIMAL && to.id() == LogicalTypeId::DECIMAL && DecimalType::GetWidth(to) == NUMERIC_DIGITS && ScaleOf(to) < ScaleOf(from);
 }
 
@@ -167,7 +173,7 @@ static void WidenFrom(TableRef &ref) {
 		auto &join = ref.Cast<JoinRef>();
 		for (auto side : {&join.left, &join.right}) {
 			WidenFrom(**side);
-			if (join.type == JoinType::OUTER && !join.using_columns.empty() && (*side)->type == TableReferenceType::SUBQUERY) {
+			if (join.type == JoinType::OUTER && !join.condition && (*side)->type == TableReferenceType::SUBQUERY) {
 				WidenColumns(*(*side)->Cast<SubqueryRef>().subquery->node);
 			}
 		}

@@ -103,23 +103,23 @@ typedef enum {
 } lbx_node_kind;
 
 typedef struct {
-    lbx_node_kind kind;
-    // A byte of the text; -1 where the grammar notes none.
-    int32_t position;
+	lbx_node_kind kind;
+	// A byte of the text; -1 where the grammar notes none.
+	int32_t position;
 	// The place of the first node that is not below this one.
 	uint32_t end;
 	uint32_t length;
 	int64_t number;
-    // `length` bytes, or null.
-    const char *text;
+	// `length` bytes, or null.
+	const char *text;
 } lbx_node;
 
 typedef struct {
-    // The statements' nodes, one statement after the other. Null when the text is refused.
-    lbx_node *nodes;
-    size_t count;
-    size_t statements;
-    void *context;
+	// The statements' nodes, one statement after the other. Null when the text is refused.
+	lbx_node *nodes;
+	size_t count;
+	size_t statements;
+	void *context;
 } lbx_tree;
 
 // The text ends with a zero byte. A tree is freed on the thread that made it, before another is made there.

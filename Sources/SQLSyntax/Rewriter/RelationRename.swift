@@ -23,7 +23,7 @@ extension SQLText {
 }
 
 extension Rewriter {
-    fileprivate static func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
+    static func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
 
     /// Behind the FROM of IS DISTINCT FROM, or of a call: extract(year FROM x).
     fileprivate func isOperand(_ place: Int) -> Bool {

@@ -91,7 +91,7 @@ extension Rewriter {
     private mutating func rewriteUnnest(from first: Int, nameAt name: Int) -> Bool {
         guard isItemOfFrom(first) else { return false }
         let commas = commas(name + 1)
-        guard !commas.isEmpty || text.expansions.contains(first) else { return false }
+        guard !commas.isEmpty || text.meanings[first] == .fields else { return false }
         for comma in commas { swaps[comma] = "), unnest(" }
         let end = afterBracket(name + 1)
         if commas.isEmpty { closeWith(", max_depth := 2", at: end - 1) }

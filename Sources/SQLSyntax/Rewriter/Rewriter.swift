@@ -78,7 +78,11 @@ struct Rewriter {
 
     private mutating func step(_ token: Token) throws(LeibrixError) {
         if let other = swaps[index] { return replace(index, index + 1, with: other) }
-        if let type = text.coercions[index] { closeWith("::" + type, at: index + 1) }
+        switch text.meanings[index] {
+        case .cast(let type)?: closeWith("::" + type, at: index + 1)
+        case .column(let relation)?: insert(Rewriter.quoted(relation) + ".", beforeToken: index)
+        case .fields?, nil: break
+        }
         if token.isName, kind(index + 1) == .dot { rewriteWholeRow() }
         if token.kind == .leftParen, isItemStart(index) { rewriteFields() }
         switch token.kind {

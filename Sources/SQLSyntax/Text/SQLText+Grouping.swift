@@ -23,19 +23,6 @@ extension SQLText {
         return text
     }
 
-    /// The same text, in which the engine finds a cast behind the texts and NULLs that begin at these bytes, and a column for each field of the rows
-    /// that the calls at `expanding` unnest.
-    public func coercing(_ types: [(start: Int, type: String)], expanding: [Int] = []) -> SQLText {
-        var text = self
-        text.expansions = Set(expanding.map(firstToken(from:)))
-        text.coercions = [:]
-        for (start, type) in types {
-            let place = firstToken(from: start)
-            if place < tokens.count, tokens[place].start == start, tokens[place].isString || isWord(tokens[place], "null") { text.coercions[place] = type }
-        }
-        return text
-    }
-
     /// The same text, in which the engine finds others in the place of some tokens.
     public func swapping(_ swaps: [Int: String]) -> SQLText {
         var text = self

@@ -10,10 +10,8 @@ public struct SQLText: Sendable {
     private let isASCII: Bool
     /// What the engine finds behind a token besides, by its place in `tokens`.
     var insertions: [Int: String] = [:]
-    /// The types that constants are cast to, by their places.
-    var coercions: [Int: String] = [:]
-    /// Where calls begin that unnest rows.
-    var expansions: Set<Int> = []
+    /// What is known of the meaning of tokens, by their places.
+    var meanings: [Int: TokenMeaning] = [:]
     /// What it finds in the place of a token.
     var swaps: [Int: String] = [:]
     /// Quoted names that the engine has another name for, and SQL of the server's own with those names.

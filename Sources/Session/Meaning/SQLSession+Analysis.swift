@@ -13,14 +13,15 @@ extension SQLSession {
         _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?], _ plan: (ParsedQuery) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
         guard let analysis = analysis(parsed, range, types) else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }
-        let offset = range?.lowerBound ?? 0
+        func text(_ meanings: [Int: TokenMeaning]) -> SQLText {
+            parsed.text.meaning(Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) }))
+        }
         do throws(LeibrixError) {
-            let text = parsed.text.coercing(analysis.coercions.map { ($0.position + offset, $0.type) }, expanding: analysis.expansions.map { $0 + offset })
-            return try await plan(ParsedQuery(parsed, text, analysis: analysis))
+            return try await plan(ParsedQuery(parsed, text(analysis.meanings), analysis: analysis))
         } catch {
-            guard error.isOfMeaning, !analysis.coercions.isEmpty || !analysis.expansions.isEmpty || !analysis.wantedTypes.isEmpty else { throw error }
-            let text = parsed.text.coercing(analysis.coercions.filter(\.isAssigned).map { ($0.position + offset, $0.type) })
-            return try await plan(ParsedQuery(parsed, text, analysis: Analysis(columns: analysis.columns)))
+            guard error.isOfMeaning, analysis.meanings.count > analysis.required.count || !analysis.wantedTypes.isEmpty else { throw error }
+            return try await plan(
+                ParsedQuery(parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }), analysis: Analysis(columns: analysis.columns)))
         }
     }
 

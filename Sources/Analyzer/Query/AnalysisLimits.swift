@@ -1,0 +1,9 @@
+/// The analyzer runs on the thread of a statement's connection. Beyond these bounds it knows less, and the engine decides.
+enum AnalysisLimits {
+    /// Of one query. Stars can double them with each item of a WITH.
+    static let columnsMax = 10_000
+    /// Columns that are looked at, for all the names and stars of a statement: about a tenth of a second.
+    static let workMax = 5_000_000
+    /// PostgreSQL's for varchar(n) and char(n), whose values get that many blanks.
+    static let lengthMax: Int64 = 10_485_760
+}
