@@ -23,7 +23,8 @@ extension Analyzer {
             }
             _ = try comparison(left, relation)
             _ = try comparison(right, relation)
-        case .and(let items), .logic(let items): for item in items { _ = try comparison(item, relation) }
+        case .and(let items), .or(let items): for item in items { _ = try comparison(item, relation) }
+        case .not(let item), .truthTest(let item, _, _): _ = try comparison(item, relation)
         default: break
         }
         return nil

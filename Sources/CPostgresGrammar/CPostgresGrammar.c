@@ -126,6 +126,32 @@ static lbx_node_kind kind_of_operation(A_Expr_Kind kind) {
 	}
 }
 
+static int64_t form_of_operation(const A_Expr *n) {
+	switch (n->kind) {
+	case AEXPR_IN:
+		return strcmp(strVal(llast(n->name)), "<>") == 0;
+	case AEXPR_OP_ALL:
+	case AEXPR_NOT_BETWEEN:
+		return 1;
+	case AEXPR_DISTINCT:
+	case AEXPR_BETWEEN_SYM:
+		return 2;
+	case AEXPR_NOT_DISTINCT:
+	case AEXPR_NOT_BETWEEN_SYM:
+		return 3;
+	default:
+		return 0;
+	}
+}
+
+// One value of SET (a, b) = (1, 2).
+static void write_part(Writer *out, const MultiAssignRef *n) {
+	const RowExpr *row = IsA(n->source, RowExpr) ? (const RowExpr *)n->source : NULL;
+	if (!row || list_length(row->args) != n->ncolumns)
+		return LEAF(HEAD(OTHER));
+	write(out, list_nth(row->args, n->colno - 1));
+}
+
 static bool write_expression(Writer *out, const void *node) {
 	switch (nodeTag(node)) {
 		WHEN(A_Const, write_constant(out, n))
@@ -135,12 +161,13 @@ static bool write_expression(Writer *out, const void *node) {
 		WHEN(A_Star, LEAF(HEAD(STAR)))
 		WHEN(TypeCast, NODE(HEAD(CAST, .position = n->location), n->arg, n->typeName))
 		WHEN(TypeName, NODE(HEAD(TYPE, .position = n->location, .number = list_length(n->arrayBounds)), n->names, n->typmods))
-		WHEN(A_Expr, NODE(HEAD(OPERATION, .kind = kind_of_operation(n->kind), .position = n->location, .text = strVal(llast(n->name))), n->lexpr, n->rexpr))
+		WHEN(A_Expr, NODE(HEAD(OPERATION, .kind = kind_of_operation(n->kind), .position = n->location, .number = form_of_operation(n), .text = strVal(llast(n->name))),
+		                  n->lexpr, n->rexpr))
 		WHEN(BoolExpr, NODE(HEAD(LOGIC, .position = n->location, .number = n->boolop), n->args))
-		WHEN(BooleanTest, NODE(HEAD(LOGIC, .position = n->location, .number = NOT_EXPR), n->arg))
-		WHEN(NullTest, NODE(HEAD(NULL_TEST, .position = n->location), n->arg))
-		WHEN(FuncCall,
-		     NODE(HEAD(CALL, .position = n->location, .number = n->agg_within_group | n->func_variadic << 1), n->funcname, n->args, n->agg_order, n->agg_filter, n->over))
+		WHEN(BooleanTest, NODE(HEAD(TRUTH_TEST, .position = n->location, .number = n->booltesttype), n->arg))
+		WHEN(NullTest, NODE(HEAD(NULL_TEST, .position = n->location, .number = n->nulltesttype), n->arg))
+		WHEN(FuncCall, NODE(HEAD(CALL, .position = n->location, .number = n->agg_within_group | n->func_variadic << 1 | n->agg_distinct << 2 | n->agg_star << 3),
+		                    n->funcname, n->args, n->agg_order, n->agg_filter, n->over))
 		WHEN(NamedArgExpr, NODE(HEAD(NAMED, .text = n->name), n->arg))
 		WHEN(WindowDef, NODE(HEAD(WINDOW, .number = n->frameOptions & FRAMEOPTION_RANGE), n->partitionClause, n->orderClause, n->startOffset, n->endOffset))
 		WHEN(CoalesceExpr, NODE(HEAD(CHOICE, .text = "coalesce"), n->args))
@@ -155,9 +182,9 @@ static bool write_expression(Writer *out, const void *node) {
 		WHEN(A_Indirection, NODE(HEAD(INDIRECTION), n->arg, n->indirection))
 		WHEN(A_Indices, NODE(HEAD(SUBSCRIPT, .number = n->is_slice), n->lidx, n->uidx))
 		WHEN(SQLValueFunction, LEAF(HEAD(SESSION_VALUE, .position = n->location, .number = n->op)))
-		// These change neither name nor type of what they hold.
-		WHEN(CollateClause, write(out, n->arg))
-		WHEN(SortBy, write(out, n->node))
+		WHEN(CollateClause, NODE(HEAD(COLLATE), n->arg))
+		WHEN(SortBy, NODE(HEAD(SORT, .number = n->sortby_dir | n->sortby_nulls << 2), n->node))
+		WHEN(MultiAssignRef, write_part(out, n))
 	default:
 		return false;
 	}
@@ -167,6 +194,11 @@ static bool write_expression(Writer *out, const void *node) {
 
 static bool has_clauses(const SelectStmt *n) {
 	return n->withClause || n->sortClause || n->limitOffset || n->limitCount;
+}
+
+// libpg_query numbers LimitOption otherwise than PostgreSQL's headers do: none, count, with ties.
+static bool has_ties(const SelectStmt *n) {
+	return n->limitCount && (int)n->limitOption == 2;
 }
 
 // A chain of thousands of UNIONs is one list, and not as many levels.
@@ -188,8 +220,8 @@ static void write_query(Writer *out, const SelectStmt *n) {
 	if (n->valuesLists)
 		return NODE(HEAD(VALUES), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->valuesLists);
 	if (n->op == SETOP_NONE) {
-		return NODE(HEAD(SELECT), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->targetList, n->fromClause, n->whereClause, n->groupClause,
-		            n->havingClause, n->windowClause, n->distinctClause);
+		return NODE(HEAD(SELECT, .number = n->intoClause || n->lockingClause || has_ties(n)), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->targetList,
+		            n->fromClause, n->whereClause, n->groupClause, n->havingClause, n->windowClause, n->distinctClause);
 	}
 	size_t at = begin(out, HEAD(COMBINATION));
 	write(out, n->withClause);
@@ -200,9 +232,9 @@ static void write_query(Writer *out, const SelectStmt *n) {
 	end(out, at);
 }
 
-static void write_relation(Writer *out, const RangeVar *n) {
+static void write_relation(Writer *out, const RangeVar *n, bool is_sampled) {
 	String schema = {T_String, n->schemaname};
-	NODE(HEAD(RELATION, .position = n->location, .text = n->relname, .number = n->catalogname || !n->inh), n->alias, n->schemaname ? &schema : NULL);
+	NODE(HEAD(RELATION, .position = n->location, .text = n->relname, .number = n->catalogname || !n->inh || is_sampled), n->alias, n->schemaname ? &schema : NULL);
 }
 
 static bool write_clause(Writer *out, const void *node) {
@@ -220,8 +252,8 @@ static bool write_clause(Writer *out, const void *node) {
 		WHEN(WithClause, NODE(HEAD(WITH, .number = n->recursive), n->ctes))
 		WHEN(CommonTableExpr, NODE(HEAD(COMMON, .text = n->ctename), n->aliascolnames, n->ctequery))
 		WHEN(ResTarget, NODE(HEAD(TARGET, .position = n->location, .text = n->name, .number = n->indirection != NIL), n->val))
-		WHEN(RangeVar, write_relation(out, n))
-		WHEN(RangeTableSample, write(out, n->relation))
+		WHEN(RangeVar, write_relation(out, n, false))
+		WHEN(RangeTableSample, write_relation(out, (const RangeVar *)n->relation, true))
 		WHEN(RangeSubselect, NODE(HEAD(SUBQUERY, .number = n->lateral), n->alias, n->subquery))
 		WHEN(RangeFunction, NODE(HEAD(FUNCTIONS, .number = n->ordinality), n->alias, n->functions, n->coldeflist))
 		WHEN(JoinExpr, NODE(HEAD(JOIN, .number = n->jointype * 2 + n->isNatural), n->alias, n->larg, n->rarg, n->usingClause, n->quals))

@@ -1,3 +1,4 @@
+import Analyzer
 import Base
 import Columnar
 import DuckDBKit
@@ -67,13 +68,7 @@ struct Oracle {
         return (result.columns[0].type, values)
     }
 
-    func program(_ sql: String) throws -> ScalarProgram? {
-        let text = sql.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''")
-        var result = try connection.query("SELECT json_serialize_sql('SELECT \(text)')")
-        guard case .string(let tree)? = try result.next()?.value(row: 0, column: 0), let expression = try Query.decode(serialized: tree).first?.select?.list.first
-        else { return nil }
-        return ScalarProgram.bind(expression, in: scope)
-    }
+    func program(_ sql: String) throws -> ScalarProgram? { Expression(stored: sql).flatMap { ScalarProgram.bind($0, in: scope) } }
 
     /// Descriptions of the rows in which the two differ.
     func differences(_ sql: String, _ program: ScalarProgram) throws -> [String] {

@@ -12,7 +12,7 @@ import Testing
 
     static let arithmetic = [
         "s + 1", "s + 100000", "i + 1", "i + j", "i - j", "i * j", "l + i", "l * l", "s * s", "-s", "-i", "-l", "abs(s)", "abs(l)", "i % j", "i % 7",
-        "l // 3", "i // j", "i / j", "i / 2", "l / 4", "i & 12", "i | j", "mod(l, i)", "f + g", "f - 1", "f * g", "f / g", "f % g", "r + r", "r * 2",
+        "l / 3", "i / j", "i / 2", "l / 4", "i & 12", "i | j", "mod(l, i)", "f + g", "f - 1", "f * g", "f / g", "f % g", "r + r", "r * 2",
         "r + f", "r + i", "i + f", "-f", "abs(f)", "abs(r)", "d + 1", "d + i", "d - e", "e * e", "d * e", "d * 2", "d + s", "d + f", "-d",
         "abs(e)", "1.5 + d", "i + 1.5", "i * 1.25", "round(f)", "round(d)", "round(e)", "round(i)", "floor(f)", "floor(d)", "ceil(e)", "ceiling(f)", "floor(i)",
         "round(f, 1)", "round(f, -1)", "+i", "i + j * 2 - l", "(i + j) % 5 = 0",
@@ -23,8 +23,8 @@ import Testing
         "n = INTERVAL '1 month'", "i IS DISTINCT FROM j", "i IS NOT DISTINCT FROM NULL", "v IS DISTINCT FROM 'a'", "i IS NULL", "v IS NOT NULL", "b AND c",
         "b OR c", "NOT b", "b AND c OR NOT b AND i > 0", "b IS TRUE", "c IS NOT TRUE", "i IN (1, 2, 3)", "i NOT IN (1, 2)", "i IN (1, NULL)", "i NOT IN (1, NULL)",
         "v IN ('a', 'ab')", "l IN (1, 4294967296)", "d IN (1, 2.25, 0.01)", "s IN (1, 40000)", "i BETWEEN 1 AND 5", "i NOT BETWEEN j AND l", "f BETWEEN 0 AND 2.5",
-        "y BETWEEN '2026-01-01' AND '2026-02-28'", "i > 1 AND 10 // i > 2", "CASE WHEN i > 0 THEN i ELSE -1 END", "CASE WHEN b THEN 1 ELSE 2.5 END",
-        "CASE i WHEN 1 THEN 'one' WHEN 2 THEN 'two' END", "CASE WHEN i <> 0 THEN 10 // i END", "CASE WHEN b THEN s ELSE l END", "COALESCE(i, j, 0)",
+        "y BETWEEN '2026-01-01' AND '2026-02-28'", "i > 1 AND 10 / nullif(i, 0) > 2", "CASE WHEN i > 0 THEN i ELSE -1 END", "CASE WHEN b THEN 1 ELSE 2.5 END",
+        "CASE i WHEN 1 THEN 'one' WHEN 2 THEN 'two' END", "CASE WHEN i <> 0 THEN 10 / i END", "CASE WHEN b THEN s ELSE l END", "COALESCE(i, j, 0)",
         "COALESCE(s, l)", "COALESCE(v, w, 'none')", "COALESCE(i, 1.5)", "NULLIF(i, 1)", "NULLIF(v, 'a')", "NULLIF(i, j)", "greatest(i, j)", "least(i, l)",
         "greatest(d, e)", "greatest(f, i)", "least(v, w)", "greatest(y, z)", "greatest(i, 2.5)", "CASE WHEN b THEN CASE WHEN c THEN 1 ELSE 2 END ELSE 3 END",
     ]
@@ -33,7 +33,7 @@ import Testing
         "v LIKE w", "v ILIKE 'AB%'", "v ILIKE 'ÜN%'", "lower(v)", "upper(v)", "length(v)", "strlen(v)", "trim(v)", "ltrim(v)", "rtrim(v)", "substr(v, 2)",
         "substr(v, 2, 3)", "substr(v, -2)", "substr(v, -3, 2)", "substr(v, 0, 2)", "substr(v, i, j)", "substring(v, i)", "i::VARCHAR", "d::VARCHAR", "e::VARCHAR",
         "b::VARCHAR", "y::VARCHAR", "t::VARCHAR", "i::SMALLINT", "l::INTEGER", "i::BIGINT", "f::INTEGER", "f::BIGINT", "r::INTEGER", "d::INTEGER", "e::SMALLINT",
-        "i::DOUBLE", "l::DOUBLE", "d::DOUBLE", "e::FLOAT", "f::FLOAT", "r::DOUBLE", "l::FLOAT", "i::DECIMAL(5,2)", "d::DECIMAL(10,1)", "e::DECIMAL(4,0)",
+        "i::FLOAT8", "l::FLOAT8", "d::FLOAT8", "e::REAL", "f::REAL", "r::FLOAT8", "l::REAL", "i::DECIMAL(5,2)", "d::DECIMAL(10,1)", "e::DECIMAL(4,0)",
         "d::DECIMAL(18,5)", "f::DECIMAL(10,2)", "f::DECIMAL(3,0)", "r::DECIMAL(10,3)", "l::DECIMAL(18,0)", "b::INTEGER", "i::BOOLEAN", "y::TIMESTAMP", "t::DATE",
         "t::TIME", "t::TIME::VARCHAR", "'12'::INTEGER + i", "'1.25'::DECIMAL(5,2) + d", "y + 5", "y - 3", "y + i", "5 + y", "y - z", "t - u", "y + n", "y - n", "t + n",
         "n + t", "t - n", "n + n", "n - n", "-n", "t::TIME + n", "t::TIME - n", "y + INTERVAL '1 month'", "t - INTERVAL '1 day 2 hours'",

@@ -1,3 +1,4 @@
+import Analyzer
 import Base
 import Catalog
 import Columnar
@@ -42,8 +43,10 @@ private enum Tables {
 @Suite struct PointPlanTests {
     let planner = Tables.planner()
 
-    private func select(_ sql: String) throws -> PointSelect? {
-        guard case .select(let plan)? = planner.select(try SerializedQueries.point(sql)) else { return nil }
+    private func tree(_ sql: String) throws -> Query { try #require(StatementSyntax(sql)?.rowQuery()) }
+
+    private func select(_ sql: String, isSmall: Bool = false) throws -> PointSelect? {
+        guard let query = StatementSyntax(sql)?.rowQuery(), case .select(let plan)? = planner.select(query, isSmall: { _ in isSmall }) else { return nil }
         return plan
     }
 
@@ -136,20 +139,38 @@ private enum Tables {
 
     @Test(arguments: [
         "SELECT v FROM t JOIN pair ON true WHERE id = 7", "SELECT * FROM pair WHERE b = 2",
-        "SELECT count(*) FROM t WHERE id = 7", "SELECT v FROM t WHERE id = 7 GROUP BY v", "SELECT v FROM t WHERE id = 7 OR id = 8",
+        "SELECT count(v) FROM t WHERE id = 7", "SELECT v FROM t WHERE id = 7 GROUP BY v", "SELECT v FROM t WHERE id = 7 OR id = 8",
         "SELECT v FROM t WHERE id + 0 = 7", "SELECT v FROM missing WHERE id = 7", "SELECT v FROM t WHERE id = 'x'",
         "SELECT v FROM t WHERE id = 7 AND md5(v) = 'x'", "SELECT DISTINCT v FROM t WHERE id = 7", "SELECT 1 FROM t WHERE v = 'x'",
     ])
     func theRestIsNotOurs(_ sql: String) throws { #expect(try select(sql) == nil) }
 
+    @Test func aSmallTableIsReadWholeWhereNoIndexHelps() throws {
+        let plan = try #require(try select("SELECT id FROM t WHERE v = 'x' ORDER BY m DESC, v NULLS FIRST, n", isSmall: true))
+        guard case .all = plan.source.access, case .keys? = try select("SELECT v FROM t WHERE id = 7", isSmall: true)?.source.access else {
+            throw LeibrixError(.internal, "another access")
+        }
+        #expect(plan.source.filter?.columns == [2] && plan.order.map(\.hasNullsFirst) == [true, true, false])
+        #expect(try select("SELECT count(*) FROM t WHERE n = 1")?.isCount == true)
+    }
+
+    @Test(arguments: [
+        "SELECT v FROM t TABLESAMPLE SYSTEM (0)", "SELECT v FROM ONLY t", "SELECT v FROM t ORDER BY v USING >", "SELECT v FROM t ORDER BY v COLLATE de",
+        "SELECT v FROM t ORDER BY v FETCH FIRST 1 ROW WITH TIES", "SELECT v FROM t FOR UPDATE", "SELECT v INTO u FROM t", "SELECT v FROM t AS x (v)",
+        "SELECT 1 FROM t HAVING true", "SELECT 1 FROM t GROUP BY ()", "SELECT count(*) OVER () FROM t", "SELECT count(*) FILTER (WHERE n > 1) FROM t",
+        "SELECT count(*) FROM t LIMIT 0", "SELECT lower(DISTINCT v) FROM t", "SELECT v FROM t WHERE n BETWEEN SYMMETRIC 2 AND 1", "SELECT 1 + n // 2 FROM t",
+        "SELECT v FROM t WHERE id = ALL ($2)", "SELECT v::varchar(2) FROM t", "SELECT own.lower(v) FROM t", "SELECT now FROM t",
+    ])
+    func nothingIsDroppedOnTheWayToThePlan(_ sql: String) throws { #expect(try select(sql, isSmall: true) == nil) }
+
     @Test func updates() throws {
         guard case .update(let plan)? = planner.update(
-            try SerializedQueries.point("SELECT n + $1 FROM t WHERE id = $1"), columns: ["n"], returning: []),
+                try tree("SELECT n + $1 FROM t WHERE id = $1"), columns: ["n"], returning: []),
             case .program(let program) = plan.assignments[0].value
         else { throw LeibrixError(.internal, "no update") }
         #expect(plan.assignments[0].column == 1)
         #expect(try value(program, [.integer(1), .integer(2)]) == 7)
-        let two = try SerializedQueries.point("SELECT n + 1, 'long' FROM t WHERE id = 1")
+        let two = try tree("SELECT n + 1, 'long' FROM t WHERE id = 1")
         #expect(planner.update(two, columns: ["n", "v"], returning: []) != nil)
         #expect(planner.update(two, columns: ["n", "n"], returning: []) == nil)
         #expect(planner.update(two, columns: ["n"], returning: []) == nil)
@@ -163,21 +184,19 @@ private enum Tables {
     }
 
     @Test func deletes() throws {
-        guard case .delete(let plan)? = planner.delete(try SerializedQueries.point("SELECT 1 FROM t WHERE id = 1 AND n = 2"), returning: [])
+        guard case .delete(let plan)? = planner.delete(try tree("SELECT 1 FROM t WHERE id = 1 AND n = 2"), returning: [])
         else { throw LeibrixError(.internal, "no delete") }
         #expect(plan.source.filter?.columns == [1])
-        #expect(planner.delete(try SerializedQueries.point("SELECT 1 FROM t WHERE v = 'x'"), returning: []) == nil)
+        #expect(planner.delete(try tree("SELECT 1 FROM t WHERE v = 'x'"), returning: []) == nil)
         let own = ForeignKey(id: TableID(20_031), name: "f", columns: [4], referencedTable: TableID(20_000), referencedColumns: [1])
         let referenced = Tables.planner { $0.foreignKeys = [own] }
-        #expect(referenced.delete(try SerializedQueries.point("SELECT 1 FROM t WHERE id = 1 AND n = 2"), returning: []) == nil)
+        #expect(referenced.delete(try tree("SELECT 1 FROM t WHERE id = 1 AND n = 2"), returning: []) == nil)
     }
 
     @Test func inserts() throws {
-        guard case .values(let rows)? = try SerializedQueries.point("VALUES (1, 2, 'a'), ($1, DEFAULT, NULL)").select?.from.kind else {
-            throw LeibrixError(.internal, "no values")
-        }
+        let rows = try ["1, 2, 'a'", "$1, DEFAULT, NULL"].map { try tree("SELECT " + $0).select?.list ?? [] }
         let name = TableName(name: "t")
-        let zero = try SerializedQueries.point("SELECT nextval('ids'), current_timestamp, 0").select?.list ?? []
+        let zero = try tree("SELECT nextval('ids'), current_timestamp, 0").select?.list ?? []
         let insertion = PointInsertion(columns: ["id", "n", "v"], rows: rows, defaults: [2: zero[2]])
         guard case .insert(let plan)? = planner.insert(insertion, into: name, alias: nil) else { throw LeibrixError(.internal, "no insert") }
         let values = try plan.rows.map { row in
@@ -195,8 +214,8 @@ private enum Tables {
     }
 
     @Test func conflicts() throws {
-        let list = try #require(try SerializedQueries.point("SELECT n + excluded.n, v || 'x', excluded.n > 3").select).list
-        let row = try #require(try SerializedQueries.point("SELECT n + 1, 'long' FROM t WHERE id = 1").select).list
+        let list = try #require(try tree("SELECT n + excluded.n, v || 'x', excluded.n > 3").select).list
+        let row = try #require(try tree("SELECT n + 1, 'long' FROM t WHERE id = 1").select).list
         func plan(_ conflict: PointInsertion.Conflict) -> PointInsert.Conflict? {
             let insertion = PointInsertion(
                 columns: ["id", "v"], rows: [[Expression(.constant(1, .integer)), row[1]]],

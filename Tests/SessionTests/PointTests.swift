@@ -35,6 +35,7 @@ import Testing
     ])
     func pointsAnswerAsColumnsDo(point: String, columns: String) async throws {
         let session = try await filled()
+        _ = try await session.run("SET enable_seqscan = off")
         let expected = try await session.run(columns)
         #expect(try await session.run(point) == expected)
         #expect(try await route(session, point) == "point")

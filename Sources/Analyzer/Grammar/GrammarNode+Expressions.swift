@@ -1,7 +1,10 @@
 internal import CPostgresGrammar
 
 extension GrammarNode {
-    var expression: ExpressionSyntax { kind == LBX_NODE_NAMED ? self[0].expression : ExpressionSyntax(kind: operand ?? operation ?? construction, position: position) }
+    var expression: ExpressionSyntax {
+        kind == LBX_NODE_NAMED || kind == LBX_NODE_SORT ? self[0].expression : ExpressionSyntax(kind: operand ?? operation ?? construction, position: position)
+    }
+
     var expressions: [ExpressionSyntax] { items.map(\.expression) }
     var type: TypeSyntax { TypeSyntax(names: self[0].names, modifiers: self[1].expressions, dimensions: Int(number)) }
 
@@ -30,12 +33,15 @@ extension GrammarNode {
         switch kind {
         case LBX_NODE_CAST: .cast(self[0].expression, self[1].type)
         case LBX_NODE_OPERATION: self[0].present.map { .operation(text, $0.expression, self[1].expression) } ?? .prefix(text, self[1].expression)
-        case LBX_NODE_QUANTIFIED: .quantified(text, self[0].expression, self[1].expression)
-        case LBX_NODE_AMONG: .among(self[0].expression, self[1].expressions)
-        case LBX_NODE_BETWEEN: .between(self[0].expression, self[1].expressions)
+        case LBX_NODE_QUANTIFIED: .quantified(text, self[0].expression, self[1].expression, isAll: number == 1)
+        case LBX_NODE_AMONG where number & 2 != 0: .distinct(self[0].expression, self[1].expression, isNegated: number & 1 != 0)
+        case LBX_NODE_AMONG: .among(self[0].expression, self[1].expressions, isNegated: number == 1)
+        case LBX_NODE_BETWEEN: .between(self[0].expression, self[1].expressions, isNegated: number & 1 != 0, isSymmetric: number & 2 != 0)
         case LBX_NODE_NULLIF: .nullIf(self[0].expression, self[1].expression)
-        case LBX_NODE_LOGIC: number == 0 ? .and(self[0].expressions) : .logic(self[0].expressions)
-        case LBX_NODE_NULL_TEST: .nullTest(self[0].expression)
+        case LBX_NODE_LOGIC: number == 0 ? .and(self[0].expressions) : number == 1 ? .or(self[0].expressions) : .not(self[0][0].expression)
+        case LBX_NODE_NULL_TEST: .nullTest(self[0].expression, isNegated: number == 1)
+        case LBX_NODE_TRUTH_TEST: .truthTest(self[0].expression, number < 4 ? number < 2 : nil, isNegated: number & 1 != 0)
+        case LBX_NODE_COLLATE: .collated(self[0].expression)
         default: nil
         }
     }
@@ -60,7 +66,7 @@ extension GrammarNode {
         guard number != 0 || !names.isEmpty || (2...4).contains(where: { self[$0].present != nil }) else { return nil }
         return CallClauses(
             order: self[2].expressions, filter: self[3].present?.expression, window: self[4].present?.window, isWithinGroup: number & 1 != 0,
-            isVariadic: number & 2 != 0, names: names)
+            isVariadic: number & 2 != 0, isDistinct: number & 4 != 0, hasStar: number & 8 != 0, names: names)
     }
 
     private var use: SubqueryUse {

@@ -38,11 +38,17 @@ extension GrammarNode {
         case LBX_NODE_SELECT:
             body = .select(
                 SelectSyntax(
-                    targets: self[4].targets, from: self[5].items.map(\.source), conditions: self[6].expressions + self[8].expressions,
+                    targets: self[4].targets, from: self[5].items.map(\.source), filter: self[6].present?.expression, having: self[8].present?.expression,
                     keys: self[7].expressions + self[10].expressions, windows: self[9].items.map(\.window)))
         default: return QuerySyntax(body: .other)
         }
-        return QuerySyntax(body: body, with: self[0].with, order: self[1].expressions, counts: self[2].expressions + self[3].expressions)
+        return QuerySyntax(
+            body: body, with: self[0].with, order: self[1].items.map(\.order), offset: self[2].present?.expression, limit: self[3].present?.expression,
+            hasOptions: number != 0)
+    }
+
+    private var order: OrderSyntax {
+        OrderSyntax(value: expression, direction: .init(rawValue: number & 3) ?? .byOperator, nulls: .init(rawValue: number >> 2) ?? .unspecified)
     }
 
     private var with: WithSyntax {
@@ -52,7 +58,9 @@ extension GrammarNode {
 
     private var alias: AliasSyntax { AliasSyntax(name: text, columns: self[0].names) }
 
-    private var relation: RelationSyntax { RelationSyntax(schema: self[1].present?.text, name: text, alias: self[0].present?.text, position: position) }
+    private var relation: RelationSyntax {
+        RelationSyntax(schema: self[1].present?.text, name: text, alias: self[0].present?.text, position: position, hasOptions: number != 0)
+    }
 
     private var source: SourceSyntax {
         let own: SourceSyntax.Kind

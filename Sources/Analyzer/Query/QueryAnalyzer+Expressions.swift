@@ -25,7 +25,8 @@ extension QueryAnalyzer {
         case .call(let names, let arguments, let clauses): return call(names, arguments, clauses, scope)
         case .subquery(let use, let query): return subquery(use, query, scope)
         case .defaultValue, .other: return Typed(oid: nil)
-        case .quantified, .among, .between, .and, .logic, .nullTest:
+        case .collated(let operand): return self.expression(operand, scope)
+        case .quantified, .among, .distinct, .between, .and, .or, .not, .nullTest, .truthTest:
             predicate(expression.kind, scope)
             return Typed(oid: PostgresOID.bool)
         case .nullIf, .choice, .cases, .grouping: return choice(expression.kind, scope)
@@ -58,7 +59,7 @@ extension QueryAnalyzer {
 
     private mutating func predicate(_ kind: ExpressionSyntax.Kind, _ scope: Scope) {
         switch kind {
-        case .quantified(let name, let left, let right):
+        case .quantified(let name, let left, let right, _):
             let (value, array) = (expression(left, scope), expression(right, scope))
             let element = array.untyped == nil ? array.type.flatMap { rules.element(of: $0.oid) } : PostgresOID.unknown
             guard let own = value.type, let element, let found = rules.operation(name, [own.oid, element]).overload else { return }
@@ -68,15 +69,17 @@ extension QueryAnalyzer {
             if case .text(let position)? = array.untyped, found.actual.arguments[1] == PostgresOID.numeric {
                 analysis.meanings[position] = .cast("numeric[]")
             }
-        case .among(let left, let others):
+        case .among(let left, let others, _):
             let values = expressions([left] + others, scope)
             let hasCommonType = others.count > 1 && values[0].fields == nil && unify(values, writing: .none) != nil
             for other in values.dropFirst() where !hasCommonType || other.isRounded(beside: values[0]) { _ = operation("=", [values[0], other]) }
-        case .between(let left, let bounds):
+        case .distinct(let left, let right, _): _ = operation("=", expressions([left, right], scope))
+        case .between(let left, let bounds, _, _):
             let value = expression(left, scope)
             for bound in bounds { _ = operation("<=", [value, expression(bound, scope)]) }
-        case .and(let items), .logic(let items): conditions(items, scope)
-        case .nullTest(let operand): _ = expression(operand, scope)
+        case .and(let items), .or(let items): conditions(items, scope)
+        case .not(let operand), .truthTest(let operand, _, _): conditions([operand], scope)
+        case .nullTest(let operand, _): _ = expression(operand, scope)
         default: break
         }
     }

@@ -5,12 +5,12 @@ extension QueryAnalyzer {
         let scope = with(query.with, outer)
         let values: [Typed]?
         switch query.body {
-        case .select(let select): values = self.select(select, order: query.order, scope)
+        case .select(let select): values = self.select(select, order: query.order.map(\.value), scope)
         case .values(let rows): values = merged(rows.map { items($0, scope) })?.enumerated().map { Typed($1, .own("column\($0 + 1)")) }
         case .combination(let branches): values = combination(branches, scope, recursing)
         case .other: values = nil
         }
-        for count in query.counts { coerce(expression(count, scope), to: PostgresOID.int8) }
+        for case let count? in [query.offset, query.limit] { coerce(expression(count, scope), to: PostgresOID.int8) }
         return values
     }
 
@@ -61,7 +61,7 @@ extension QueryAnalyzer {
         sources.lures = Set(select.targets.map(\.name))
         let scope = outer.adding(sources)
         let values = targets(select.targets, scope)
-        conditions(select.conditions, scope)
+        conditions([select.filter, select.having].compactMap(\.self), scope)
         for key in order + select.keys {
             // A name by itself may be a label.
             if case .column = key.kind { continue }

@@ -16,16 +16,20 @@ struct ExpressionSyntax: Sendable {
         case cast(ExpressionSyntax, TypeSyntax)
         case operation(String, ExpressionSyntax, ExpressionSyntax)
         case prefix(String, ExpressionSyntax)
-        /// `x = ANY (array)`
-        case quantified(String, ExpressionSyntax, ExpressionSyntax)
-        /// IN and IS DISTINCT FROM.
-        case among(ExpressionSyntax, [ExpressionSyntax])
-        case between(ExpressionSyntax, [ExpressionSyntax])
+        /// `x = ANY (array)`, `x = ALL (array)`
+        case quantified(String, ExpressionSyntax, ExpressionSyntax, isAll: Bool)
+        /// IN.
+        case among(ExpressionSyntax, [ExpressionSyntax], isNegated: Bool)
+        case distinct(ExpressionSyntax, ExpressionSyntax, isNegated: Bool)
+        case between(ExpressionSyntax, [ExpressionSyntax], isNegated: Bool, isSymmetric: Bool)
         case nullIf(ExpressionSyntax, ExpressionSyntax)
         case and([ExpressionSyntax])
-        /// OR, NOT and IS TRUE.
-        case logic([ExpressionSyntax])
-        case nullTest(ExpressionSyntax)
+        case or([ExpressionSyntax])
+        case not(ExpressionSyntax)
+        case nullTest(ExpressionSyntax, isNegated: Bool)
+        /// IS TRUE, IS FALSE and, with nil, IS UNKNOWN.
+        case truthTest(ExpressionSyntax, Bool?, isNegated: Bool)
+        case collated(ExpressionSyntax)
         case call([String], [ExpressionSyntax], CallClauses? = nil)
         /// coalesce, greatest and least.
         case choice(String, [ExpressionSyntax])
@@ -64,8 +68,14 @@ struct CallClauses: Sendable {
     var isWithinGroup: Bool
     /// VARIADIC: the last argument is an array of several.
     var isVariadic: Bool
+    var isDistinct: Bool
+    /// `count(*)`
+    var hasStar: Bool
     /// Those of the last arguments, where they are given by name.
     var names: [String]
+
+    /// Whether there is nothing but the star, if that.
+    var isPlain: Bool { order.isEmpty && filter == nil && window == nil && !isWithinGroup && !isVariadic && !isDistinct && names.isEmpty }
 }
 
 struct WindowSyntax: Sendable {

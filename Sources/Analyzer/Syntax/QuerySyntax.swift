@@ -11,16 +11,28 @@ package struct QuerySyntax: Sendable {
 
     var body: Body
     var with = WithSyntax()
-    var order: [ExpressionSyntax] = []
-    /// OFFSET and LIMIT.
-    var counts: [ExpressionSyntax] = []
+    var order: [OrderSyntax] = []
+    var offset: ExpressionSyntax?
+    var limit: ExpressionSyntax?
+    /// Whether it has INTO, FOR UPDATE or WITH TIES.
+    var hasOptions = false
+}
+
+struct OrderSyntax: Sendable {
+    /// The numbers of both are the grammar's.
+    enum Direction: Int64, Sendable { case unspecified, ascending, descending, byOperator }
+    enum Nulls: Int64, Sendable { case unspecified, first, last }
+
+    var value: ExpressionSyntax
+    var direction: Direction
+    var nulls: Nulls
 }
 
 struct SelectSyntax: Sendable {
     var targets: [TargetSyntax]
     var from: [SourceSyntax]
-    /// WHERE and HAVING.
-    var conditions: [ExpressionSyntax] = []
+    var filter: ExpressionSyntax?
+    var having: ExpressionSyntax?
     /// GROUP BY and DISTINCT ON.
     var keys: [ExpressionSyntax] = []
     var windows: [WindowSyntax] = []

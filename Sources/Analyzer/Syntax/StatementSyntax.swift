@@ -5,6 +5,8 @@ package struct RelationSyntax: Sendable {
     package var name: String
     package var alias: String?
     package var position = -1
+    /// Whether it has ONLY, TABLESAMPLE or the name of a database.
+    var hasOptions = false
 
     /// What expressions call it.
     var reference: String { alias ?? name }
@@ -57,7 +59,7 @@ package enum StatementSyntax: Sendable {
 extension QuerySyntax {
     /// The rows of a VALUES that is nothing else.
     var plainRows: [[ExpressionSyntax]]? {
-        guard case .values(let rows) = body, with.items.isEmpty, order.isEmpty, counts.isEmpty else { return nil }
+        guard case .values(let rows) = body, with.items.isEmpty, order.isEmpty, offset == nil, limit == nil else { return nil }
         return rows
     }
 }

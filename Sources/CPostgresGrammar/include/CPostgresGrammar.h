@@ -22,7 +22,8 @@ typedef enum {
 	LBX_NODE_MERGE,
 	// DO UPDATE, or a WHEN of MERGE: assignments or columns, condition, values; number: whether it inserts
 	LBX_NODE_ACTION,
-	// Queries begin with: with, order, offset, limit. Then: targets, from, condition, groups, having, windows, distinct
+	// Queries begin with: with, order, offset, limit. Then: targets, from, condition, groups, having, windows, distinct; number: whether it has INTO,
+	// FOR UPDATE or WITH TIES
 	LBX_NODE_SELECT,
 	// Then: rows
 	LBX_NODE_VALUES,
@@ -35,7 +36,10 @@ typedef enum {
 	// A column to be written or shown: text: its name or label; value; number: whether it is a part of the column
 	LBX_NODE_TARGET,
 
-	// Items of FROM begin with their alias. text: the name; then schema; number: whether it has ONLY or a database
+	// An item of ORDER BY: value; number: SortByDir, and SortByNulls times four
+	LBX_NODE_SORT,
+
+	// Items of FROM begin with their alias. text: the name; then schema; number: whether it has ONLY, a database or TABLESAMPLE
 	LBX_NODE_RELATION,
 	// Then: query; number: LATERAL
 	LBX_NODE_SUBQUERY,
@@ -67,17 +71,20 @@ typedef enum {
 	LBX_NODE_TYPE,
 	// text: the operator; left, right
 	LBX_NODE_OPERATION,
-	// The same with ANY or ALL of an array on the right.
+	// The same with ANY or ALL of an array on the right; number: 1 for ALL
 	LBX_NODE_QUANTIFIED,
-	// IN and IS DISTINCT FROM, BETWEEN, NULLIF: value, the other or the others
+	// IN and IS DISTINCT FROM, BETWEEN, NULLIF: value, the other or the others; number: 1 for NOT, 2 for DISTINCT and SYMMETRIC
 	LBX_NODE_AMONG,
 	LBX_NODE_BETWEEN,
 	LBX_NODE_NULLIF,
-	// operands; number: 0 for AND
+	// operands; number: BoolExprType
 	LBX_NODE_LOGIC,
-	// IS NULL and IS NOT NULL: operand
+	// IS NULL, IS TRUE and their like: operand; number: NullTestType, BoolTestType
 	LBX_NODE_NULL_TEST,
-	// names, arguments, order, filter, window; number: 1 WITHIN GROUP, 2 VARIADIC
+	LBX_NODE_TRUTH_TEST,
+	// operand
+	LBX_NODE_COLLATE,
+	// names, arguments, order, filter, window; number: 1 WITHIN GROUP, 2 VARIADIC, 4 DISTINCT, 8 a star for the arguments
 	LBX_NODE_CALL,
 	// text: the parameter; value
 	LBX_NODE_NAMED,

@@ -104,7 +104,7 @@ enum QueryDecoder {
                 case "NULLS LAST": .last
                 default: .unspecified
                 }
-            return OrderKey(expression: expression(order["expression"]), direction: direction, nulls: nulls)
+            return OrderKey(expression(order["expression"]), direction: direction, nulls: nulls)
         }
     }
 

@@ -183,3 +183,19 @@ public struct WindowCall: Sendable, Hashable {
         public var exclusion: Exclusion
     }
 }
+
+extension Star {
+    /// `*`, or `relation.*`.
+    public init(of relation: String?) {
+        self = .all
+        self.relation = relation
+    }
+}
+
+extension Expression.Kind {
+    /// `operand = ANY (array)`
+    public static func among(_ operand: Expression, elementsOf array: Expression) -> Self {
+        let elements = Select([Expression(.call(FunctionCall("unnest", [array])))], from: TableReference(.none))
+        return .subquery(Subquery(kind: .any(operand, .equal), query: Query(.select(elements))))
+    }
+}

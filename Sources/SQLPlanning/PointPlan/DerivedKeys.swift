@@ -5,8 +5,8 @@ public import Catalog
 internal import Columnar
 
 extension PointPlanner {
-    /// The trees of a table's derived columns, in their order.
-    public typealias DerivedTrees = [TableID: [Expression]]
+    /// The trees of a table's derived columns, in their order; nil for one that has none.
+    public typealias DerivedTrees = [TableID: [Expression?]]
 
     /// Whether every row that the conjuncts let through is in the index.
     func holds(_ index: IndexDefinition, _ table: TableDefinition, _ conjuncts: [Expression], _ scope: ScalarScope) -> Bool {
@@ -29,7 +29,7 @@ extension PointPlanner {
     func keyPlace(_ expression: Expression, _ scope: ScalarScope, _ table: TableDefinition) -> Int? {
         if case .column(let path) = expression.kind { return scope.column(path) }
         guard !table.derived.isEmpty, let trees = derived[table.id], let plain = expression.plain(in: scope) else { return nil }
-        return trees.firstIndex { $0.plain(in: scope) == plain }.map { table.columns.count + $0 }
+        return trees.firstIndex { $0?.plain(in: scope) == plain }.map { table.columns.count + $0 }
     }
 }
 

@@ -29,7 +29,7 @@ extension PointPlan {
 extension PointSource {
     fileprivate var keys: [ScalarProgram] {
         switch access {
-        case .nothing: return []
+        case .nothing, .all: return []
         case .range(let range): return (range.prefix + [range.lower?.part, range.upper?.part].compactMap { $0 }).map(\.program)
         case .keys(let keys):
             guard case .values(let parts)? = keys.list?.source else { return keys.columns.map(\.program) }

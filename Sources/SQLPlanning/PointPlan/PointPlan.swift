@@ -13,6 +13,8 @@ public enum PointAccess: Sendable {
     case keys(PointKeys)
     /// All rows of a part of an index, in its order. To be given up for the columnar route when it holds too many.
     case range(PointRange)
+    /// All rows in the order they lie, as long as they are few.
+    case all
 }
 
 /// Whole keys of a unique index.
@@ -66,7 +68,7 @@ public struct PointRange: Sendable {
 
 /// What a row gives.
 public struct PointOutput: Sendable {
-    /// nil: DuckDB's name of an expression.
+    /// nil for an expression without a label.
     public var name: String?
     public var type: DataType
     public var source: Source
@@ -81,9 +83,11 @@ public struct PointOutput: Sendable {
 public struct PointOrder: Sendable {
     public var program: ScalarProgram
     public var isDescending: Bool
+    public var hasNullsFirst: Bool
 
     /// Before (negative), equal or after.
     public func order(_ a: Scalar, _ b: Scalar) -> Int {
+        if a.isNull || b.isNull { return a.isNull == b.isNull ? 0 : a.isNull == hasNullsFirst ? -1 : 1 }
         guard let type = program.resultType else { return 0 }
         let order = ScalarProgram.order(type, a, b)
         return isDescending ? -order : order
@@ -103,11 +107,13 @@ public struct PointSource: Sendable {
 public struct PointSelect: Sendable {
     public var source: PointSource
     public var outputs: [PointOutput]
-    /// To be sorted by; empty where the access gives the order or none is asked for. No key is NULL.
+    /// To be sorted by; empty where the access gives the order or none is asked for.
     public var order: [PointOrder]
     /// NULL is none; neither reads a column.
     public var limit: ScalarProgram?
     public var offset: ScalarProgram?
+    /// The answer is the number of rows, in the one output.
+    public var isCount = false
 }
 
 /// A new value of a column.

@@ -153,6 +153,7 @@ extension PointPlanner {
     /// A value that reads no column, in the key's type or in another integer type.
     private func part(_ expression: Expression, _ type: DataType) -> KeyPart? {
         let outer = ScalarScope(parameterTypes: parameterTypes)
+        if type == .uuid, case .constant = expression.kind { return part(Expression(.cast(expression, type, isTry: false)), type) }
         guard let program = ScalarProgram.bind(expression, in: outer) else { return nil }
         if program.type == type { return KeyPart(program: program, type: type, needsRange: false) }
         guard let target = ScalarType(type) else { return nil }

@@ -2,7 +2,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 
-/// An INSERT … VALUES as the session took it apart.
+/// An INSERT … VALUES taken apart.
 public struct PointInsertion: Sendable {
     /// Names of the columns given; empty for all.
     public var columns: [String]

@@ -3,30 +3,27 @@ internal import Catalog
 internal import Columnar
 
 extension PointPlanner {
-    /// Takes ORDER BY: from the index where it gives the order, else as keys to sort the few rows by. NULLs' place depends on
-    /// settings, so only columns without them are sorted by.
-    func order(
-        _ keys: [OrderKey], _ list: [Expression], _ bound: BoundSource, limited: Bool, _ plan: inout PointSelect
-    ) -> Bool {
+    /// Takes ORDER BY: from the index where it gives the order, else as keys to sort the few rows by. NULLs are greater than all values.
+    func order(_ keys: [OrderKey], _ list: [Expression], _ bound: BoundSource, _ plan: inout PointSelect) -> Bool {
         guard !keys.isEmpty else { return true }
         guard let table = bound.source.table else { return false }
         var columns: [(place: Int, isDescending: Bool)] = []
         for key in keys {
-            guard let place = column(key.expression, list, bound.scope), table.columns[place].isNotNull else { return false }
+            guard let place = column(key.expression, list, bound.scope) else { return false }
             // Addresses, ranges and jsonb are texts to an index, and have orders of their own.
             if case .alias = table.columns[place].type, table.columns[place].type != .numeric { return false }
             columns.append((place, key.direction == .descending))
         }
-        if case .range(var range) = bound.source.access, let isReverse = direction(range, columns, table) {
+        if case .range(var range) = bound.source.access, columns.allSatisfy({ table.columns[$0.place].isNotNull }), let isReverse = direction(range, columns, table) {
             range.isReverse = isReverse
             range.isOrdered = true
             plan.source.access = .range(range)
             return true
         }
-        for (place, isDescending) in columns {
+        for (key, (place, isDescending)) in zip(keys, columns) {
             let column = Expression(.column([table.columns[place].name]))
             guard let program = ScalarProgram.bind(column, in: bound.scope), program.resultType != nil else { return false }
-            plan.order.append(PointOrder(program: program, isDescending: isDescending))
+            plan.order.append(PointOrder(program: program, isDescending: isDescending, hasNullsFirst: key.nulls == .unspecified ? isDescending : key.nulls == .first))
         }
         return true
     }

@@ -1,4 +1,4 @@
-// Which statements an index answers. nil is "not ours", for any reason: the statement then goes its general way, so a plan
+// Which statements an index, or a look at a few rows, answers. nil is "not ours", for any reason: the statement then goes its general way, so a plan
 // is made only of what is understood whole.
 
 internal import Base
@@ -21,19 +21,29 @@ public struct PointPlanner: Sendable {
     }
 
     /// Bounds of what is planned.
-    public static let keysMax = 1_000
+    public static let keysMax = 10_000
     public static let rowsMax = 1_000
 
-    /// SELECT … FROM table WHERE … ORDER BY … LIMIT …, or a SELECT without FROM.
-    public func select(_ query: Query) -> PointPlan? {
-        guard query.commonTables.isEmpty, query.distinct == nil, let select = query.select, let source = source(select) else { return nil }
-        guard let outputs = outputs(select.list, source.scope) else { return nil }
+    /// SELECT … FROM table WHERE … ORDER BY … LIMIT …, or a SELECT without FROM. Where no index helps, a table that `isSmall` is read whole.
+    public func select(_ query: Query, isSmall: (TableDefinition) -> Bool = { _ in false }) -> PointPlan? {
+        guard query.commonTables.isEmpty, query.distinct == nil, let select = query.select else { return nil }
+        if let source = source(select), let plan = plan(query, select.list, source), isBounded(plan) { return .select(plan) }
+        guard case .table(let name) = select.from.kind, table(name).map(isSmall) == true, let source = source(select, isWhole: true) else { return nil }
+        return plan(query, select.list, source).map { .select($0) }
+    }
+
+    private func plan(_ query: Query, _ list: [Expression], _ source: BoundSource) -> PointSelect? {
+        if list.count == 1, list[0].kind == .call(FunctionCall("count_star", [])) {
+            guard query.isPlain, source.source.table != nil else { return nil }
+            let count = PointOutput(name: list[0].alias, type: .bigInt, source: .column(0))
+            return PointSelect(source: source.source, outputs: [count], order: [], limit: nil, offset: nil, isCount: true)
+        }
+        guard let outputs = outputs(list, source.scope) else { return nil }
         var plan = PointSelect(source: source.source, outputs: outputs, order: [], limit: nil, offset: nil)
         if let limit = query.limit {
             guard !limit.isPercentage, bindCount(limit.count, &plan.limit), bindCount(limit.offset, &plan.offset) else { return nil }
         }
-        guard order(query.order, select.list, source, limited: plan.limit != nil, &plan), isBounded(plan) else { return nil }
-        return .select(plan)
+        return order(query.order, list, source, &plan) ? plan : nil
     }
 
     /// UPDATE: `query` is `SELECT value, … FROM table WHERE …` with one value an assigned column.
@@ -67,7 +77,7 @@ extension PointPlanner {
         var scope: ScalarScope
     }
 
-    private func source(_ select: Select) -> BoundSource? {
+    private func source(_ select: Select, isWhole: Bool = false) -> BoundSource? {
         guard select.grouping == .none, select.having == nil, select.qualify == nil, select.sample == nil else { return nil }
         let reference = select.from
         guard reference.sample == nil, reference.columnAliases.isEmpty else { return nil }
@@ -81,7 +91,7 @@ extension PointPlanner {
             let scope = scope(table, name, alias: reference.alias)
             var conjuncts: [Expression] = []
             if let condition = select.filter { Self.flatten(condition, &conjuncts) }
-            guard let (access, rest) = access(table, scope, conjuncts), let filter = filter(rest, scope) else { return nil }
+            guard let (access, rest) = isWhole ? (.all, conjuncts) : access(table, scope, conjuncts), let filter = filter(rest, scope) else { return nil }
             return BoundSource(source: PointSource(table: table, access: access, filter: filter), scope: scope)
         default: return nil
         }

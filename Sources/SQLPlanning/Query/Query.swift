@@ -1,4 +1,4 @@
-// A query as DuckDB's parser understood it: names are not resolved, types are those that were written, and every place
+// A query as a parser understood it: names are not resolved, types are those that were written, and every place
 // keeps its byte in the text. What the parser knows and this tree has no shape for is `.other(kind)`, so that whoever
 // stands on the tree refuses it by name instead of overlooking it.
 
@@ -114,6 +114,8 @@ public struct OrderKey: Sendable, Hashable {
     public var expression: Expression
     public var direction: Direction
     public var nulls: Nulls
+
+    public init(_ expression: Expression, direction: Direction, nulls: Nulls) { (self.expression, self.direction, self.nulls) = (expression, direction, nulls) }
 }
 
 /// LIMIT and OFFSET as written; NULL or nothing is no limit.
@@ -121,6 +123,8 @@ public struct Limit: Sendable, Hashable {
     public var count: Expression?
     public var offset: Expression?
     public var isPercentage: Bool
+
+    public init(count: Expression?, offset: Expression?, isPercentage: Bool = false) { (self.count, self.offset, self.isPercentage) = (count, offset, isPercentage) }
 }
 
 /// TABLESAMPLE, USING SAMPLE.

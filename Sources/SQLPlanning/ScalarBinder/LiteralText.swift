@@ -18,6 +18,13 @@ enum LiteralText {
         }
     }
 
+    /// Thirty-two digits, with hyphens in their usual places or without.
+    static func uuid(_ text: String) -> Value? {
+        let groups = text.split(separator: "-", omittingEmptySubsequences: false)
+        guard [[32], [8, 4, 4, 4, 12]].contains(groups.map(\.utf8.count)), groups.allSatisfy({ $0.allSatisfy(\.isHexDigit) }) else { return nil }
+        return UInt128(groups.joined(), radix: 16).map { .uuid($0) }
+    }
+
     private static func boolean(_ text: String) -> Scalar? {
         switch text.lowercased() {
         case "t", "true": .boolean(true)

@@ -3,7 +3,7 @@ internal import Columnar
 extension ScalarBinder {
     mutating func call(_ call: FunctionCall) -> Operand? {
         guard call.isPlain, call.schema == nil || call.schema == "main" else { return nil }
-        if call.arguments.isEmpty { return call.name == "now" || call.name == "transaction_timestamp" ? moment(call.name) : nil }
+        if call.arguments.isEmpty { return moment(call.name) }
         var operands: [Operand] = []
         for argument in call.arguments {
             guard argument.alias == nil, let operand = bind(argument) else { return nil }
@@ -33,7 +33,7 @@ extension ScalarBinder {
         case ("upper", 1), ("ucase", 1): function = .upper
         case ("length", 1), ("char_length", 1), ("character_length", 1): function = .length
         case ("strlen", 1): function = .octetLength
-        case ("trim", 1): function = .trim
+        case ("trim", 1), ("btrim", 1): function = .trim
         case ("ltrim", 1): function = .leftTrim
         case ("rtrim", 1): function = .rightTrim
         case ("substr", 2...3), ("substring", 2...3): return substring(operands)

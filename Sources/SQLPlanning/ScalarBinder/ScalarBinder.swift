@@ -39,6 +39,8 @@ struct ScalarBinder {
     /// Trials inside trials: each level binds once more.
     var trials = 0
     static let trialsMax = 5
+    /// A program runs on the connection's loop, for each row; and BETWEEN binds its operand twice, however deep that nests.
+    static let instructionsMax = 6_000
 
     /// A register and what is known of it.
     struct Operand {
@@ -72,6 +74,7 @@ struct ScalarBinder {
     }
 
     mutating func bind(_ expression: Expression) -> Operand? {
+        guard code.count < Self.instructionsMax else { return nil }
         switch expression.kind {
         case .column(let path): return column(path)
         case .constant(let value, let type): return ScalarType(type).map { constant(Scalar(value), $0) }
@@ -83,11 +86,8 @@ struct ScalarBinder {
         case .not(let operand):
             guard let operand = boolean(operand) else { return nil }
             return emit(.not(operand.register), ScalarType(kind: .boolean))
-        case .isNull(let operand): return bind(operand).map { emit(.isNull($0.register), ScalarType(kind: .boolean)) }
-        case .isNotNull(let operand):
-            guard let operand = bind(operand) else { return nil }
-            let isNull = emit(.isNull(operand.register), ScalarType(kind: .boolean))
-            return emit(.not(isNull.register), ScalarType(kind: .boolean))
+        case .isNull(let operand): return isNull(operand)
+        case .isNotNull(let operand): return isNull(operand).map { emit(.not($0.register), ScalarType(kind: .boolean)) }
         case .inList(let operand, let items, let isNegated): return inList(operand, items, isNegated)
         case .between(let operand, let lower, let upper):
             return logic(
@@ -102,7 +102,8 @@ struct ScalarBinder {
     }
 
     private mutating func column(_ path: [String]) -> Operand? {
-        guard let place = scope.column(path) else { return path.count == 1 ? moment(path[0]) : nil }
+        // DuckDB's parser makes columns of `current_timestamp` and its like.
+        guard let place = scope.column(path) else { return path.count == 1 && !["now", "transaction_timestamp"].contains(path[0]) ? moment(path[0]) : nil }
         columns.insert(place)
         code.append(.column(place))
         let type = scope.columns[place].type
@@ -116,7 +117,13 @@ struct ScalarBinder {
         return Operand(register: code.count - 1, type: ScalarType(type), dataType: type)
     }
 
-    /// `current_timestamp` and its like come as columns without parentheses.
+    /// A row is NULL by its fields, which the evaluator does not look into.
+    private mutating func isNull(_ expression: Expression) -> Operand? {
+        guard let operand = bind(expression) else { return nil }
+        if case .structure = operand.dataType.base { return nil }
+        return emit(.isNull(operand.register), ScalarType(kind: .boolean))
+    }
+
     mutating func moment(_ name: String) -> Operand? {
         let (moment, type): (ScalarProgram.Moment, ScalarType)
         switch name.lowercased() {
@@ -138,8 +145,14 @@ struct ScalarBinder {
     // MARK: Casts
 
     private mutating func cast(_ expression: Expression, _ type: DataType) -> Operand? {
-        // The tree has this type for numeric without a precision, too: only the engine can tell which was written.
-        guard type != .decimal(width: 18, scale: 3), let operand = bind(expression), let target = ScalarType(type) else { return nil }
+        if type == .uuid, case .constant(.string(let text), _) = expression.kind {
+            guard let value = LiteralText.uuid(text) else { return nil }
+            code.append(.constant(place(of: Scalar(value))))
+            return Operand(register: code.count - 1, type: nil, dataType: type)
+        }
+        // DuckDB's tree has this type for numeric without a precision, too: only the engine can tell which was written.
+        guard type != .decimal(width: 18, scale: 3), let operand = bind(expression) else { return nil }
+        guard let target = ScalarType(type) else { return operand.dataType == type ? operand : nil }
         if let moment = operand.moment, moment == .zoned, target.kind == .timestamp || target.kind == .date {
             return emit(.moment(target.kind == .date ? .day : .local), target)
         }

@@ -41,7 +41,11 @@ enum Temporals {
         switch (operation, a, b) {
         case (.dateAddDays, .integer(let x), .integer(let y)): return .integer(try date(x, plus: y))
         case (.dateSubtractDays, .integer(let x), .integer(let y)): return .integer(try date(x, plus: -y))
-        case (.dateDifference, .integer(let x), .integer(let y)): return .integer(x - y)
+        case (.dateDifference, .integer(let x), .integer(let y)):
+            guard max(x.magnitude, y.magnitude) < Int32.max else {
+                throw LeibrixError(.outOfRange, "cannot subtract infinite dates", hint: "Leave them out: WHERE isfinite(day).", sqlState: "22008")
+            }
+            return .integer(x - y)
         case (.timestampDifference, .integer(let x), .integer(let y)): return try difference(x, y)
         case (.timestampAddInterval, .integer(let x), .interval(let months, let days, let micros)):
             return .integer(try add(x, Int64(months), Int64(days), micros))

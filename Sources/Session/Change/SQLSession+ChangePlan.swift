@@ -11,7 +11,7 @@ extension SQLSession {
     ) async throws(LeibrixError) -> PreparedStatement {
         let plan = try await makeChangePlan(parsed, text, types, change, viewChecks: viewChecks)
         let isGeneral = plan.table.isSource || !plan.table.triggers.isEmpty || plan.steps.first?.constants != nil || !viewChecks.isEmpty
-        let point = isGeneral ? nil : await pointChange(parsed, text, types, plan)
+        let point = isGeneral ? nil : pointChange(parsed, text, types, plan)
         return PreparedStatement(
             text: text, parameterTypes: plan.parameterTypes, outcome: plan.returned.map { .rows($0) } ?? .command,
             plan: point.map { StatementPlan.point($0) } ?? .change(plan), declaredParameters: plan.parsed.analysis?.declaredParameters(plan.parameterTypes) ?? [:])

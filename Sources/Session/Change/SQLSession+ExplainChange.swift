@@ -20,7 +20,7 @@ extension SQLSession {
                 text: text, parameterTypes: [], outcome: .rows([ResultColumn("QUERY PLAN", .varchar)]), plan: StatementPlan.explainWritten(written, explain))
         }
         let plan = try await makeChangePlan(inner, StatementText(sql: inner.sql), types, change)
-        let point = await pointChange(inner, StatementText(sql: inner.sql), types, plan)
+        let point = pointChange(inner, StatementText(sql: inner.sql), types, plan)
         var plans: [EnginePlan] = []
         if point == nil {
             for step in plan.steps {

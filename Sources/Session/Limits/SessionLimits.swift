@@ -6,6 +6,9 @@ enum SessionLimits {
     static let namedStatementsMax = 1_000
     /// Cursors a session may keep open.
     static let cursorsMax = 256
+    /// Tokens of a statement that an index answers: a list of as many keys as are looked up. And of one that is evaluated for each row of a small table.
+    static let pointTokensMax = 25_000
+    static let fewRowsTokensMax = 400
     /// Savepoints inside one another.
     static let savepointsMax = 1_000
     /// Settings of the form a.b that a session may make up, and bytes of each.

@@ -15,6 +15,7 @@ extension PointRun {
             if isTrue, offset == 0, limit != 0 { try appendRow(plan.outputs, to: batch) }
             return batch.finish()
         }
+        if plan.isCount { return try rows(plan.source, limit: nil).map { Self.batch(count: $0.count, layout) } }
         let wanted = plan.order.isEmpty ? limit.map { $0.addingReportingOverflow(offset) }.flatMap { $0.overflow ? nil : $0.partialValue } : nil
         if case .keys(let keys) = plan.source.access, keys.list == nil, plan.limit == nil, plan.offset == nil {
             let handle = try tables.index(keys.index, of: table.id)
@@ -27,6 +28,13 @@ extension PointRun {
         if !plan.order.isEmpty { rows = try sorted(rows, plan.order, table.id) }
         let batch = PointBatch(layout, capacity: rows.count)
         for row in rows.dropFirst(offset).prefix(limit ?? .max) { try appendRow(plan.outputs, of: row, table.id, to: batch) }
+        return batch.finish()
+    }
+
+    private static func batch(count: Int, _ layout: PointLayout) -> Batch {
+        let batch = PointBatch(layout, capacity: 1)
+        batch.append(0, bits: UInt128(count))
+        batch.endRow()
         return batch.finish()
     }
 

@@ -24,6 +24,8 @@ struct PointRun {
     static let entriesMax = 100
     /// With an order that the index gives, a LIMIT of up to so many rows is read by it: the loop must not be held for long.
     static let limitMax = 1_000
+    /// A table with more versions of rows than this is read by columns where no index helps.
+    static let versionsMax = 512
     /// Keys of an array that are looked up here; more are joined by columns.
     static let arrayMax = 10_000
 
@@ -40,10 +42,24 @@ struct PointRun {
         switch source.access {
         case .nothing: return []
         case .keys(let keys): return try rows(keys, table, source.filter)
+        case .all: return try rows(of: table, source.filter, limit: limit)
         case .range(let range):
             let wanted = range.isOrdered ? limit.flatMap { $0 <= Self.limitMax ? $0 : nil } : nil
             return try rows(range, table, source.filter, limit: wanted)
         }
+    }
+
+    private mutating func rows(of table: TableDefinition, _ filter: ScalarProgram?, limit: Int?) throws(LeibrixError) -> [RowID]? {
+        guard let all = try tables.rows(of: table.id, versionsMax: Self.versionsMax) else { return nil }
+        guard let filter else { return all }
+        var rows: [RowID] = []
+        var frame = frame
+        let context = context
+        for row in all where rows.count < limit ?? .max {
+            let isTrue = try tables.withValues(table.id, row) { (view) throws(LeibrixError) in try filter.evaluate(view, context, &frame).isTrue }
+            if isTrue == true { rows.append(row) } else { filtered += 1 }
+        }
+        return rows
     }
 
     /// The row of one key; nil for none.

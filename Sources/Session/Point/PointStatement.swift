@@ -1,4 +1,4 @@
-// A statement that an index answers, as a session keeps it: planned once, run without parser, planner or engine. It is good
+// A statement that an index or a few rows answer, as a session keeps it: planned once, run without parser, planner or engine. It is good
 // for one version of the definitions; when they change it is planned again. The general plan beside it takes over when a range
 // turns out to hold more rows than an index should fetch.
 internal import Base
@@ -10,13 +10,15 @@ internal import Platform
 final class PointStatement: Sendable {
     /// The way for everything else, planned over the same text.
     enum General: Sendable {
-        case query(EnginePlan)
+        /// nil until it is needed, where the analyzer has told parameters and columns.
+        case query(EnginePlan?)
         case change(ChangePlan)
     }
 
     let parsed: ParsedQuery
     let text: StatementText
     let clientTypes: [DataType?]
+    let parameterTypes: [DataType]
     let plan: PointPlan
     let general: General
     let version: PlanVersion
@@ -25,15 +27,19 @@ final class PointStatement: Sendable {
     let privileges: [TablePrivilege]
     let layout: PointLayout
     let usesLocalTime: Bool
+    let readsAllRows: Bool
+    /// The general plan that was made when it was first needed, and the settings that it was made with.
+    let lateQuery = Lock<(profile: ExecutionProfile, plan: EnginePlan)?>(nil)
     private let successor = Lock<(version: PlanVersion, plan: StatementPlan)?>(nil)
 
     init(
-        parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], plan: PointPlan, general: General, version: PlanVersion,
-        columns: [ResultColumn], privileges: [TablePrivilege]
+        parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], parameterTypes: [DataType], plan: PointPlan, general: General,
+        version: PlanVersion, columns: [ResultColumn], privileges: [TablePrivilege]
     ) {
         self.parsed = parsed
         self.text = text
         self.clientTypes = clientTypes
+        self.parameterTypes = parameterTypes
         self.plan = plan
         self.general = general
         self.version = version
@@ -41,6 +47,7 @@ final class PointStatement: Sendable {
         self.privileges = privileges
         layout = PointLayout(columns.map(\.type))
         usesLocalTime = plan.usesLocalTime
+        readsAllRows = if case .select(let select) = plan, case .all = select.source.access { true } else { false }
     }
 
     /// The plan for another version, where somebody has made it.

@@ -55,7 +55,7 @@ extension SQLSession {
         _ statement: PointStatement, _ parameters: [Value], shown: String? = nil, isAdmitted: Bool = false
     ) throws(LeibrixError) -> SQLExecution? {
         givenUp = nil
-        guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC else { return nil }
+        guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC, !statement.readsAllRows || readsFewRows else { return nil }
         // A block with a snapshot takes it with its first query, whatever that is.
         if statement.plan.table == nil, transaction.holdsSnapshot { return nil }
         if !user.isAdministrator { try requirePrivileges(statement) }
@@ -69,7 +69,7 @@ extension SQLSession {
         transaction.hasRead = true
         var run = PointRun(tables, context)
         do throws(LeibrixError) {
-            guard let batch = try run.select(plan, statement.layout) else {
+            guard let batch = try run.select(plan, statement.layout), batch.rowCount <= tenant?.maxResultRows ?? .max else {
                 givenUp = GivenUpPoint(statement: statement, reason: .rows)
                 return nil
             }
@@ -136,20 +136,34 @@ extension SQLSession {
         if let plan = statement.successor(version) { return try await run(plan, parameters) }
         let prepared = try await plan(statement.parsed, statement.text, statement.clientTypes)
         guard let plan = prepared.sessionPlan, planVersion == version else { return try await general(statement, parameters) }
-        guard prepared.isAlike(statement) else {
-            throw LeibrixError(
-                .notSupported, "cached plan must not change result type", hint: "A table has changed its columns: prepare the statement again.")
-        }
+        guard prepared.isAlike(statement) else { throw Self.otherColumns }
         if definitions == 0 { statement.succeed(version, plan) }
         return try await run(plan, parameters)
     }
 
     private func general(_ statement: PointStatement, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
         switch statement.general {
-        case .query(let plan): try await query(plan, parameters, tag: .rows(plan.tag))
+        case .query(let plan?): try await query(plan, parameters, tag: .rows(plan.tag))
+        case .query(nil): try await query(try await lateQuery(statement), parameters, tag: .rows("SELECT"))
         case .change(let plan): try await change(plan, parameters)
         }
     }
+
+    private func lateQuery(_ statement: PointStatement) async throws(LeibrixError) -> EnginePlan {
+        let profile = derived.profile
+        if let known = statement.lateQuery.withLock({ $0 }), known.profile == profile { return known.plan }
+        let plan = try await enginePlan(statement.parsed, statement.clientTypes, tag: "SELECT")
+        guard plan.columns.map(\.type) == statement.layout.types else { throw Self.otherColumns }
+        if statement.version == planVersion { statement.lateQuery.withLock { $0 = (profile, plan) } }
+        return plan
+    }
+
+    private static var otherColumns: LeibrixError {
+        LeibrixError(.notSupported, "cached plan must not change result type", hint: "A table has changed its columns: prepare the statement again.")
+    }
+
+    /// Whether a small table is read without the engine. Only the engine counts rows against a tenant's max_scan_rows.
+    var readsFewRows: Bool { derived.scansRows && profile.scanRowsMax ?? .max >= PointRun.versionsMax }
 
     /// A change with others in its way: `other` is waited for first.
     private func pointWrite(
@@ -203,13 +217,6 @@ extension PointStatement {
             scalars.append(.wide(scaled))
         }
         return scalars.count == parameters.count ? scalars : nil
-    }
-
-    private var parameterTypes: [DataType] {
-        switch general {
-        case .query(let plan): plan.description.parameterTypes
-        case .change(let plan): plan.parameterTypes
-        }
     }
 }
 

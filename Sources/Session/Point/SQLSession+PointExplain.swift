@@ -10,7 +10,9 @@ internal import TableEngine
 extension SQLSession {
     /// nil when the rows are too many for the index, so that the columns answer.
     func explainPoint(_ statement: PointStatement, _ parameters: [Value], _ options: ExplainStatement) throws(LeibrixError) -> SQLExecution? {
-        guard case .select(let plan) = statement.plan, statement.version == planVersion, let table = plan.source.table else { return nil }
+        guard case .select(let plan) = statement.plan, statement.version == planVersion, let table = plan.source.table,
+            !statement.readsAllRows || readsFewRows
+        else { return nil }
         try require(.select, on: table)
         guard let scalars = statement.scalars(parameters) else { return nil }
         let context = ScalarContext(parameters: scalars, nowMicros: transaction.moment(server.clock.wallMicros()))
@@ -30,25 +32,32 @@ extension PointRun {
         var node = try node(plan.source, table) ?? PlanNode(name: "Result")
         node.rowsPlanned = Int64(rows)
         if options.analyze {
-            node.details.append(.init("Probes", "\(probes)"))
+            if node.name != Self.rowScan { node.details.append(.init("Probes", "\(probes)")) }
             if plan.source.filter != nil { node.details.append(.init("Rows Removed by Filter", "\(filtered)")) }
         }
+        if plan.isCount { node = PlanNode(name: "Aggregate", rowsPlanned: 1, children: [node]) }
         if !plan.order.isEmpty { node = PlanNode(name: "Sort", rowsPlanned: Int64(rows), children: [node]) }
         if plan.limit != nil || plan.offset != nil { node = PlanNode(name: "Limit", rowsPlanned: Int64(rows), children: [node]) }
         return node
     }
 
-    /// The index that finds the rows, and how; nil where none is asked.
+    private static let rowScan = "Seq Scan"
+
+    /// How the rows are found; nil without a table.
     mutating func node(_ source: PointSource, _ table: TableDefinition) throws(LeibrixError) -> PlanNode? {
+        let filter = source.filter.map { [PlanNode.Detail("Filter", "on \($0.columns.map { table.columns[$0].name }.joined(separator: ", "))")] } ?? []
+        if case .all = source.access {
+            var node = PlanNode(name: Self.rowScan, target: "on \(table.name)")
+            (node.properties, node.details) = ([.init("Relation Name", table.name)], filter)
+            return node
+        }
         let (id, condition) = try condition(source.access, table)
         guard let id, let index = table.index(id) else { return nil }
         let backward = if case .range(let range) = source.access, range.isReverse { " Backward" } else { "" }
         var node = PlanNode(name: "Learned Index Scan\(backward)", target: "using \(index.name) on \(table.name)")
         node.properties = [.init("Index Name", index.name), .init("Relation Name", table.name)]
         if !condition.isEmpty { node.details.append(.init("Index Cond", "(\(condition))")) }
-        if let filter = source.filter {
-            node.details.append(.init("Filter", "on \(filter.columns.map { table.columns[$0].name }.joined(separator: ", "))"))
-        }
+        node.details += filter
         let shape = try tables.index(index.id, of: table.id).index.shape
         let place = "depth \(shape.depth), layers \(shape.layers), model error mean \(Self.rounded(shape.meanError)) max \(shape.maxError), keys \(shape.keys)"
         node.details.append(.init("Index", place))
@@ -63,7 +72,7 @@ extension PointRun {
     /// The index, and its columns with the values they are looked up with.
     private mutating func condition(_ access: PointAccess, _ table: TableDefinition) throws(LeibrixError) -> (TableID?, String) {
         switch access {
-        case .nothing: return (nil, "")
+        case .nothing, .all: return (nil, "")
         case .keys(let keys):
             let names = names(keys.index, table)
             var parts: [String] = []

@@ -52,8 +52,9 @@ extension SQLSession {
         case .empty: return PreparedStatement(text: text, parameterTypes: [], outcome: .empty, plan: StatementPlan.empty)
         case .query(let head):
             if head.keyword == "describe", let sql = try describeStream(parsed) { return try await objects(text, sql) }
+            if let point = analyzedPoint(parsed, text, types) { return point }
             let plan = try await enginePlan(parsed, types, tag: Self.tag(head))
-            if let point = await pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
+            if let point = pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
             return rows(text, plan, plan.columns, .engine(plan))
         case .explain(let explain):
             if let stream = try await explainedStream(parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format) { return stream }

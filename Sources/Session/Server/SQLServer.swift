@@ -21,7 +21,6 @@ public final class SQLServer: DoorService {
     let streams: StreamHost?
     let parsed: ParsedQueries
     let descriptions = DescriptionCache()
-    let points = PointCache()
     let analyses = AnalysisCache()
     /// Numbers of relations and columns for result columns.
     let relationNumbers: RelationLookup

@@ -18,6 +18,7 @@ final class DerivedSettings: Sendable {
     let isolation: IsolationLevel
     /// Local times are UTC's.
     let isUTC: Bool
+    let scansRows: Bool
 
     init(_ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String], temporary: String?) {
         self.version = version
@@ -32,6 +33,7 @@ final class DerivedSettings: Sendable {
         isReadOnly = settings.isOn("default_transaction_read_only")
         isDeferrable = settings.isOn("default_transaction_deferrable")
         isolation = settings.value("default_transaction_isolation").flatMap { IsolationLevel(rawValue: $0) } ?? .readCommitted
+        scansRows = settings.isOn("enable_seqscan")
         isUTC = ["utc", "etc/utc", "gmt"].contains(settings.value("timezone")?.lowercased() ?? "utc")
     }
 }

@@ -128,6 +128,10 @@ public final class TableEngine: Sendable {
 
     /// Definitions as last committed.
     public var catalog: TableCatalog { published.withLock { $0 }.catalog }
+    /// Whether a table has more than so many versions of rows. One that is not committed yet has none.
+    public func hasMoreVersions(than count: Int, in table: TableID) -> Bool {
+        published.withLock { $0 }.stores[table].map { $0.groups(versionsMax: count) == nil } ?? false
+    }
     /// Their version. No lock.
     public var catalogVersion: UInt64 { publishedVersion.load(ordering: .acquiring) }
 

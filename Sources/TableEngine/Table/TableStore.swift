@@ -48,6 +48,15 @@ final class TableStore: Sendable {
     /// All indexes, those of a transaction that is about to make one included.
     var indexes: [TableIndex] { locked { $0.indexes } }
 
+    /// The groups with their numbers of versions; nil where these are more than so many together.
+    func groups(versionsMax: Int) -> [(group: RowGroupStore, rows: Int)]? {
+        locked { state in
+            var left = versionsMax
+            for group in state.groups where left >= 0 { left -= group.publishedRows }
+            return left < 0 ? nil : state.groups.map { ($0, $0.publishedRows) }
+        }
+    }
+
     /// A group's reader; nil when the group is gone.
     @inline(__always)
     func reader(_ row: RowID) -> RowGroupReader? { unsafe directory[row.group] }

@@ -8,6 +8,16 @@ extension TableTransaction {
     /// SERIALIZABLE: whatever a later commit writes to the table was read. Nothing happens for ids of no table.
     public func noteScan(of table: TableID) { if let reads, let store = current.stores[table] { reads.add(store) } }
 
+    /// The visible rows; nil where the table has more than `versionsMax` versions of rows, visible or not.
+    public func rows(of table: TableID, versionsMax: Int) throws(LeibrixError) -> [RowID]? {
+        let store = try store(table)
+        guard let groups = store.groups(versionsMax: versionsMax) else { return nil }
+        reads?.add(store)
+        return groups.flatMap { group, rows in
+            (0..<rows).filter { unsafe group.access.pointee.isVisible($0, view) }.map { RowID(group: group.number, slot: $0) }
+        }
+    }
+
     /// Calls `body` with the visible rows, at most 2,048 at once. Another thread may not use the transaction meanwhile.
     public func scan(_ table: TableID, _ body: (Batch) throws(LeibrixError) -> Void) throws(LeibrixError) {
         let store = try store(table)

@@ -31,6 +31,8 @@ import Testing
     private func prepare(_ generator: inout StatementGenerator, _ seed: UInt64, _ agreement: Agreement) throws -> String? {
         try agreement.run("DROP TABLE IF EXISTS g1, g2, g3")
         try agreement.run("SET TimeZone = '\(["UTC", "Europe/Berlin", "America/New_York"][Int(seed % 3)])'")
+        // These tables are small: with it the evaluator of single rows reads them, without it the engine.
+        try agreement.run("SET enable_seqscan = \(seed % 2 == 0)")
         for sql in generator.preparation() {
             if let difference = try agreement.difference(GeneratedStatement(sql: sql), isBinary: false) { return "seed \(seed): \(difference)\n  \(sql)" }
         }
