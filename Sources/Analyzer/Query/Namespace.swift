@@ -68,7 +68,9 @@ package struct Namespace: Sendable {
 
     // MARK: Functions
 
-    /// Users' by their names: they have one name space, whatever their schemas.
+    package static func isBuiltIn(function name: String) -> Bool { !Signature.builtIn(name).isEmpty }
+
+    /// Users' by their names, whatever their schemas.
     var functions: [String: [FunctionDefinition]] { Dictionary(grouping: catalog.functions.filter { !$0.isProcedure }, by: \.name) }
 
     /// nil where a type is not known here.

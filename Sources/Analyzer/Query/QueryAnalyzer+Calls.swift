@@ -55,7 +55,11 @@ extension QueryAnalyzer {
     /// None where one of that name has a type that is not known here: another might be taken for it.
     private mutating func signatures(_ names: [String]) -> [Signature] {
         guard let name = names.last else { return [] }
-        guard let own = functions[name] else { return names.count == 1 || names[0] == "pg_catalog" ? Signature.builtIn(name) : [] }
+        let schema = names.dropLast().last
+        // A namesake is called with its schema.
+        guard let own = functions[name]?.filter({ $0.schema == schema ?? ($0.isNamesake ? nil : $0.schema) }), !own.isEmpty else {
+            return names.count == 1 || names[0] == "pg_catalog" ? Signature.builtIn(name) : []
+        }
         let known = own.compactMap(namespace.signature)
         return known.count == own.count ? known : []
     }

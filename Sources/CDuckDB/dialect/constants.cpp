@@ -19,6 +19,7 @@ using namespace duckdb;
 
 static constexpr const char *VARCHAR_TYPE = "lbx_varchar";
 static constexpr const char *CHAR_TYPE = "lbx_char";
+static constexpr const char *INTERVAL_TYPE = "lbx_interval";
 static constexpr const char *FLOAT_TYPE = "lbx_float";
 
 // now, today, tomorrow and yesterday are asked for at each execution.
@@ -70,8 +71,17 @@ static std::optional<MomentKind> KindOf(const LogicalType &type) {
 	}
 }
 
+// The items of ARRAY[..] or [..]; null for any other expression.
+static vector<Tree> *ItemsOf(ParsedExpression &expression) {
+	if (expression.GetExpressionType() == ExpressionType::ARRAY_CONSTRUCTOR) {
+		return &expression.Cast<OperatorExpression>().children;
+	}
+	auto call = CallOf(expression, "list_value");
+	return call ? &call->children : nullptr;
+}
+
 // How deep the braces of {{1,2},{3,4}}, or the brackets of ARRAY[[1,2],[3,4]], lie in each other.
-static idx_t DepthOf(const ParsedExpression &expression, bool is_element = false) {
+static idx_t DepthOf(ParsedExpression &expression, bool is_element = false) {
 	if (auto text = is_element ? nullptr : ConstantText(expression)) {
 		idx_t depth = 0;
 		for (auto letter : *text) {
@@ -82,15 +92,15 @@ static idx_t DepthOf(const ParsedExpression &expression, bool is_element = false
 		}
 		return depth;
 	}
-	if (expression.GetExpressionType() == ExpressionType::ARRAY_CONSTRUCTOR) {
-		auto &children = expression.Cast<OperatorExpression>().children;
-		return 1 + (children.empty() ? 0 : DepthOf(*children[0], true));
+	auto items = ItemsOf(expression);
+	if (!items) {
+		return 0;
 	}
-	if (expression.GetExpressionClass() == ExpressionClass::FUNCTION && expression.Cast<FunctionExpression>().function_name == "list_value") {
-		auto &children = expression.Cast<FunctionExpression>().children;
-		return 1 + (children.empty() ? 0 : DepthOf(*children[0], true));
+	idx_t inner = 0;
+	for (auto &item : *items) {
+		inner = std::max(inner, DepthOf(*item, true));
 	}
-	return 0;
+	return 1 + inner;
 }
 
 const TypeExpression *NamedType(const LogicalType &type) {
@@ -206,6 +216,39 @@ static bool ShapePrecision(Tree &expression) {
 	return true;
 }
 
+// The rewriter writes interval day and its kin as a type of our own, with PostgreSQL's modifier.
+static bool ShapeIntervalFields(Tree &expression) {
+	auto &cast = expression->Cast<CastExpression>();
+	auto named = NamedType(cast.cast_type);
+	if (!named || named->GetTypeName() != INTERVAL_TYPE || named->GetChildren().size() != 1) {
+		return false;
+	}
+	auto modifier = named->GetChildren()[0]->Copy();
+	Replace(expression, "lbx_fitted_interval",
+	        ConstantText(*cast.child) ? std::move(cast.child) : make_uniq<CastExpression>(LogicalType::INTERVAL, std::move(cast.child)));
+	expression->Cast<FunctionExpression>().children.push_back(std::move(modifier));
+	return true;
+}
+
+// ARRAY['a', 1]::text[]: elements are cast one by one, and need no type in common. A text among arrays is an array.
+static void CastElements(ParsedExpression &array, const LogicalType &type) {
+	auto items = ItemsOf(array);
+	if (!items || type.id() != LogicalTypeId::LIST) {
+		return;
+	}
+	auto &element = ListType::GetChildType(type);
+	bool has_texts = std::any_of(items->begin(), items->end(), [](const Tree &item) { return ConstantText(*item); });
+	bool has_others = std::any_of(items->begin(), items->end(), [](const Tree &item) { return !ConstantText(*item); });
+	for (auto &item : *items) {
+		if (ItemsOf(*item)) {
+			CastElements(*item, element);
+		}
+		if (has_texts && has_others) {
+			item = make_uniq<CastExpression>(element, std::move(item));
+		}
+	}
+}
+
 // bit(n): the engine's type has no length. Its parser makes bit(1) of a plain BIT, which is what any bit string is cast to.
 static bool ShapeBits(Tree &expression) {
 	auto &cast = expression->Cast<CastExpression>();
@@ -232,7 +275,7 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL") {
 		return Replace(expression, "lbx_numeric", std::move(cast.child));
 	}
-	if (ShapeDigits(expression) || ShapeBits(expression) || ShapePrecision(expression)) {
+	if (ShapeDigits(expression) || ShapeBits(expression) || ShapeIntervalFields(expression) || ShapePrecision(expression)) {
 		return;
 	}
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL[]") {
@@ -268,7 +311,7 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 			type = LogicalType::LIST(type);
 			cast.cast_type = type;
 		}
-		return;
+		return CastElements(*cast.child, type);
 	}
 	if (auto text = ConstantText(*cast.child); text && NamedType(cast.cast_type) && StringUtil::CIEquals(NamedType(cast.cast_type)->GetTypeName(), "json")) {
 		Json::Parse(*text); // The engine takes NaN, and a comma before a bracket.
@@ -309,6 +352,7 @@ void AddTypes(ClientContext &context, Catalog &catalog) {
 	for (auto name : {VARCHAR_TYPE, CHAR_TYPE, "jsonpath"}) {
 		AddType(context, catalog, name, LogicalType::VARCHAR, [](BindLogicalTypeInput &) { return LogicalType(LogicalType::VARCHAR); });
 	}
+	AddType(context, catalog, INTERVAL_TYPE, LogicalType::INTERVAL, [](BindLogicalTypeInput &) { return LogicalType(LogicalType::INTERVAL); });
 	AddType(context, catalog, "varbit", LogicalType::BIT, [](BindLogicalTypeInput &) { return LogicalType(LogicalType::BIT); });
 	AddType(context, catalog, FLOAT_TYPE, LogicalType::FLOAT, nullptr);
 	AddType(context, catalog, OPEN_TYPE, OpenType(), nullptr);

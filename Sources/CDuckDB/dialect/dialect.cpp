@@ -7,6 +7,7 @@
 #include "duckdb/parser/expression/cast_expression.hpp"
 #include "duckdb/parser/expression/columnref_expression.hpp"
 #include "duckdb/parser/expression/function_expression.hpp"
+#include "duckdb/parser/expression/operator_expression.hpp"
 #include "duckdb/parser/expression/subquery_expression.hpp"
 #include "duckdb/parser/expression/window_expression.hpp"
 #include "duckdb/parser/parsed_data/copy_info.hpp"
@@ -147,6 +148,12 @@ private:
 		if (context && expression->GetExpressionClass() == ExpressionClass::CAST) {
 			CheckDomain(expression);
 		}
+		if (context && !keeps_sets && expression->GetExpressionClass() == ExpressionClass::CAST) {
+			ShapeObjectName(expression);
+		}
+		if (is_postgres && !keeps_sets) {
+			ShapeFieldsTest(expression);
+		}
 		if (is_postgres && !keeps_sets && expression->GetExpressionClass() == ExpressionClass::CAST) {
 			ShapeDimensions(expression);
 		}
@@ -201,7 +208,7 @@ private:
 		}
 	}
 
-	// Functions have one name space, whatever schema of the users' stands before them. Where the word is no schema, x.f() is the engine's f(x).
+	// Users' functions have one name space, in which one whose name was taken is "schema.name". Where the word is no schema, x.f() is the engine's f(x).
 	void Unqualify(ParsedExpression &expression) {
 		auto call = context && expression.GetExpressionClass() == ExpressionClass::FUNCTION ? &expression.Cast<FunctionExpression>() : nullptr;
 		if (!call || call->schema.empty() || call->schema == DEFAULT_SCHEMA || call->schema == "pg_catalog" || !call->catalog.empty()) {
@@ -209,9 +216,13 @@ private:
 		}
 		auto &catalog = Catalog::GetCatalog(*context, INVALID_CATALOG);
 		if (catalog.GetCatalogType() == "lbx" && catalog.GetSchema(*context, call->schema, OnEntryNotFound::RETURN_NULL)) {
+			auto own = call->schema + "." + call->function_name;
+			call->function_name = FindMacro(*context, own, CatalogType::MACRO_ENTRY) ? own : call->function_name;
 			call->schema.clear();
 		}
 	}
+
+	static string OwnName(const string &function) { return function.substr(function.rfind('.') + 1); }
 
 	// The session makes a macro of what a domain asks of its values.
 	void CheckDomain(unique_ptr<ParsedExpression> &expression) {
@@ -219,6 +230,20 @@ private:
 		auto macro = named ? "lbx_domain_" + named->GetTypeName() : string();
 		if (named && FindMacro(*context, macro, CatalogType::MACRO_ENTRY)) {
 			expression = Wrapped(macro.c_str(), std::move(expression));
+		}
+	}
+
+	// 'x'::regtype: a cast knows what is committed alone, a function also what its transaction has made.
+	void ShapeObjectName(unique_ptr<ParsedExpression> &expression) {
+		auto &cast = expression->Cast<CastExpression>();
+		auto named = ConstantText(*cast.child) ? NamedType(cast.cast_type) : nullptr;
+		auto name = named ? StringUtil::Lower(named->GetTypeName()) : string();
+		if (name == "regtype" || name == "regproc" || name == "regnamespace") {
+			auto own = Wrapped(("to_" + name).c_str(), cast.child->Copy());
+			auto alias = expression->GetAlias();
+			expression->ClearAlias();
+			expression = make_uniq<OperatorExpression>(ExpressionType::OPERATOR_COALESCE, std::move(own), std::move(expression));
+			expression->SetAlias(alias);
 		}
 	}
 
@@ -367,7 +392,12 @@ private:
 		if (ref->type != TableReferenceType::TABLE_FUNCTION) {
 			return;
 		}
-		Unqualify(*ref->Cast<TableFunctionRef>().function);
+		auto &called = *ref->Cast<TableFunctionRef>().function;
+		Unqualify(called);
+		if (auto own = called.GetExpressionClass() == ExpressionClass::FUNCTION ? called.Cast<FunctionExpression>().function_name : string();
+		    ref->alias.empty() && OwnName(own) != own) {
+			ref->alias = OwnName(own);
+		}
 		ShapeSeries(ref);
 		if (ref->type == TableReferenceType::TABLE_FUNCTION && !keeps_sets) {
 			ShapeOrdinality(ref);
@@ -403,7 +433,7 @@ private:
 		auto entry = call ? FindMacro(*context, call->function_name, CatalogType::TABLE_MACRO_ENTRY) : nullptr;
 		auto node = entry ? entry->macros[0]->Cast<TableMacroFunction>().query_node.get() : nullptr;
 		auto list = node && node->type == QueryNodeType::SELECT_NODE ? &node->Cast<SelectNode>().select_list : nullptr;
-		return list && list->size() == 1 && (*list)[0]->GetAlias() == call->function_name;
+		return list && list->size() == 1 && (*list)[0]->GetAlias() == OwnName(call->function_name);
 	}
 
 	bool IsOfValues(const FunctionExpression &call) {

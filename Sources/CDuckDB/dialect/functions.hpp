@@ -89,6 +89,7 @@ void AddVariance(Functions &functions);
 void AddOrders(ClientContext &context, Functions &functions);
 void AddSeries(Functions &functions);
 void AddSubscripts(Functions &functions);
+void AddIntervalFields(Functions &functions);
 void AddWholeRows(Functions &functions);
 void AddNumbers(Functions &functions);
 void AddNumberCasts(ClientContext &context);

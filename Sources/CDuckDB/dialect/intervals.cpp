@@ -1,6 +1,7 @@
 // Intervals in constants: units in any order, hours with colons, SQL's 1-2 and ISO 8601's P1Y2M. Fractions of a unit go to the next smaller
 // ones, a month having 30 days.
 #include "moments.hpp"
+#include "rows.hpp"
 
 #include <cmath>
 
@@ -28,10 +29,37 @@ const Unit UNITS[] = {{"microsecond", 0, 0, 1},     {"usec", 0, 0, 1},        {"
                       {"decade", 120, 0, 0},        {"dec", 120, 0, 0},       {"century", 1200, 0, 0},   {"centurie", 1200, 0, 0},
                       {"cent", 1200, 0, 0},         {"c", 1200, 0, 0},        {"millennium", 12000, 0, 0}, {"mil", 12000, 0, 0}};
 
+// What interval day to second(3) keeps, as PostgreSQL's modifier says it: a bit a field in the high half, digits of a second in the low one.
+struct IntervalFields {
+	enum { MONTHS = 2, YEARS = 4, DAYS = 8, HOURS = 1024, MINUTES = 2048, SECONDS = 4096 };
+	int32_t modifier = INT32_MAX;
+
+	const Unit &Last() const {
+		auto bits = modifier >> 16;
+		string name = bits & SECONDS ? "second" : bits & MINUTES ? "minute" : bits & HOURS ? "hour" : bits & DAYS ? "day" : bits & MONTHS ? "month" : "year";
+		return *std::find_if(std::begin(UNITS), std::end(UNITS), [&](const Unit &unit) { return name == unit.name; });
+	}
+
+	interval_t Fitted(interval_t value) const {
+		auto &last = Last();
+		if (last.months > 0) {
+			return {value.months - value.months % static_cast<int32_t>(last.months), 0, 0};
+		}
+		if (last.micros != SECOND) {
+			return {value.months, value.days, last.days > 0 ? 0 : value.micros - value.micros % static_cast<int64_t>(last.micros)};
+		}
+		auto unit = static_cast<int64_t>(std::pow(10, 6 - std::min(modifier & 0xFFFF, 6)));
+		auto rest = value.micros % unit;
+		if (__builtin_add_overflow(value.micros - rest, rest * 2 / unit * unit, &value.micros)) {
+			Fail(failures::OUT_OF_RANGE, "22008", "interval out of range");
+		}
+		return value;
+	}
+};
+
 class IntervalReader {
 public:
-	explicit IntervalReader(std::string_view text) : text(text) {
-	}
+	explicit IntervalReader(std::string_view text, IntervalFields fields = {}) : text(text), fields(fields) {}
 
 	bool Read() {
 		SkipBlanks();
@@ -81,15 +109,20 @@ private:
 		micros += std::nearbyint(value * unit.micros + (all_days - whole_days) * 86400e6);
 	}
 
-	// 04:05:06.7, and 05:06 for hours and minutes.
+	// 04:05:06.7, and 05:06 for hours and minutes; for minutes and seconds with a fraction, or where the fields are those two.
 	bool ReadClock(long double hours) {
 		long double parts[2] = {0, 0};
 		bool was_negative = is_negative;
-		for (int i = 0; i < 2 && at < text.size() && text[at] == ':'; i++) {
+		auto begin = at;
+		int count = 0;
+		for (; count < 2 && at < text.size() && text[at] == ':'; count++) {
 			at++;
-			if (!IsNumberAt(at) || !ReadNumber(parts[i])) {
+			if (!IsNumberAt(at) || !ReadNumber(parts[count])) {
 				return false;
 			}
+		}
+		if (count == 1 && (text.find('.', begin) < at || fields.modifier >> 16 == (IntervalFields::MINUTES | IntervalFields::SECONDS))) {
+			parts[1] = std::exchange(parts[0], std::abs(std::exchange(hours, 0)));
 		}
 		auto seconds = std::abs(hours) * 3600 + parts[0] * 60 + parts[1];
 		micros += std::nearbyint(seconds * SECOND) * (was_negative ? -1 : 1);
@@ -145,8 +178,8 @@ private:
 				at++;
 			}
 			bool is_last = at == text.size();
-			// A number before a time counts days, the last one seconds.
-			auto name = begin == at ? string(is_last ? "s" : "d") : StringUtil::Lower(string(text.substr(begin, at - begin)));
+			// A number before a time counts days, the last one the last field.
+			auto name = begin == at ? string(is_last ? fields.Last().name : "d") : StringUtil::Lower(string(text.substr(begin, at - begin)));
 			auto unit = UnitNamed(name);
 			if (!unit) {
 				return false;
@@ -179,6 +212,7 @@ private:
 	}
 
 	std::string_view text;
+	IntervalFields fields;
 	idx_t at = 0;
 	// Whole numbers; the 64 bits of their digits are exact for all that an interval holds.
 	long double months = 0;
@@ -192,6 +226,22 @@ private:
 std::optional<string> PlainInterval(std::string_view text) {
 	IntervalReader reader(text);
 	return text.size() < 200 && reader.Read() ? reader.Written() : std::optional<string>();
+}
+
+void AddIntervalFields(Functions &functions) {
+	const LogicalType type = LogicalType::INTERVAL;
+	functions.Add(Each("lbx_fitted_interval", {type, INT4}, type, [](const Row &row) { return IntervalFields{row.Get<int32_t>(1)}.Fitted(row.Get<interval_t>(0)); }));
+	functions.Add(Each("lbx_fitted_interval", {TEXT, INT4}, type, [](const Row &row) {
+		IntervalFields fields{row.Get<int32_t>(1)};
+		auto text = row.Copy(0);
+		IntervalReader reader(text, fields);
+		auto plain = text.size() < 200 && reader.Read() ? reader.Written() : std::nullopt;
+		interval_t value;
+		if (!plain || !Interval::FromString(*plain, value)) {
+			Fail(failures::INVALID_VALUE, "22007", "invalid input syntax for type interval: \"" + text + "\"");
+		}
+		return fields.Fitted(value);
+	}));
 }
 
 } // namespace lbx

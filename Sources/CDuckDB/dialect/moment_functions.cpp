@@ -94,6 +94,7 @@ void AddMoments(ClientContext &context, Functions &functions) {
 		}
 	}
 	AddPrecisions(functions);
+	AddIntervalFields(functions);
 	AddOffsetZone(functions, LogicalType::TIMESTAMP_TZ, LogicalType::TIMESTAMP, true);
 	AddOffsetZone(functions, LogicalType::TIMESTAMP, LogicalType::TIMESTAMP_TZ, false);
 	AddOverlaps(functions);

@@ -88,6 +88,8 @@ void ShapeSubscript(Tree &expression);
 bool ShapeScalar(Tree &expression, ClientContext &context);
 // t, t IS NULL and t IS NOT NULL for a table t: NULL where an outer join has no row of it.
 void ShapeWholeRows(duckdb::SelectNode &node);
+// x IS NULL and x IS NOT NULL, where x may be a row: each of its fields is. Once its children were visited.
+void ShapeFieldsTest(Tree &expression);
 // generate_series in FROM, whose values have the type of its bounds.
 void ShapeSeries(duckdb::unique_ptr<duckdb::TableRef> &ref);
 // A join with a set of rows made of the row beside it, unnest(t.a), so that they keep their order. The name of a column that it adds, or nothing.

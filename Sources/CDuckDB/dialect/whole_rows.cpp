@@ -51,14 +51,16 @@ bool IsTable(const ParsedExpression &expression, const case_insensitive_set_t &t
 	return !column.IsQualified() && tables.count(column.GetColumnName());
 }
 
-void Shape(Tree &expression, const Tables &tables) {
-	auto type = expression->GetExpressionType();
+// x of x IS [NOT] NULL, or null.
+ParsedExpression *Tested(ParsedExpression &expression) {
+	auto type = expression.GetExpressionType();
 	bool is_test = type == ExpressionType::OPERATOR_IS_NULL || type == ExpressionType::OPERATOR_IS_NOT_NULL;
-	if (is_test && IsTable(*expression->Cast<OperatorExpression>().children[0], tables.all)) {
-		auto alias = expression->GetAlias();
-		auto table = std::move(expression->Cast<OperatorExpression>().children[0]);
-		expression = Wrapped(type == ExpressionType::OPERATOR_IS_NULL ? "lbx_lacks_all" : "lbx_has_all", std::move(table));
-		expression->SetAlias(alias);
+	return is_test ? expression.Cast<OperatorExpression>().children[0].get() : nullptr;
+}
+
+void Shape(Tree &expression, const Tables &tables) {
+	if (auto tested = Tested(*expression); tested && IsTable(*tested, tables.all)) {
+		ShapeFieldsTest(expression);
 	} else if (IsTable(*expression, tables.optional)) {
 		auto alias = expression->GetAlias();
 		auto name = expression->Cast<ColumnRefExpression>().GetColumnName();
@@ -70,6 +72,18 @@ void Shape(Tree &expression, const Tables &tables) {
 }
 
 } // namespace
+
+void ShapeFieldsTest(Tree &expression) {
+	auto tested = Tested(*expression);
+	if (!tested || (tested->GetExpressionClass() != ExpressionClass::COLUMN_REF && tested->GetExpressionClass() != ExpressionClass::CAST) || tested->HasParameter()) {
+		return;
+	}
+	auto alias = expression->GetAlias();
+	auto name = expression->GetExpressionType() == ExpressionType::OPERATOR_IS_NULL ? "lbx_lacks_all" : "lbx_has_all";
+	auto value = std::move(expression->Cast<OperatorExpression>().children[0]);
+	expression = Wrapped(name, std::move(value));
+	expression->SetAlias(alias);
+}
 
 void ShapeWholeRows(SelectNode &node) {
 	Tables tables;

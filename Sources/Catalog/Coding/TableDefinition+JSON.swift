@@ -121,6 +121,7 @@ extension TypeModifier {
         case .length(let count): ["length": .integer(Int64(count))]
         case .fixedLength(let count): ["fixedLength": .integer(Int64(count))]
         case .precision(let digits): ["precision": .integer(Int64(digits))]
+        case .fields(let fields): ["fields": .integer(Int64(fields.modifier))]
         case .digits(let precision, let scale): ["digits": .integer(Int64(precision)), "scale": .integer(Int64(scale))]
         }
     }
@@ -131,6 +132,7 @@ extension TypeModifier {
         case "length": self = .length(Int(number))
         case "fixedLength": self = .fixedLength(Int(number))
         case "precision": self = .precision(Int(number))
+        case "fields": self = .fields(IntervalFields(modifier: Int32(truncatingIfNeeded: number)))
         case "digits": self = .digits(precision: Int(number), scale: Int(json["scale"]?.integer ?? 0))
         default: return nil
         }
@@ -267,7 +269,7 @@ extension ViewDefinition {
             "definition": .string(definition), "columns": .array(columns.map(\.json)),
             "reads": .array(reads.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "materialized": .bool(isMaterialized), "partition": partition?.coded ?? .null,
-            "checkOption": .optional(checkOption), "triggers": .array(triggers.map(\.coded)),
+            "checkOption": .optional(checkOption), "columnComments": JSON(texts: columnComments), "triggers": .array(triggers.map(\.coded)),
         ]
     }
 
@@ -283,6 +285,7 @@ extension ViewDefinition {
         definition = json["definition"]?.string ?? sql
         isMaterialized = json["materialized"]?.bool ?? false
         checkOption = json["checkOption"]?.string
+        columnComments = json["columnComments"]?.texts ?? [:]
         guard let triggers = json.list("triggers", { TriggerDefinition(coded: $0) }) else { return nil }
         self.triggers = triggers
         partition = json["partition"].flatMap { PartitionDefinition(coded: $0) }
@@ -340,7 +343,7 @@ extension FunctionDefinition {
             "id": id.coded, "schema": .string(schema), "name": .string(name), "returns": result.coded, "body": .string(body), "macro": .string(macro),
             "arguments": .array(parameters.map(\.coded)), "owner": .string(owner), "language": .string(language), "statements": .bool(runsStatements),
             "columns": .array(columns.map(\.coded)), "set": .bool(returnsSet), "strict": .bool(isStrict), "procedure": .bool(isProcedure),
-            "definer": .bool(isDefiner),
+            "definer": .bool(isDefiner), "namesake": .bool(isNamesake),
             "volatility": .string(volatility), "comment": .optional(comment),
             "settings": .array(settings.sorted { $0.key < $1.key }.map { .array(([$0.key] + $0.value).map { .string($0) }) }),
         ]
@@ -358,6 +361,7 @@ extension FunctionDefinition {
         returnsSet = json.flag("set")
         isStrict = json.flag("strict")
         isDefiner = json.flag("definer")
+        isNamesake = json.flag("namesake")
         isProcedure = json.flag("procedure")
         volatility = json["volatility"]?.string ?? volatility
         comment = json["comment"]?.string
@@ -406,7 +410,7 @@ extension TypeDefinition {
     package var coded: JSON {
         [
             "id": id.coded, "schema": .string(schema), "name": .string(name), "labels": .array(labels.map { .string($0) }), "owner": .string(owner),
-            "comment": .optional(comment), "domain": domain?.coded ?? .null, "fields": .array(fields.map(\.coded)),
+            "comment": .optional(comment), "domain": domain?.coded ?? .null, "fields": .array(fields.map(\.coded)), "namesake": .bool(isNamesake),
         ]
     }
 
@@ -417,7 +421,7 @@ extension TypeDefinition {
         let domain = json["domain"].flatMap { Domain(coded: $0) }
         self.init(id: id, schema: schema, name: name, labels: labels, domain: domain, owner: owner, comment: json["comment"]?.string)
         guard let fields = json.list("fields", { TableColumn(coded: $0) }) else { return nil }
-        self.fields = fields
+        (self.fields, isNamesake) = (fields, json.flag("namesake"))
     }
 }
 
@@ -436,4 +440,11 @@ extension TypeDefinition.Domain {
         defaultSQL = json["default"]?.string
         self.checks = checks
     }
+}
+
+extension JSON {
+    /// An object of texts.
+    package init(texts: [String: String]) { self = .object(texts.sorted { $0.key < $1.key }.map { .init($0.key, .string($0.value)) }) }
+
+    package var texts: [String: String] { Dictionary((members ?? []).compactMap { member in member.value.string.map { (member.name, $0) } }) { $1 } }
 }

@@ -55,6 +55,8 @@ public struct FunctionDefinition: Sendable, Hashable {
     /// What holds while it runs.
     public var settings: [String: [String]] = [:]
     public var comment: String?
+    /// Whether another schema, or the engine, had one that it could not be told from when it was made: the engine then knows it as "schema.name".
+    public var isNamesake = false
 
     public init(id: TableID, schema: String, name: String, body: String, owner: String) {
         self.id = id

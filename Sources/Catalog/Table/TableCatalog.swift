@@ -29,6 +29,7 @@ public struct TableCatalog: Sendable {
         let functions: [TableID: FunctionDefinition]
         /// Relations with capitals in their names, by what is left without them.
         let alike: [RelationName: NamedRelation]
+        let namesakes: Set<String>
         private let twins = AtomicLazyReference<Box>()
 
         private final class Box: Sendable {
@@ -53,6 +54,7 @@ public struct TableCatalog: Sendable {
         ) {
             self.types = types
             self.functions = functions
+            namesakes = Set(types.values.filter(\.isNamesake).map(\.name) + functions.values.filter(\.isNamesake).map(\.name))
             self.schemas = schemas
             self.tables = tables
             self.views = views
@@ -120,6 +122,8 @@ extension TableCatalog {
     public func view(_ id: TableID) -> ViewDefinition? { storage.views[id] }
     public func sequence(_ id: TableID) -> SequenceDefinition? { storage.sequences[id] }
     public func type(_ id: TableID) -> TypeDefinition? { storage.types[id] }
+    /// Names of types and functions that the engine finds only with their schemas.
+    public var namesakes: Set<String> { storage.namesakes }
     public func function(_ id: TableID) -> FunctionDefinition? { storage.functions[id] }
     /// O(types).
     public func type(schema: String, name: String) -> TypeDefinition? {

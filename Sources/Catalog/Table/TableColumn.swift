@@ -1,3 +1,4 @@
+public import Base
 public import Columnar
 
 /// A column of a table.
@@ -52,8 +53,10 @@ public enum TypeModifier: Sendable, Hashable {
     case length(Int)
     /// char(n): padded with blanks to n characters.
     case fixedLength(Int)
-    /// time(p), timestamp(p), interval(p): digits of a second's fraction.
+    /// time(p), timestamp(p): digits of a second's fraction.
     case precision(Int)
+    /// interval day to second(p)
+    case fields(IntervalFields)
     /// numeric(p, s) that no DECIMAL holds.
     case digits(precision: Int, scale: Int)
 
@@ -69,6 +72,10 @@ public enum TypeModifier: Sendable, Hashable {
         case (.precision(let digits), .timestamp): (1_114, Int32(digits))
         case (.precision(let digits), .timestampTZ): (1_184, Int32(digits))
         case (.precision(let digits), .time): (1_083, Int32(digits))
+        case (.precision(let digits), .timeTZ): (1_266, Int32(digits))
+        case (.fields(let fields), .interval): (1_186, fields.modifier)
+        case (.fixedLength(let length), .bit): (1_560, Int32(length))
+        case (.length(let length), .bit): (1_562, Int32(length))
         case (.digits(let precision, let scale), .varchar): (1_700, Int32(precision << 16 | scale & 0x7FF) + 4)
         default: nil
         }

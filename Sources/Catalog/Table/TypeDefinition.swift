@@ -29,6 +29,8 @@ public struct TypeDefinition: Sendable, Hashable {
     public var fields: [TableColumn] = []
     public var owner: String
     public var comment: String?
+    /// Whether another schema had a type of its name when it was made: the engine then knows it by `qualifiedName` alone.
+    public var isNamesake = false
 
     public init(id: TableID, schema: String, name: String, labels: [String] = [], domain: Domain? = nil, owner: String, comment: String? = nil) {
         self.id = id
@@ -39,6 +41,10 @@ public struct TypeDefinition: Sendable, Hashable {
         self.owner = owner
         self.comment = comment
     }
+
+    public var qualifiedName: String { schema + "." + name }
+    /// What the engine calls it; the last one is the shortest.
+    public var engineNames: [String] { isNamesake ? [qualifiedName] : [qualifiedName, name] }
 
     /// pg_type's number of the array of the type.
     package var arrayOID: UInt32 { TableID.derived(from: ["array type", schema, name]) }

@@ -19,6 +19,8 @@ public struct ViewDefinition: Sendable, Hashable {
     public var partition: PartitionDefinition?
     /// WITH CHECK OPTION: local or cascaded.
     public var checkOption: String?
+    /// By the columns' names.
+    public var columnComments: [String: String] = [:]
     /// By their names.
     public var triggers: [TriggerDefinition] = []
 

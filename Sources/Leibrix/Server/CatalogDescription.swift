@@ -109,7 +109,8 @@ final class CatalogDescription: Sendable {
                 columns: (streams.columns(of: object.name) ?? []).map { column in
                     .init(object.declared.first { $0.field == column } ?? ColumnDefinition(column.name, column.type))
                 },
-                comment: object.kind.rawValue.lowercased(), definition: object.query)
+                comment: object.comments[""] ?? object.kind.rawValue.lowercased(), definition: object.query)
+            relation.comment(columns: object.comments)
             relation.owner = object.owner
             relation.privileges = object.privileges
             return relation
@@ -173,4 +174,10 @@ extension Value? {
     fileprivate var text: String { optionalText ?? "" }
     fileprivate var integer: Int64? { if case .integer(let number)? = self { number } else { nil } }
     fileprivate var micros: Int64? { if case .timestampTZ(let micros)? = self { micros } else { nil } }
+}
+
+extension CatalogSnapshot.Relation {
+    mutating func comment(columns comments: [String: String]) {
+        for place in columns.indices { columns[place].comment = comments[columns[place].name] }
+    }
 }

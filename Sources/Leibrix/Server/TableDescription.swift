@@ -77,6 +77,7 @@ struct TableDescription {
         relation.reads = view.reads.map(\.rawValue)
         relation.triggers = view.triggers
         relation.checkOption = view.checkOption
+        relation.comment(columns: view.columnComments)
         relation.assignable = SimpleView(view, in: catalog)?.assignable
         relation.isWritable = relation.assignable != nil
         return relation

@@ -31,6 +31,22 @@ struct CatalogFunctions: Sendable {
         }
     }
 
+    /// A function of an object and the session's schemas, which the rewriter puts in front. Definitions have no session: there they are `public`.
+    /// Its result is NULL when the object is.
+    func alongPath(
+        _ name: String, _ parameters: [DataType], _ returns: DataType, _ body: @escaping @Sendable (PostgresModel, _ schemas: [String], [Value]) -> Value
+    ) -> [ScalarFunction] {
+        let (model, definer, isDefinition) = (model, definer, Self.definitionNames.contains(name))
+        return [parameters, [.list(.varchar)] + parameters].map { all in
+            ScalarFunction(name, all, returns: returns) { given in
+                let values = Array(given.suffix(parameters.count))
+                guard !values[0].isNull else { return .null }
+                let schemas = if given.count > values.count, case .list(let path) = given[0] { path.map(\.text) } else { ["pg_catalog", "public"] }
+                return body(isDefinition ? definer(values[0].number) : model(), schemas, values)
+            }
+        }
+    }
+
     /// The same answer for every parameter list.
     func constant(_ name: String, _ parameterLists: [[DataType]], _ returns: DataType, _ value: Value) -> [ScalarFunction] {
         parameterLists.map { strict(name, $0, returns) { _, _ in value } }
@@ -64,28 +80,9 @@ struct CatalogFunctions: Sendable {
     private var naming: [ScalarFunction] {
         var functions = [
             strict("pg_get_userbyid", [.bigInt], SystemType.name) { model, values in .string(model.roleName(values[0].number)) },
-            ScalarFunction("format_type", [.bigInt, .bigInt], returns: .varchar) { [model] values in
-                guard case .integer(let oid) = values[0] else { return .null }
-                var modifier: Int32?
-                if case .integer(let value) = values[1] { modifier = Int32(truncatingIfNeeded: value) }
-                return .string(TypeNames.sqlName(UInt32(truncatingIfNeeded: oid), modifier: modifier, model()))
-            },
-            // The rewriter puts the session's schemas in front: types in others need theirs.
-            ScalarFunction("format_type", [.list(.varchar), .bigInt, .bigInt], returns: .varchar) { [model] values in
-                guard case .integer(let oid) = values[1], case .list(let schemas) = values[0] else { return .null }
-                var modifier: Int32?
-                if case .integer(let value) = values[2] { modifier = Int32(truncatingIfNeeded: value) }
-                let model = model()
-                let name = TypeNames.sqlName(UInt32(truncatingIfNeeded: oid), modifier: modifier, model)
-                guard let schema = TypeNames.schema(UInt32(truncatingIfNeeded: oid), model), !schemas.contains(.string(schema)) else { return .string(name) }
-                return .string("\(SQLName.quoted(schema)).\(name)")
-            },
             strict("to_regclass", [.varchar], SystemType.number("regclass")) { [published] _, values in
                 if let number = UInt32(values[0].text) { return .integer(Int64(number)) }
                 return (try? SQLName(values[0].text)).flatMap { published(nil).relation($0) }.map { .integer(Int64($0.oid)) } ?? .null
-            },
-            strict("to_regtype", [.varchar], SystemType.number("regtype")) { model, values in
-                TypeNames.oid(values[0].text, model).map { .integer(Int64($0)) } ?? .null
             },
             strict("to_regnamespace", [.varchar], SystemType.number("regnamespace")) { model, values in
                 model.schemas.first { $0.name == values[0].text }.map { .integer(Int64($0.oid)) } ?? .null
@@ -97,6 +94,13 @@ struct CatalogFunctions: Sendable {
                 model.function(named: values[0].text).map { .integer(Int64($0.oid)) } ?? .null
             },
         ]
+        functions += alongPath("format_type", [.bigInt, .bigInt], .varchar) { model, schemas, values in
+            let name = TypeNames.sqlName(values[0].number, modifier: values[1].isNull ? nil : Int32(truncatingIfNeeded: values[1].signed), model)
+            return .string(TypeNames.neededSchema(values[0].number, in: schemas, model).map { "\(SQLName.quoted($0)).\(name)" } ?? name)
+        }
+        functions += alongPath("to_regtype", [.varchar], SystemType.number("regtype")) { model, schemas, values in
+            TypeNames.oid(values[0].text, model, schemas: schemas).map { .integer(Int64($0)) } ?? .null
+        }
         functions += constant("pg_encoding_to_char", [[.bigInt]], SystemType.name, "UTF8")
         functions += constant("pg_char_to_encoding", [[.varchar]], .integer, 6)
         return functions
@@ -228,25 +232,19 @@ struct CatalogFunctions: Sendable {
     private var visibility: [ScalarFunction] {
         var functions: [ScalarFunction] = []
         let always = [
-            "function", "operator", "opclass", "opfamily", "collation", "conversion", "ts_config", "ts_dict", "ts_parser", "ts_template",
+            "operator", "opclass", "opfamily", "collation", "conversion", "ts_config", "ts_dict", "ts_parser", "ts_template",
             "statistics_obj",
         ]
         for kind in always { functions += constant("pg_\(kind)_is_visible", [[.bigInt]], .boolean, true) }
-        // The rewriter puts the session's schemas in front: what comes first in them is seen.
-        functions.append(strict("pg_table_is_visible", [.list(.varchar), .bigInt], .boolean) { model, values in
-            guard let relation = model.relation(oid: values[1].number), case .list(let schemas) = values[0] else { return .null }
-            let first = schemas.first { model.relation(SQLName(schema: $0.text, name: relation.name)) != nil }
-            return .boolean(first?.text == relation.schema)
-        })
-        functions.append(strict("pg_table_is_visible", [.bigInt], .boolean) { model, values in
-            model.relation(oid: values[0].number).map { .boolean($0.isVisible) } ?? .null
-        })
-        functions.append(strict("pg_type_is_visible", [.bigInt], .boolean) { model, values in
-            if model.snapshot.types.contains(where: { $0.id.rawValue == values[0].number }) { return true }
-            let oid = values[0].number
-            let relation = model.relation(rowType: oid) ?? model.relation(arrayType: oid)
-            return .boolean(relation?.isVisible ?? !PostgresModel.Domain.all.contains { $0.oid == oid || $0.arrayOID == oid })
-        })
+        functions += alongPath("pg_table_is_visible", [.bigInt], .boolean) { model, schemas, values in
+            model.relation(oid: values[0].number).map { .boolean(model.isVisible($0, in: schemas)) } ?? .null
+        }
+        functions += alongPath("pg_type_is_visible", [.bigInt], .boolean) { model, schemas, values in .boolean(model.isVisible(type: values[0].number, in: schemas)) }
+        functions += alongPath("pg_function_is_visible", [.bigInt], .boolean) { model, schemas, values in
+            guard let own = model.snapshot.functions.first(where: { $0.id.rawValue == values[0].number }) else { return true }
+            let alike = model.snapshot.functions.filter { $0.name == own.name && $0.arguments.map(\.engineType) == own.arguments.map(\.engineType) }
+            return .boolean(schemas.first { schema in alike.contains { $0.schema == schema } } == own.schema)
+        }
         functions += constant("pg_relation_is_publishable", [[.bigInt], [.varchar]], .boolean, false)
         functions += constant("row_security_active", [[.bigInt], [.varchar]], .boolean, false)
         // Bits of CmdType: INSERT 8, UPDATE 4, DELETE 16.
@@ -281,5 +279,17 @@ extension Value {
     var text: String {
         if case .string(let text) = self { return text }
         return ""
+    }
+}
+
+extension PostgresModel {
+    fileprivate func isVisible(type oid: UInt32, in schemas: [String]) -> Bool {
+        if let relation = relation(rowType: oid) ?? relation(arrayType: oid) { return isVisible(relation, in: schemas) }
+        return TypeNames.neededSchema(oid, in: schemas, self) == nil && !Domain.all.contains { $0.oid == oid || $0.arrayOID == oid }
+    }
+
+    /// Whether its name alone finds it.
+    func isVisible(_ relation: DescribedRelation, in schemas: [String]) -> Bool {
+        schemas.first { self.relation(SQLName(schema: $0, name: relation.name)) != nil } == relation.schema
     }
 }

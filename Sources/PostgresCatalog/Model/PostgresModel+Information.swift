@@ -48,6 +48,7 @@ extension PostgresModel {
         relation.columns.enumerated().map { index, column in
             let type = PostgresType[column.typeOID]
             let facets = TypeFacets(column)
+            let identity = column.identity.isEmpty ? nil : relations.lazy.compactMap(\.sequence).first { $0.ownerOID == relation.oid && $0.ownerColumn == index + 1 }
             let collation = type?.name == "name" ? "C" : column.collation
             return shape.row([
                 "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
@@ -59,7 +60,10 @@ extension PostgresModel {
                 "collation_schema": collation == nil ? .null : "pg_catalog", "collation_name": .optional(collation),
                 "udt_catalog": catalog, "udt_schema": "pg_catalog", "udt_name": .string(type?.name ?? "text"),
                 "dtd_identifier": .string(String(index + 1)), "is_self_referencing": "NO", "is_identity": yes(!column.identity.isEmpty),
-                "identity_cycle": "NO", "identity_generation": column.identity.isEmpty ? .null : column.identity == "a" ? "ALWAYS" : "BY DEFAULT",
+                "identity_start": .optional(identity.map { String($0.start) }), "identity_increment": .optional(identity.map { String($0.increment) }),
+                "identity_minimum": .optional(identity.map { String($0.minimum) }), "identity_maximum": .optional(identity.map { String($0.maximum) }),
+                "identity_cycle": yes(identity?.cycles ?? false),
+                "identity_generation": column.identity.isEmpty ? .null : column.identity == "a" ? "ALWAYS" : "BY DEFAULT",
                 "column_default": column.isGenerated ? .null : .optional(column.defaultSQL),
                 "is_generated": column.isGenerated ? "ALWAYS" : "NEVER", "generation_expression": column.isGenerated ? .optional(column.defaultSQL) : .null,
                 "character_maximum_length": .optional(facets.characters), "is_updatable": yes(relation.assignable?.contains(column.name) ?? relation.isWritable),
@@ -250,7 +254,8 @@ struct TypeFacets {
             octets = characters.map { $0 * 4 } ?? 1 << 30
         case 25: octets = 1 << 30
         case 1082: fraction = 0
-        case 1083, 1114, 1184, 1186, 1266: fraction = 6
+        case 1083, 1114, 1184, 1186, 1266: fraction = min(Int64(column.modifier & 0xFFFF), 6)
+        case 1560, 1562: characters = column.modifier >= 0 ? Int64(column.modifier) : nil
         default: break
         }
     }

@@ -11,7 +11,7 @@ extension PostgresModel {
     private func typeName(_ parameter: FunctionDefinition.Parameter) -> String {
         guard let oid = TypeNames.oid(parameter.type, self) else { return parameter.type }
         // pg_dump reads definitions with an empty search_path.
-        let schema = relation(rowType: oid).flatMap { $0.isVisible ? $0.schema : nil } ?? TypeNames.schema(oid, self)
+        let schema = relation(rowType: oid).flatMap { $0.isVisible ? $0.schema : nil } ?? TypeNames.neededSchema(oid, in: [], self)
         let name = TypeNames.sqlName(oid, modifier: nil, self)
         return name.contains(".") ? name : schema.map { "\(SQLName.quoted($0)).\(name)" } ?? name
     }

@@ -125,7 +125,7 @@ extension PostgresModel {
     // MARK: information_schema
 
     func sequenceRow(_ shape: TableShape, _ relation: DescribedRelation) -> [Value]? {
-        guard let sequence = relation.sequence else { return nil }
+        guard let sequence = relation.sequence, !sequence.isInternal else { return nil }
         let bits: Int64 = sequence.type == .smallInt ? 16 : sequence.type == .integer ? 32 : 64
         return shape.row([
             "sequence_catalog": catalog, "sequence_schema": .string(relation.schema), "sequence_name": .string(relation.name),

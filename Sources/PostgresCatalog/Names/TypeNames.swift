@@ -31,6 +31,7 @@ enum TypeNames {
         case "bpchar" where modifier == -1: return "character"
         case "numeric" where modifier >= 4: return "numeric(\((modifier - 4) >> 16),\((modifier - 4) & 0x7FF))"
         case "bit" where modifier >= 0, "varbit" where modifier >= 0: return "\(sqlNames[type.name]!)(\(modifier))"
+        case "interval" where modifier >= 0: return IntervalFields(modifier: modifier).sql
         case "timestamp", "timestamptz", "time", "timetz":
             guard modifier >= 0, let name = sqlNames[type.name], let space = name.firstIndex(of: " ") else { break }
             return "\(name[..<space])(\(modifier))\(name[space...])"
@@ -43,7 +44,6 @@ enum TypeNames {
         if let relation = model.relation(rowType: oid) { return relation.sqlName }
         if let relation = model.relation(arrayType: oid) { return relation.sqlName + "[]" }
         for type in model.snapshot.types {
-            // A name is one type in all schemas, so that it needs none.
             let name = SQLName.quoted(type.name)
             if type.id.rawValue == oid { return name }
             if model.arrayOID(of: type) == oid { return name + "[]" }
@@ -55,17 +55,21 @@ enum TypeNames {
         return "???"
     }
 
-    /// The schema of a type that users made, or of its array.
-    static func schema(_ oid: UInt32, _ model: PostgresModel) -> String? {
-        guard PostgresType[oid] == nil else { return nil }
-        return model.snapshot.types.first { $0.id.rawValue == oid || model.arrayOID(of: $0) == oid }?.schema
+    /// The schema of a type that users made, or of its array, where its name alone would not find it.
+    static func neededSchema(_ oid: UInt32, in schemas: [String], _ model: PostgresModel) -> String? {
+        guard PostgresType[oid] == nil, let type = model.snapshot.types.first(where: { $0.id.rawValue == oid || model.arrayOID(of: $0) == oid }) else { return nil }
+        return first(named: type.name, in: schemas, model)?.id == type.id ? nil : type.schema
+    }
+
+    private static func first(named name: String, in schemas: [String], _ model: PostgresModel) -> TypeDefinition? {
+        schemas.lazy.compactMap { schema in model.snapshot.types.first { $0.name == name && $0.schema == schema } }.first
     }
 
     /// The number of a type by any name that SQL has for it; nil when there is none.
-    static func oid(_ text: String, _ model: PostgresModel) -> UInt32? {
+    static func oid(_ text: String, _ model: PostgresModel, schemas: [String] = []) -> UInt32? {
         var body = text.trimmed
         if body.hasSuffix("[]") {
-            guard let element = oid(String(body.dropLast(2)), model) else { return nil }
+            guard let element = oid(String(body.dropLast(2)), model, schemas: schemas) else { return nil }
             let own = model.relation(rowType: element)?.arrayTypeOID ?? model.snapshot.types.first { $0.id.rawValue == element }?.arrayOID
             let array = PostgresType[element]?.arrayOID ?? own ?? PostgresModel.Domain.all.first { $0.oid == element }?.arrayOID ?? 0
             return array == 0 ? nil : array
@@ -76,6 +80,7 @@ enum TypeNames {
         if body.hasPrefix("pg_catalog.") { body = String(body.dropFirst("pg_catalog.".count)) }
         guard let name = try? SQLName(withoutModifier(body)) else { return nil }
         if name.schema == nil || name.schema == "pg_catalog", let type = PostgresType[name.name] { return type.oid }
+        if name.schema == nil, let type = first(named: name.name, in: schemas, model) { return type.id.rawValue }
         if let type = model.snapshot.types.first(where: { $0.name == name.name && (name.schema ?? $0.schema) == $0.schema }) { return type.id.rawValue }
         if let domain = PostgresModel.Domain.all.first(where: { $0.name == name.name && name.schema == "information_schema" }) {
             return domain.oid

@@ -189,6 +189,7 @@ extension Parser {
             ("table", .table), ("column", .column), ("index", .index), ("sequence", .sequence), ("view", .view), ("schema", .schema),
             ("constraint", .constraint), ("type", .type), ("domain", .domain),
         ]
+        if isAt("materialized", "view") { advance() }
         let word = try expectOne(of: words.map(\.0))
         let kind = words.first { $0.0 == word }!.1
         let name = try objectName("a \(word)", partsMax: kind == .column ? 4 : 3)

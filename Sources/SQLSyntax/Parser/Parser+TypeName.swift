@@ -7,19 +7,46 @@ extension Parser {
         let start = position
         _ = accept("setof")
         var name = try identifier("a type").name
+        var schema: String?
         while token.kind == .dot {
             advance()
+            schema = name
             name = try identifier("a type").name
         }
         name = typeWords(after: name)
         var modifiers: [Int] = []
-        if token.kind == .leftParen { modifiers = try typeModifiers() }
+        if name == "interval" {
+            modifiers = try intervalFields().map { [Int($0.modifier)] } ?? []
+        } else if token.kind == .leftParen {
+            modifiers = try typeModifiers()
+        }
         if name == "character" || name == "char" || name == "nchar", accept("varying") { name = "character varying" }
         name = zoneWords(after: name)
         var dimensions = try typeDimensions()
         if name.first == "_", Rewriter.elements.contains(String(name.dropFirst())) { (name, dimensions) = (String(name.dropFirst()), dimensions + 1) }
-        return TypeName(
-            name: name, modifiers: modifiers, dimensions: dimensions, range: first.start..<text.tokens[index - 1].end, position: start)
+        var type = TypeName(name: name, modifiers: modifiers, dimensions: dimensions, range: first.start..<text.tokens[index - 1].end, position: start)
+        type.schema = schema
+        return type
+    }
+
+    /// What stands behind INTERVAL: [field [TO field]] [(digits)]. nil for nothing.
+    mutating func intervalFields() throws(LeibrixError) -> IntervalFields? {
+        var words: [String] = []
+        while words.count < 2, words.isEmpty || accept("to") {
+            guard token.kind == .word, IntervalFields.isField(text.lowered(token)) else {
+                if words.isEmpty { break }
+                throw unexpected(wanted: "a field of an interval")
+            }
+            words.append(text.lowered(token))
+            advance()
+        }
+        let digits = token.kind == .leftParen ? try typeModifiers().first : nil
+        guard !words.isEmpty || digits != nil else { return nil }
+        guard let fields = IntervalFields(words, digits: digits) else {
+            throw LeibrixError(
+                .syntax, "there is no such interval", hint: "Write YEAR TO MONTH, or fields from DAY to SECOND; SECOND alone has digits.", position: position)
+        }
+        return fields
     }
 
     /// The second word of types that have two.
@@ -31,9 +58,6 @@ extension Parser {
         case "national":
             guard accept("character") || accept("char") else { return name }
             return accept("varying") ? "character varying" : "character"
-        case "interval":
-            while ["year", "month", "day", "hour", "minute", "second", "to"].contains(where: { isAt($0) }) { advance() }
-            return name
         default: return name
         }
     }

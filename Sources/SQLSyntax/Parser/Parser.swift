@@ -21,6 +21,7 @@ struct Parser {
     private(set) var index = 0
 
     init(_ text: SQLText) { self.text = text }
+    init(_ text: SQLText, at index: Int) { (self.text, self.index) = (text, min(index, text.tokens.count - 1)) }
 
     var token: Token { text.tokens[index] }
     func token(after count: Int) -> Token { text.tokens[min(index + count, text.tokens.count - 1)] }

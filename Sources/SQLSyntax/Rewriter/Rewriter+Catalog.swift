@@ -95,9 +95,7 @@ extension Rewriter {
             replace(index + 1, other.end, with: other.name)
             return true
         }
-        guard isQualified else { return false }
-        replace(index + 1, index + 3, with: "")
-        return true
+        return isQualified && rewriteTypeName(qualifiedAt: index + 1)
     }
 
     /// Whether the bracket around the token is that of CAST( or TRY_CAST(.
@@ -147,7 +145,11 @@ extension Rewriter {
 
     /// Whether a relation of pg_catalog is named: other relations may have columns of these names.
     private var namesCatalog: Bool {
-        text.tokens.contains { $0.kind == .word && text.lowered($0).hasPrefix("pg_") }
+        // Functions and types of the catalog may stand beside any table.
+        text.tokens.indices.contains { place in
+            kind(place) == .word && text.lowered(token(at: place)).hasPrefix("pg_") && kind(place + 1) != .dot
+                && (kind(place + 1) != .leftParen || isWord(place - 1, "from"))
+        }
     }
 
     // MARK: FROM f(…) alias

@@ -16,11 +16,12 @@ extension Rewriter {
         case 0x6F where kind(index + 1) == .leftParen && text.isWord(token, "operator"): return rewriteOperator()
         case 0x6F where hasTies: return try rewriteTies()
         case 0x63 where text.isWord(token, "collate"): return rewriteCollation()
+        case 0x69: return rewriteIntervalConstant()
         case 0x66 where text.isWord(token, "for"): return try refuseLocking()
         case 0x67 where kind(index + 1) == .leftParen && text.isWord(token, "generate_series"):
             return rewriteSeries(nameAt: index)
         case 0x70 where rewriteSessionRelation(from: index, nameAt: index): return true
-        case 0x63, 0x73, 0x76, 0x70, 0x74, 0x6E, 0x6C, 0x68, 0x75: return try rewriteSession(from: index, nameAt: index)
+        case 0x63, 0x66, 0x73, 0x76, 0x70, 0x74, 0x6E, 0x6C, 0x68, 0x75: return try rewriteSession(from: index, nameAt: index)
         default: return false
         }
     }
@@ -120,8 +121,18 @@ extension Rewriter {
             replace(index + 1, type + 1, with: "\(name.dropFirst())[]")
             return true
         }
-        guard isQualified else { return false }
-        replace(index + 1, index + 3, with: "")
+        return isQualified && rewriteTypeName(qualifiedAt: index + 1)
+    }
+
+    /// The engine has one name space of types, in which it knows users' ones as "schema.name", too.
+    mutating func rewriteTypeName(qualifiedAt first: Int) -> Bool {
+        guard let schema = text.name(token(at: first)), let name = text.name(token(at: first + 2)), !schema.hasPrefix("pg_"),
+            !["main", "information_schema", database].contains(schema)
+        else {
+            replace(first, first + 2, with: "")
+            return true
+        }
+        replace(first, first + 3, with: Rewriter.quoted(schema + "." + name))
         return true
     }
 

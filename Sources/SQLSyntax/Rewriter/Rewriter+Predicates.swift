@@ -88,6 +88,7 @@ extension Rewriter {
                 end += 1
             }
         case "bpchar": break
+        case "interval": return intervalType(first)
         case "float": return kind(end) == .leftParen ? nil : ("lbx_float", end)
         default: return nil
         }

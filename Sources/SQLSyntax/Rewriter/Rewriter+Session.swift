@@ -31,9 +31,9 @@ extension Rewriter {
                 replace(first, end, with: reference, alias: alias(self, end))
                 return true
             }
-            if word == "pg_table_is_visible" || word == "format_type" {
+            if Rewriter.withSearchPath.contains(word) {
                 replace(first, name + 2, with: word + "(")
-                pieces.append(.session(.currentSchemas(true), alias: nil, origin: text.tokens[name + 1].start))
+                pieces.append(.session(.searchPath, alias: nil, origin: text.tokens[name + 1].start))
                 pieces.append(.replacement(", ", origin: text.tokens[name + 1].start))
                 selectLists.append(false)
                 return true
@@ -61,6 +61,11 @@ extension Rewriter {
 
     /// Relations may have a column of the name user.
     private var readsRelations: Bool { text.tokens.contains { text.isWord($0, "from") } }
+
+    /// Functions whose answer depends on the session's schemas, which are put before their arguments.
+    private static let withSearchPath: Set<String> = [
+        "pg_table_is_visible", "pg_type_is_visible", "pg_function_is_visible", "format_type", "to_regtype", "pg_get_constraintdef",
+    ]
 
     /// Functions that take the name of a relation first.
     private static let ofRelations: Set<String> = [

@@ -31,9 +31,10 @@ extension Rewriter {
             let wanted = end - index > 1 ? text.name(token(at: end - 3)) : nil
             guard let relation = relation(wanted) else { return false }
             // A query's regclass is named when its answer is made; RETURNING has no such step.
-            let isReturned = (0..<index).contains { isWord($0, "returning") } && kind(end) == .cast && isWord(end + 1, "regclass")
-            let isWhole = token(at: index).start == range.lowerBound && token(at: end + 1).end == range.upperBound
-            if isReturned, isWhole || isWord(end + 2, "as") { closeWith("::VARCHAR" + (isWhole ? " AS tableoid" : ""), at: end + 2) }
+            let type = end + (isWord(end + 1, "pg_catalog") ? 3 : 1)
+            let isReturned = (0..<index).contains { isWord($0, "returning") } && kind(end) == .cast && isWord(type, "regclass")
+            let isWhole = token(at: index).start == range.lowerBound && token(at: type).end == range.upperBound
+            if isReturned, isWhole || isWord(type + 1, "as") { closeWith("::VARCHAR" + (isWhole ? " AS tableoid" : ""), at: type + 1) }
             replace(index, end, with: "CAST(")
             pieces.append(.session(.tableOID(relation, qualifier: qualifier), alias: nil, origin: text.tokens[end - 1].start))
             pieces.append(.replacement(" AS \(Rewriter.oidType))" + alias, origin: text.tokens[end - 1].start))

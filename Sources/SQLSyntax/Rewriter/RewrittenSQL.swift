@@ -102,6 +102,8 @@ public enum SessionReference: Sendable, Hashable {
     case currentUser, sessionUser, currentDatabase, currentSchema
     /// current_schemas(include implicit ones)
     case currentSchemas(Bool)
+    /// The same with pg_catalog, for functions that name objects. A view keeps its maker's.
+    case searchPath
     case version, backendPID, transactionID, triggerDepth
     case postmasterStart
     /// pg_my_temp_schema()

@@ -4,7 +4,7 @@
 extension SessionReference {
     private static let names: [(String, SessionReference)] = [
         ("user", .currentUser), ("session_user", .sessionUser), ("database", .currentDatabase), ("schema", .currentSchema),
-        ("schemas", .currentSchemas(false)), ("all_schemas", .currentSchemas(true)), ("version", .version), ("pid", .backendPID),
+        ("schemas", .currentSchemas(false)), ("all_schemas", .currentSchemas(true)), ("search_path", .searchPath), ("version", .version), ("pid", .backendPID),
         ("transaction", .transactionID), ("start", .postmasterStart),
     ]
 

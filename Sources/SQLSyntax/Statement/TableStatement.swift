@@ -5,7 +5,8 @@
 public struct TypeName: Sendable, Hashable {
     /// "integer", "character varying", "timestamp with time zone"; the last part of a qualified name.
     public var name: String
-    /// (10,2), where all of them are plain numbers.
+    public var schema: String?
+    /// (10,2), where all of them are plain numbers; of an interval, `IntervalFields.modifier`.
     public var modifiers: [Int]
     /// [] and ARRAY.
     public var dimensions: Int

@@ -11,15 +11,20 @@ struct ChangeResult: Sendable {
     /// What RETURNING wants, by query or by row.
     var returned: [Batch] = []
     /// Whole rows as they are now, where RETURNING is computed afterwards.
-    var finalRows: [[Value]] = []
-    /// How many of them, from the first, are new.
-    var newRows = 0
+    var finalRows: [PlacedRow] = []
     /// Rows that MERGE has changed.
     var merged: Set<RowID> = []
     /// For triggers.
     var changed: [ChangedRow] = []
     /// For foreign keys: keys that must exist in other tables, and keys that others may reference and are gone.
     var keys = ForeignKeyWork()
+}
+
+/// A row with its place among those that an INSERT was given: clients match what is returned with what they have sent by that.
+struct PlacedRow: Sendable {
+    var place: Int
+    var values: [Value]
+    var isNew = false
 }
 
 /// Applies one query's rows to its table. No waiting, no engine: it may run on any one thread.
@@ -34,7 +39,7 @@ struct ChangeRun: Sendable {
     // MARK: INSERT
 
     func insert(
-        _ step: ChangeStep, _ batches: [Batch], _ conflicts: ConflictRule, _ result: inout ChangeResult, skipped: inout [[Value]]
+        _ step: ChangeStep, _ batches: [Batch], _ conflicts: ConflictRule, _ result: inout ChangeResult, skipped: inout [PlacedRow]
     ) throws(LeibrixError) -> WriteOutcome {
         for batch in batches where batch.rowCount > 0 {
             try verify(step, batch)
@@ -55,9 +60,12 @@ struct ChangeRun: Sendable {
                     result.returned.append(kept == nil ? items : items.picked(rows))
                 }
                 if case .skip = conflicts, step.returning == 0 {
-                    skipped += left.map { row in step.columns.indices.map { batch.value(row: row, column: $0) } }
-                    result.finalRows += rows.map { row in step.columns.indices.map { batch.value(row: row, column: $0) } }
-                    result.newRows = result.finalRows.count
+                    let before = skipped.count + result.finalRows.count
+                    func placed(_ row: Int) -> PlacedRow {
+                        PlacedRow(place: before + row, values: step.columns.indices.map { batch.value(row: row, column: $0) }, isNew: true)
+                    }
+                    skipped += left.map(placed)
+                    result.finalRows += rows.map(placed)
                 }
             }
         }

@@ -37,7 +37,7 @@ struct ChangeText {
         switch value {
         case .defaultValue: return [.text(try defaultValue(column))]
         case .expression(let range):
-            if let constant = constant(range, column.type) { return [.text(column.opensCast + constant + column.closesCast)] }
+            if let constant = constant(range, column) { return [.text(column.opensCast + constant + column.closesCast)] }
             return [.text(column.opensCast), .source(range), .text(column.closesCast)]
         }
     }
@@ -47,10 +47,11 @@ struct ChangeText {
     }
 
     /// A string constant that the engine would read otherwise than PostgreSQL: '{1,2}' of an array, '\x00' of bytes.
-    private func constant(_ range: Range<Int>, _ type: DataType) -> String? {
+    private func constant(_ range: Range<Int>, _ column: TableColumn) -> String? {
         let tokens = text.tokens(in: range)
         guard tokens.count == 1, let token = tokens.first, let string = text.stringValue(token) else { return nil }
-        switch type.base {
+        switch column.type.base {
+        case .interval: if case .fields(let fields)? = column.modifier { return "lbx_fitted_interval(\(sqlString(string)), \(fields.modifier))" } else { return nil }
         case .list: return ArrayText.sql(string)
         case .blob: return bytesConstant(string)
         default: return nil
@@ -163,7 +164,8 @@ extension TableColumn {
         case (.fixedLength?, .varchar): "lbx_limit(rtrim(CAST(("
         case (.length?, .list(.varchar)) where modifier != .anyLength: "list_transform(CAST(("
         case (.length?, .bit), (.fixedLength?, .bit): "lbx_bits(CAST(("
-        case (.precision?, .timestamp), (.precision?, .timestampTZ), (.precision?, .time): "lbx_rounded(CAST(("
+        case (.precision?, .timestamp), (.precision?, .timestampTZ), (.precision?, .time), (.precision?, .timeTZ): "lbx_rounded(CAST(("
+        case (.fields?, .interval): "lbx_fitted_interval(CAST(("
         case (.digits?, _): "lbx_digits(CAST(("
         default: "CAST(("
         }
@@ -179,7 +181,9 @@ extension TableColumn {
         case (.fixedLength(let length)?, .varchar): return cast + ", ' '), \(length), 'character')"
         case (.length(let length)?, .bit): return cast + ", \(length), false)"
         case (.fixedLength(let length)?, .bit): return cast + ", \(length), true)"
-        case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ), (.precision(let digits)?, .time): return cast + ", \(digits))"
+        case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ), (.precision(let digits)?, .time), (.precision(let digits)?, .timeTZ):
+            return cast + ", \(digits))"
+        case (.fields(let fields)?, .interval): return cast + ", \(fields.modifier))"
         case (.digits(let precision, let scale)?, _): return cast + ", \(precision), \(scale))"
         default: return cast
         }

@@ -90,14 +90,14 @@ extension SQLSession {
         let run = ChangeRun(
             table: plan.table, tables: tables, isReferenced: !tables.catalog.foreignKeys(referencing: plan.table.id).isEmpty, hasTriggers: plan.table.watchesRows)
         var result = ChangeResult()
-        var skipped: [[Value]] = []
+        var skipped: [PlacedRow] = []
         let queried = batches
         let applied = steps
         let conflicts = plan.conflict.map { ConflictRule.skip($0.indexes) } ?? .fail
         let count = queried.reduce(0) { $0 + $1.reduce(0) { $0 + $1.rowCount } }
         let (outcome, changed, left) = try await placed(rows: count) { () throws(LeibrixError) in
             var result = ChangeResult()
-            var skipped: [[Value]] = []
+            var skipped: [PlacedRow] = []
             for (step, batches) in zip(applied, queried) {
                 let outcome: WriteOutcome
                 switch step.kind {
@@ -129,7 +129,7 @@ extension SQLSession {
 
     /// Updates the rows that stood in the way of those that were not inserted.
     private func updateConflicting(
-        _ rows: [[Value]], _ conflict: ConflictPlan, _ plan: ChangePlan, _ parameters: [Value], _ run: ChangeRun,
+        _ rows: [PlacedRow], _ conflict: ConflictPlan, _ plan: ChangePlan, _ parameters: [Value], _ run: ChangeRun,
         _ result: inout ChangeResult, _ control: StatementControl
     ) async throws(LeibrixError) -> WriteOutcome {
         guard let step = conflict.update else { return .done }
@@ -142,13 +142,13 @@ extension SQLSession {
             let existing = chunk.map { pair in
                 Value.structure([.init("rowid", .integer(Int64(bitPattern: pair.id.rawValue)))] + zip(names, pair.row).map { .init($0, $1) })
             }
-            let excluded = chunk.map { pair in Value.structure(zip(names, pair.excluded).map { .init($0, $1) }) }
+            let excluded = chunk.map { pair in Value.structure(zip(names, pair.excluded.values).map { .init($0, $1) }) }
             var values = parameters
             while values.count < conflict.existingParameter - 1 { values.append(.null) }
             values += [.list(existing), .list(excluded)]
             let found = try await self.rows(of: step.plan, values, control)
             let left = try await firingBefore(step, found, plan, parameters, run.tables, control)
-            let old = Dictionary(uniqueKeysWithValues: chunk.map { ($0.id, $0.row) })
+            let old = Dictionary(uniqueKeysWithValues: chunk.map { ($0.id, PlacedRow(place: $0.excluded.place, values: $0.row)) })
             noteFinal(left.step, left.batches, old, &result)
             let outcome = try run.update(left.step, left.batches, &result)
             if outcome != .done { return outcome }
@@ -158,15 +158,15 @@ extension SQLSession {
 
     /// The rows that have the keys of those that were left out.
     private func existing(
-        _ rows: [[Value]], _ conflict: ConflictPlan, _ run: ChangeRun
-    ) throws(LeibrixError) -> [(id: RowID, row: [Value], excluded: [Value])] {
+        _ rows: [PlacedRow], _ conflict: ConflictPlan, _ run: ChangeRun
+    ) throws(LeibrixError) -> [(id: RowID, row: [Value], excluded: PlacedRow)] {
         var seen: Set<RowID> = []
-        var pairs: [(id: RowID, row: [Value], excluded: [Value])] = []
+        var pairs: [(id: RowID, row: [Value], excluded: PlacedRow)] = []
         for excluded in rows {
             var found: RowID?
             for index in conflict.indexes ?? [] where found == nil {
                 let handle = try run.tables.index(index, of: run.table.id)
-                let key = handle.index.columns.map { excluded[$0] }
+                let key = handle.index.columns.map { excluded.values[$0] }
                 if let lookup = try handle.index.key(key) { found = run.tables.lookup(handle, lookup) }
             }
             guard let found, seen.insert(found).inserted, let row = try run.tables.values(run.table.id, found) else {
@@ -179,12 +179,12 @@ extension SQLSession {
         return pairs
     }
 
-    private func noteFinal(_ step: ChangeStep, _ batches: [Batch], _ old: [RowID: [Value]], _ result: inout ChangeResult) {
+    private func noteFinal(_ step: ChangeStep, _ batches: [Batch], _ old: [RowID: PlacedRow], _ result: inout ChangeResult) {
         for batch in batches {
             for row in 0..<batch.rowCount {
-                guard case .integer(let number) = batch.value(row: row, column: 0), var values = old[RowID(rawValue: UInt64(bitPattern: number))] else { continue }
-                for (index, place) in step.columns.enumerated() { values[place] = batch.value(row: row, column: step.firstValue + index) }
-                result.finalRows.append(values)
+                guard case .integer(let number) = batch.value(row: row, column: 0), var final = old[RowID(rawValue: UInt64(bitPattern: number))] else { continue }
+                for (index, place) in step.columns.enumerated() { final.values[place] = batch.value(row: row, column: step.firstValue + index) }
+                result.finalRows.append(final)
             }
         }
     }
@@ -195,19 +195,17 @@ extension SQLSession {
     ) async throws(LeibrixError) -> [Batch] {
         var batches: [Batch] = []
         var next = 0
-        let rows = result.finalRows
+        let rows = result.finalRows.sorted { $0.place < $1.place }
         let names = plan.table.columns.map(\.name)
         while next < rows.count {
-            let first = next
             let chunk = rows[next..<min(next + SessionLimits.valuesPerQueryMax, rows.count)]
             next += chunk.count
             var values = parameters
             while values.count < returning.parameter - 1 { values.append(.null) }
-            values.append(
-                .list(chunk.enumerated().map { place, row in
-                    let isNew = first + place < result.newRows
-                    return .structure(zip(names, row).map { .init($0, $1) } + (returning.hasXmax ? [.init("xmax", .integer(isNew ? 0 : 1))] : []))
-                }))
+            let records = chunk.map { row in
+                Value.structure(zip(names, row.values).map { .init($0, $1) } + (returning.hasXmax ? [.init("xmax", .integer(row.isNew ? 0 : 1))] : []))
+            }
+            values.append(.list(records))
             batches += try await self.rows(of: returning.plan, values, control)
         }
         return batches

@@ -185,7 +185,7 @@ extension SQLSession {
             if step.kind != .delete { changed.new = Array(row[step.firstValue..<step.firstCheck]) }
             guard let left = try await fire(table.triggers("INSTEAD OF", changed.event, isOfRows: true), changed, cause, control) else { continue }
             result.rows += 1
-            result.finalRows.append(left)
+            result.finalRows.append(PlacedRow(place: result.rows, values: left))
         }
         return result
     }

@@ -60,6 +60,7 @@ extension SQLSession {
             throw error
         }
         var format = try CopyFormat(copy.options, isInput: true)
+        if format.encoding == nil, format.kind != .binary, let own = settings.value("client_encoding"), !["UTF8", "SQL_ASCII"].contains(own) { format.encoding = own }
         let names = places.map { table.columns[$0].name }
         format.relation = table.name
         format.forceNull = try CopyFormat.columns("force_null", copy.options, names)
@@ -231,7 +232,7 @@ final class CopyIn: @unchecked Sendable {
         let (step, batches) = try await session.firingBefore(change.steps[0], computed, change, [], tables, control)
         let run = ChangeRun(table: table, tables: tables, isReferenced: false, hasTriggers: table.watchesRows)
         try await again { (result) throws(LeibrixError) in
-            var skipped: [[Value]] = []
+            var skipped: [PlacedRow] = []
             switch try run.insert(step, batches, .fail, &result, skipped: &skipped) {
             case .done: return .done(inserted: result.rows, skipped: [])
             case .blocked(let other): return .blocked(by: other)
@@ -343,6 +344,10 @@ extension TableColumn {
         case (.precision(let digits), .timestamp(let micros)): return .timestamp(Self.rounded(micros, digits))
         case (.precision(let digits), .timestampTZ(let micros)): return .timestampTZ(Self.rounded(micros, digits))
         case (.precision(let digits), .time(let micros)): return .time(Self.rounded(micros, digits))
+        case (.precision(let digits), .timeTZ(let micros, let offset)): return .timeTZ(Self.rounded(micros, digits), offset: offset)
+        case (.fields(let fields), .interval(let months, let days, let micros)):
+            let kept = fields.fitted(months: months, days: days, micros: micros)
+            return .interval(months: kept.months, days: kept.days, micros: kept.micros)
         case (.digits(let precision, let scale), .string(let text)):
             guard let number = OpenNumeric(text).fitted(precision: precision, scale: scale) else { throw .numericOverflow(precision: precision, scale: scale) }
             return .string(number.text)

@@ -176,7 +176,7 @@ extension SQLSession {
         let declared: ColumnType
         if let known = try ColumnType(type) {
             declared = known
-        } else if let known = tableCatalog.types.first(where: { $0.name.lowercased() == type.name.lowercased() }), type.dimensions == 0 {
+        } else if let known = userType(type), type.dimensions == 0 {
             declared = ColumnType(type: known.storedType, modifier: known.domain?.modifier)
             column.userType = known.id
         } else if let known = try await engineType(type, parsed) {
@@ -188,7 +188,7 @@ extension SQLSession {
         column.type = declared.type
         column.modifier = declared.modifier
         column.collation = type.collation
-        if var sequence = column.identity.flatMap({ tableCatalog.sequence($0.sequence) }) {
+        if var sequence = column.identity.flatMap({ self.sequence(of: $0, alteration) }) {
             var options = SequenceOptions()
             options.type = type
             try SequenceRules.apply(options, to: &sequence, isNew: false)
@@ -240,7 +240,7 @@ extension SQLSession {
             }
             var sequence = SequenceDefinition(
                 id: try requireTables().makeID(), schema: alteration.table.schema,
-                name: alteration.builder.freeName("\(alteration.table.name)_\(column.name)_seq"), type: column.type,
+                name: alteration.builder.freeName(MadeName([column.name], "seq")), type: column.type,
                 ownedBy: .init(table: alteration.table.id, attributeNumber: column.attributeNumber), owner: alteration.table.owner)
             try SequenceRules.apply(options, to: &sequence, isNew: true)
             column.identity = ColumnIdentity(kind == .always ? .always : .byDefault, sequence: sequence.id)
@@ -251,7 +251,7 @@ extension SQLSession {
             guard var identity = alteration.table.columns[place].identity else { throw noIdentity(name, alteration.table) }
             if let kind { identity.kind = kind == .always ? .always : .byDefault }
             alteration.table.columns[place].identity = identity
-            guard var sequence = tableCatalog.sequence(identity.sequence) else { return }
+            guard var sequence = sequence(of: identity, alteration) else { return }
             try SequenceRules.apply(options, to: &sequence, isNew: false)
             alteration.sequences.append(sequence)
             if let restart = options.restart { alteration.restarts.append((sequence.id, restart ?? sequence.start)) }
@@ -265,6 +265,11 @@ extension SQLSession {
             alteration.droppedSequences.append(identity.sequence)
         default: break
         }
+    }
+
+    /// As the statement's earlier actions have left it.
+    private func sequence(of identity: ColumnIdentity, _ alteration: Alteration) -> SequenceDefinition? {
+        alteration.sequences.last { $0.id == identity.sequence } ?? tableCatalog.sequence(identity.sequence)
     }
 
     private func noIdentity(_ name: Identifier, _ table: TableDefinition) -> LeibrixError {

@@ -106,13 +106,15 @@ extension SQLSession {
         of type: TypeDefinition, as changed: TypeDefinition, _ action: AlterTypeAction, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) {
         let renamed: (old: String, new: String)? = if case .renameValue(let old, let new) = action { (old, new) } else { nil }
-        if let outer = tableCatalog.types.first(where: { $0.fields.contains { $0.userType == type.id || $0.type.holds(type.storedType) } }) {
+        // An array does not say whose elements it has: those of its own schema's type, where that is stored alike.
+        let others = Set(tableCatalog.types.filter { $0.schema != type.schema && $0.storedType == type.storedType }.map(\.schema))
+        func isInArray(_ column: TableColumn, _ schema: String) -> Bool { column.userType == nil && column.type.holds(type.storedType) && !others.contains(schema) }
+        if let outer = tableCatalog.types.first(where: { outer in outer.fields.contains { $0.userType == type.id || isInArray($0, outer.schema) } }) {
             throw LeibrixError(.notSupported, "type \"\(outer.name)\" has a field of type \"\(type.name)\"", hint: "Make other types, and ALTER COLUMN … TYPE to them.")
         }
         for table in tableCatalog.tables {
             let places = table.columns.indices.filter { table.columns[$0].userType == type.id }
-            let isInList = table.columns.contains { $0.userType == nil && $0.type.holds(type.storedType) }
-            guard !isInList else {
+            guard !table.columns.contains(where: { isInArray($0, table.schema) }) else {
                 throw LeibrixError(.notSupported, "table \"\(table.name)\" has a column of an array of \"\(type.name)\"", hint: "Make another type, and ALTER COLUMN … TYPE to it.")
             }
             guard !places.isEmpty else { continue }

@@ -7,9 +7,11 @@ extension SQLSession {
     /// Refuses to go on while something calls one of the functions; with `cascade`, drops that. A name that keeps an overload is left alone.
     func dropCallers(of functions: [FunctionDefinition], cascade: Bool) async throws(LeibrixError) {
         let staying = tableCatalog.functions.filter { function in !functions.contains { $0.id == function.id } }
-        for function in functions where !staying.contains(where: { $0.name == function.name }) {
+        for function in functions {
+            let others = staying.filter { $0.name == function.name }
+            guard !others.contains(where: { $0.schema == function.schema || !$0.isNamesake && !function.isNamesake }) else { continue }
             var done: Set<String> = []
-            while let caller = tableCatalog.callers(of: function.name).first(where: { !done.contains($0.drop) }) {
+            while let caller = tableCatalog.callers(of: function).first(where: { !done.contains($0.drop) }) {
                 guard cascade else { throw Self.depended("function \(function.name)", caller.name) }
                 done.insert(caller.drop)
                 _ = try await answer(to: caller.drop)
@@ -20,10 +22,13 @@ extension SQLSession {
 
 extension TableCatalog {
     /// Each with the statement that drops it.
-    fileprivate func callers(of function: String) -> [(name: String, drop: String)] {
+    fileprivate func callers(of function: FunctionDefinition) -> [(name: String, drop: String)] {
         func calls(_ sql: String?) -> Bool {
             guard let text = sql.flatMap({ try? SQLText($0) }) else { return false }
-            return zip(text.tokens, text.tokens.dropFirst()).contains { $1.kind == .leftParen && text.name($0) == function }
+            return text.tokens.indices.dropLast().contains { place in
+                guard text.tokens[place + 1].kind == .leftParen, text.name(text.tokens[place]) == function.name else { return false }
+                return place > 1 && text.tokens[place - 1].kind == .dot ? text.name(text.tokens[place - 2]) == function.schema : !function.isNamesake
+            }
         }
         var found = views.filter { $0.partition == nil && calls($0.definition) }.map { view in
             (name: "view \(view.name)", drop: "DROP \(view.isMaterialized ? "MATERIALIZED " : "")VIEW \(sqlIdentifier(view.schema)).\(sqlIdentifier(view.name)) CASCADE")

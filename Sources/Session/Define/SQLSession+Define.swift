@@ -219,7 +219,7 @@ extension SQLSession {
         var types: [String: ColumnType] = [:]
         var userTypes: [String: TableID] = [:]
         for column in columns where try ColumnType(column.type) == nil {
-            if let type = tableCatalog.types.first(where: { $0.name.lowercased() == column.type.name.lowercased() }) {
+            if let type = userType(column.type) {
                 let stored = (0..<column.type.dimensions).reduce(type.storedType) { type, _ in .list(type) }
                 types[column.name.name] = ColumnType(type: stored, modifier: column.type.dimensions == 0 ? type.domain?.modifier : nil)
                 if column.type.dimensions == 0 { userTypes[column.name.name] = type.id }

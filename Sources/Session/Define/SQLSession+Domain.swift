@@ -2,17 +2,25 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import SQLSyntax
 internal import TableEngine
 
 extension TypeDefinition {
-    private var macro: String { sqlIdentifier("lbx_domain_" + name) }
+    private static func macro(_ engineName: String) -> String { sqlIdentifier("lbx_domain_" + engineName) }
 
     /// The name of the macro that checks a value; nil where there is nothing to look at.
-    var checkingMacro: String? { domain.map { $0.isNotNull || !$0.checks.isEmpty } == true ? macro : nil }
+    var checkingMacro: String? { domain.map { $0.isNotNull || !$0.checks.isEmpty } == true ? Self.macro(qualifiedName) : nil }
+
+    func announce(to connection: Connection) throws(LeibrixError) {
+        for name in engineNames {
+            try connection.makeSystemType(name, storedType)
+            try connection.makeDialectMacro(castMacro(Self.macro(name)))
+        }
+    }
 
     /// Makes or drops that macro, which the dialect puts around every cast to a type of this name.
-    var castMacro: String {
+    private func castMacro(_ macro: String) -> String {
         guard let domain, checkingMacro != nil else { return "DROP MACRO " + macro }
         func failure(_ state: String, _ message: String) -> String { "error(\(sqlString("\(ErrorCode.constraint.rawValue)/\(state): \(message)")))" }
         let missing = domain.isNotNull ? ["WHEN \"value\" IS NULL THEN " + failure("23502", "domain \(name) does not allow null values")] : []

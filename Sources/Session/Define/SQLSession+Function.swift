@@ -1,5 +1,6 @@
 // CREATE, ALTER and DROP of functions and procedures. The engine has one name space of macros (`FunctionMacros`), so functions of one name are told apart
-// by their arguments, whatever their schemas.
+// by their arguments, whatever their schemas; where these do not differ, by `SQLSession+Namesakes`.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -12,8 +13,10 @@ extension SQLSession {
     func createFunction(_ create: CreateFunction, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         do throws(LeibrixError) {
             var function = try defined(create, parsed)
-            if let old = try await replaced(by: function, orReplace: create.orReplace, control) {
-                (function.id, function.owner, function.comment) = (old.id, old.owner, old.comment)
+            if let old = try replaced(by: function, orReplace: create.orReplace) {
+                (function.id, function.owner, function.comment, function.isNamesake) = (old.id, old.owner, old.comment, old.isNamesake)
+            } else {
+                function.isNamesake = try await isNamesake(function, control)
             }
             try await put(try await withMacro(function, control), control)
         } catch {
@@ -55,11 +58,11 @@ extension SQLSession {
         return function
     }
 
-    private func resolveTypes(of function: inout FunctionDefinition) throws(LeibrixError) {
+    private func resolveTypes(of function: inout FunctionDefinition, schema: String? = nil) throws(LeibrixError) {
         for (place, parameter) in function.parameters.enumerated() {
-            function.parameters[place].engineType = try functionType(parameter.type, keepsModifiers: false).sql
+            function.parameters[place].engineType = try functionType(parameter.type, keepsModifiers: false, schema: schema).sql
         }
-        let (type, fields) = try functionType(function.result.type, keepsModifiers: false)
+        let (type, fields) = try functionType(function.result.type, keepsModifiers: false, schema: schema)
         let outputs = function.parameters.filter(\.isResult)
         function.result.engineType = type
         function.columns = fields.isEmpty || function.isProcedure ? outputs : fields.map { .init(name: $0.name, type: "\($0.type)") }
@@ -112,13 +115,10 @@ extension SQLSession {
     }
 
     /// The function that it takes the place of.
-    private func replaced(by new: FunctionDefinition, orReplace: Bool, _ control: StatementControl) async throws(LeibrixError) -> FunctionDefinition? {
-        let types = new.arguments.map(\.engineType)
-        for old in tableCatalog.functions where old.name.lowercased() == new.name.lowercased() && old.id != new.id && signature(old) == types {
-            guard old.schema == new.schema, old.name == new.name else {
-                throw LeibrixError(
-                    .notSupported, "function \"\(old.schema).\(old.name)\" has the same argument types", hint: "Schemas do not tell functions apart: choose another name."
-                )
+    private func replaced(by new: FunctionDefinition, orReplace: Bool) throws(LeibrixError) -> FunctionDefinition? {
+        for old in alike(new) where old.schema == new.schema {
+            guard old.name == new.name else {
+                throw LeibrixError(.notSupported, "function \"\(old.name)\" differs in case alone", hint: "Choose another name.")
             }
             guard orReplace else {
                 throw LeibrixError(
@@ -130,22 +130,36 @@ extension SQLSession {
             }
             return old
         }
-        guard !server.ownFunctions.withLock({ $0.contains(new.name.lowercased()) }) else { return nil }
+        return nil
+    }
+
+    /// Others of its name with its arguments.
+    private func alike(_ new: FunctionDefinition) -> [FunctionDefinition] {
+        let types = new.arguments.map(\.engineType)
+        return tableCatalog.functions.filter { $0.name.lowercased() == new.name.lowercased() && $0.id != new.id && signature($0) == types }
+    }
+
+    /// Whether a call by its name alone would be another's. Throws for PostgreSQL's own names, which no search path takes away.
+    private func isNamesake(_ new: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) -> Bool {
+        if tableCatalog.functions(named: new.name, in: [new.schema]).contains(where: \.isNamesake) || alike(new).contains(where: { !$0.isNamesake }) { return true }
+        guard !server.ownFunctions.withLock({ $0.contains(new.name.lowercased()) }) else { return false }
         let isTaken = try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in
             try !executor.connection.rows("SELECT 1 FROM duckdb_functions() WHERE lower(function_name) = lower($1) LIMIT 1", [.string(new.name)]).isEmpty
         }
-        guard isTaken else { return nil }
+        guard isTaken, Namespace.isBuiltIn(function: new.name.lowercased()) || new.name.lowercased().hasPrefix("lbx_") else { return isTaken }
         throw LeibrixError(.notSupported, "there is a function \"\(new.name)\" already", hint: "Choose another name.")
     }
 
     private func signature(_ function: FunctionDefinition) -> [String] {
-        function.arguments.map { (try? functionType($0.type, keepsModifiers: false).sql) ?? $0.engineType }
+        function.arguments.map { (try? functionType($0.type, keepsModifiers: false, schema: function.schema).sql) ?? $0.engineType }
     }
 
     /// With the first body that the engine can plan a call of. A query that is not looked at now is run by the session.
     private func withMacro(_ function: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) -> FunctionDefinition {
         if function.language == "plpgsql" { _ = try ProcedureBlock(function.body) }
-        let query = try FunctionQuery(function)
+        var bound = function
+        if function.language == "sql" { bound.body = withNamesakes(try SQLText(function.body), in: searchSchemas) ?? function.body }
+        let query = try FunctionQuery(bound)
         let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? [])
         let mayFail = !settings.isOn("check_function_bodies")
         if !mayFail, function.language == "sql", !function.returnsVoid { try Self.requireRows(function) }
@@ -190,7 +204,7 @@ extension SQLSession {
     func renewFunctions(over row: DataType, _ control: StatementControl) async throws(LeibrixError) {
         for old in tableCatalog.functions where (old.parameters + [old.result]).contains(where: { $0.engineType.contains("\(row)") }) {
             var function = old
-            guard (try? resolveTypes(of: &function)) != nil, function != old else { continue }
+            guard (try? resolveTypes(of: &function, schema: old.schema)) != nil, function != old else { continue }
             // One that no longer fits says so when it is called.
             (function.macro, function.runsStatements) = (function.macroHead + function.callingBody, true)
             try await put((try? await withMacro(function, control)) ?? function, control)
@@ -215,8 +229,8 @@ extension SQLSession {
 
     /// Makes the functions of a name known to the engine, where they take the place of those before.
     func announce(function name: String, _ control: StatementControl) async throws(LeibrixError) {
-        let statements = FunctionMacros(name, tableCatalog.functions).statements
-        server.ownFunctions.withLock { _ = $0.insert(name.lowercased()) }
+        let macros = FunctionMacros(name, tableCatalog.functions)
+        let statements = server.ownFunctions.withLock { macros.statements(replacing: &$0) }
         announcedFunctions.insert(name.lowercased())
         try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in
             for statement in statements { try executor.connection.makeDialectMacro(statement) }
@@ -234,7 +248,9 @@ extension SQLSession {
 
     func functions(named name: SQLSyntax.ObjectName) throws(LeibrixError) -> [FunctionDefinition] {
         let (schema, last) = try split(name)
-        return tableCatalog.functions.filter { $0.name == last.name && (schema ?? $0.schema) == $0.schema }
+        let first = tableCatalog.functions(named: last.name, in: schema.map { [$0] } ?? searchSchemas)
+        if schema != nil || first.contains(where: \.isNamesake) { return first }
+        return tableCatalog.functions.filter { $0.name == last.name && !$0.isNamesake }
     }
 
     /// nil where there is none. `word` is what the statement calls it.
@@ -274,12 +290,14 @@ extension SQLSession {
                 throw LeibrixError(.permissionDenied, "must be member of role \"\(function.owner)\"", hint: "Ask an administrator.", position: owner.position)
             }
         case .setSchema(let schema): function.schema = try newName(SQLSyntax.ObjectName([schema, name.name.last])).schema
-        case .rename(let new):
-            function.name = new.name
-            _ = try await replaced(by: function, orReplace: false, control)
+        case .rename(let new): function.name = new.name
         case .options(let options):
             try apply(options, to: &function)
             function = try await withMacro(function, control)
+        }
+        if function.name != old.name || function.schema != old.schema {
+            _ = try replaced(by: function, orReplace: false)
+            function.isNamesake = try await isNamesake(function, control)
         }
         try await put(function, control)
         if function.name != old.name { try await announce(function: old.name, control) }

@@ -17,7 +17,7 @@ extension SQLSession {
                 sqlState: "25001")
         }
         let builder = try await builder(of: table, [], parsed)
-        let fallback = "\(table.name)_\(create.keys.map { Self.word(for: $0, parsed.text) }.joined(separator: "_"))_idx"
+        let fallback = MadeName(create.keys.map { Self.word(for: $0, parsed.text) }, "idx")
         if let name = create.name, tableCatalog.lookup(schema: table.schema, exactly: name.name) != nil {
             guard create.ifNotExists else {
                 throw LeibrixError(.duplicateRelation, "relation \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position)
@@ -198,86 +198,6 @@ extension SQLSession {
                 return try await rewriting { () throws(LeibrixError) in try tables.rewriteTable(copied, columns: current.sources(for: copied)) }
             }
         }
-        return Defined()
-    }
-
-    // MARK: COMMENT
-
-    func comment(_ comment: CommentOn, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        if comment.kind == .schema { return try await commentSchema(comment, control) }
-        if comment.kind == .type || comment.kind == .domain {
-            guard var type = try userType(comment.name) else {
-                throw LeibrixError(.undefinedObject, "type \"\(comment.name.text)\" does not exist", hint: "Name a type of yours.", position: comment.name.position)
-            }
-            try requireOwner(type.owner, "type", type.name)
-            type.comment = comment.text
-            let changed = type
-            try await defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
-            return Defined()
-        }
-        let name =
-            comment.kind == .column
-            ? SQLSyntax.ObjectName(Array(comment.name.parts.dropLast())) : comment.table ?? comment.name
-        guard !name.parts.isEmpty else {
-            throw LeibrixError(.syntax, "column name must be qualified", hint: "Write table.column.", position: comment.name.position)
-        }
-        guard let relation = try lookup(name) else { throw try missing(name, wanted: comment.kind == .column ? "table" : comment.kind.rawValue.lowercased()) }
-        try await defining(control) { (tables) async throws(LeibrixError) in
-            switch relation {
-            case .table(let id), .index(_, let id):
-                guard let table = tables.catalog.table(id) else { return .done }
-                return try tables.alterTable(try commented(table, relation, comment))
-            case .view(let id):
-                guard var view = tables.catalog.view(id) else { return .done }
-                view.comment = comment.text
-                return try tables.put(view)
-            case .sequence(let id):
-                guard var sequence = tables.catalog.sequence(id) else { return .done }
-                sequence.comment = comment.text
-                return try tables.put(sequence)
-            }
-        }
-        return Defined()
-    }
-
-    private func commented(_ table: TableDefinition, _ relation: NamedRelation, _ comment: CommentOn) throws(LeibrixError) -> TableDefinition {
-        try requireOwner(table.owner, "table", table.name)
-        var table = table
-        switch comment.kind {
-        case .column:
-            guard let place = table.position(ofColumn: comment.name.last.name) else {
-                throw LeibrixError(
-                    .undefinedColumn, "column \"\(comment.name.last.name)\" of relation \"\(table.name)\" does not exist",
-                    hint: suggestion(for: comment.name.last.name, among: table.columns.map(\.name), what: "columns") ?? "Name a column.",
-                    position: comment.name.last.position)
-            }
-            table.columns[place].comment = comment.text
-        case .constraint:
-            let constraints = table.keys.map { ($0.name, $0.id) } + table.checks.map { ($0.name, $0.id) } + table.foreignKeys.map { ($0.name, $0.id) }
-            guard let (_, id) = constraints.first(where: { $0.0 == comment.name.last.name }) else {
-                throw LeibrixError(
-                    .undefinedObject, "constraint \"\(comment.name.last.name)\" for table \"\(table.name)\" does not exist",
-                    hint: suggestion(for: comment.name.last.name, among: constraints.map(\.0), what: "constraints") ?? "Name a constraint of the table.",
-                    position: comment.name.last.position)
-            }
-            table.constraintComments[id] = comment.text
-        case .index:
-            if let place = table.indexes.firstIndex(where: { $0.id == relation.id }) { table.indexes[place].comment = comment.text }
-        default: table.comment = comment.text
-        }
-        return table
-    }
-
-    private func commentSchema(_ comment: CommentOn, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        let name = comment.name.last.name
-        guard tableCatalog.hasSchema(name) else {
-            throw LeibrixError(.undefinedSchema, "schema \"\(name)\" does not exist", hint: "SHOW SCHEMAS lists what there is.", position: comment.name.position)
-        }
-        let id = try requireTables().makeID()
-        var schema = tableCatalog.schema(name) ?? SchemaDefinition(id: id, name: name, owner: user.name)
-        schema.comment = comment.text
-        let changed = schema
-        try await defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
         return Defined()
     }
 }

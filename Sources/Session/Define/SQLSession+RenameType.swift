@@ -11,11 +11,12 @@ extension SQLSession {
         _ = try freeTypeName(name)
         var renamed = type
         renamed.name = new.name
+        renamed.isNamesake = isNamesake(renamed)
         let changed = renamed
         try await defining(control) { (tables) async throws(LeibrixError) in
             let outcome = try tables.put(changed)
             if outcome != .done { return outcome }
-            let rename = { (sql: String) in Self.castsRenamed(sql, type.name, new.name) }
+            let rename = { (sql: String) in Self.casts(in: sql, to: type, renamed: changed) }
             for table in tables.catalog.tables {
                 var altered = table
                 altered.rewriteExpressions(rename)
@@ -35,19 +36,22 @@ extension SQLSession {
     }
 
     /// An expression with a type's name replaced where something is cast to it: x::name, x::schema.name, CAST(x AS name).
-    static func castsRenamed(_ sql: String, _ old: String, _ new: String) -> String {
-        guard sql.lowercased().contains(old.lowercased()), let text = try? SQLText(sql) else { return sql }
-        var result = ""
-        var copied = 0
-        for (index, token) in text.tokens.enumerated() where token.isName && text.name(token)?.lowercased() == old.lowercased() {
-            var before = index - 1
-            if before > 1, text.tokens[before].kind == .dot { before -= 2 }
-            guard before >= 0, text.tokens[before].kind == .cast || text.isWord(text.tokens[before], "as") else { continue }
-            guard text.tokens[before].kind == .cast || index + 1 < text.tokens.count && text.tokens[index + 1].kind == .rightParen else { continue }
-            result += text.string(copied..<token.start) + sqlIdentifierIfNeeded("", new)
-            copied = token.end
+    private static func casts(in sql: String, to old: TypeDefinition, renamed new: TypeDefinition) -> String {
+        guard sql.lowercased().contains(old.name.lowercased()), let text = try? SQLText(sql) else { return sql }
+        let qualified = sqlIdentifierIfNeeded(new.schema, new.name)
+        var edits = TextEdits(text)
+        for (place, token) in text.tokens.enumerated().dropFirst() {
+            if place > 2, text.tokens[place - 1].kind == .dot {
+                guard text.name(token) == old.name, text.name(text.tokens[place - 2]) == old.schema, text.standsForType(place - 2) else { continue }
+                edits.replace(token.range, sqlIdentifierIfNeeded("", new.name))
+            } else if text.standsForType(place), text.tokens[place + 1].kind != .dot {
+                // What a view has for the engine may be the engine's own name.
+                if text.name(token) == old.qualifiedName { edits.replace(token.range, sqlIdentifier(new.qualifiedName)) }
+                guard !old.isNamesake, text.name(token)?.lowercased() == old.name.lowercased() else { continue }
+                edits.replace(token.range, new.isNamesake ? qualified : sqlIdentifierIfNeeded("", new.name))
+            }
         }
-        return copied == 0 ? sql : result + text.string(copied..<text.bytes.count)
+        return edits.sql
     }
 }
 

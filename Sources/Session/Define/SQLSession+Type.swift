@@ -1,5 +1,5 @@
 // CREATE TYPE, CREATE DOMAIN, and DROP of both. Columns hold the labels or fields themselves; the type's name is made known to the engine, so that
-// casts to it work anywhere in an expression. The engine has one name space of types: a name is one type in all schemas.
+// casts to it work anywhere in an expression. `SQLSession+Namesakes` tells apart those of one name in several schemas.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -41,21 +41,27 @@ extension SQLSession {
         }
     }
 
-    /// Where a new type goes. The engine has one name space of types.
+    /// Where a new type goes.
     func freeTypeName(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> (schema: String, name: String) {
         let (schema, last) = try newName(name)
         let exists = LeibrixError(.duplicateObject, "type \"\(last)\" already exists", hint: "Choose another name.", position: name.position)
         if tableCatalog.type(schema: schema, name: last) != nil { throw exists }
-        guard !tableCatalog.types.contains(where: { $0.name.lowercased() == last.lowercased() }) else {
-            throw LeibrixError(
-                .notSupported, "type \"\(last)\" exists in another schema", hint: "Types of one name in several schemas are not supported: choose another name.",
-                position: name.position)
+        guard !tableCatalog.types.contains(where: { $0.schema == schema && $0.name.lowercased() == last.lowercased() }) else {
+            throw LeibrixError(.notSupported, "type \"\(last)\" differs from another one in case alone", hint: "Choose another name.", position: name.position)
         }
         guard try ColumnType(TypeName(name: last.lowercased(), position: name.position)) == nil else { throw exists }
         return (schema, last)
     }
 
-    func create(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+    /// Whether the engine knows another type by its name.
+    func isNamesake(_ type: TypeDefinition) -> Bool {
+        tableCatalog.types.contains { $0.id != type.id && !$0.isNamesake && $0.name.lowercased() == type.name.lowercased() }
+    }
+
+    func create(_ new: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        var made = new
+        made.isNamesake = new.isNamesake || isNamesake(new)
+        let type = made
         try await defining(control) { (tables) async throws(LeibrixError) in try tables.put(type) }
         try await announce(type, control)
         return Defined()
@@ -64,10 +70,7 @@ extension SQLSession {
     /// Makes the type's name known to the engine. A rollback leaves it there, where it does no harm: the next type of the name takes its place,
     /// and where there was one before, that is made known again.
     func announce(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {
-        try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in
-            try executor.connection.makeSystemType(type.name, type.storedType)
-            try executor.connection.makeDialectMacro(type.castMacro)
-        }
+        try await server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in try type.announce(to: executor.connection) }
         announcedTypes.insert(type.name.lowercased())
     }
 

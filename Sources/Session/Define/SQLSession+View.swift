@@ -224,7 +224,7 @@ extension SessionReference {
     /// The same for every reader of a view. A relation's name is its number from now on.
     fileprivate var isFixed: Bool {
         switch self {
-        case .currentDatabase, .version, .postmasterStart, .relation, .tableOID: true
+        case .currentDatabase, .version, .postmasterStart, .relation, .tableOID, .searchPath: true
         default: false
         }
     }

@@ -18,20 +18,30 @@ struct FunctionMacros {
         self.functions = functions.filter { $0.name.lowercased() == name.lowercased() }
     }
 
-    static func statements(_ all: [FunctionDefinition]) -> [String] { Set(all.map { $0.name.lowercased() }).flatMap { FunctionMacros($0, all).statements } }
-
-    /// They take the place of all that the name had before.
-    var statements: [String] {
-        let (procedures, plain) = (functions.filter(\.isProcedure), functions.filter { !$0.isProcedure })
-        return functions.map(\.bodyMacro)
-            + [(name, plain), (Self.procedurePrefix + name, procedures)].flatMap { name, functions in
-                let counts = functions.flatMap(\.argumentCounts)
-                return [false, true].flatMap { isInFrom in
-                    let wanted = functions.filter { !isInFrom || $0.givesRows }
-                    guard !wanted.isEmpty else { return ["DROP MACRO \(isInFrom ? "TABLE " : "")\(sqlIdentifier(name))"] }
-                    return Set(counts).count < counts.count ? choosing(name, wanted, isInFrom) : [Self.macro(name, wanted.flatMap { forms(of: $0, isInFrom) })]
-                }
+    /// They take the place of all that the name had before. `own` are the engine's names that were ever given to users' functions: no other is dropped.
+    func statements(replacing own: inout Set<String>) -> [String] {
+        let name = name.lowercased()
+        var groups = Dictionary(uniqueKeysWithValues: own.filter { $0 == name || $0.hasSuffix("." + name) }.map { ($0, [FunctionDefinition]()) })
+        for function in functions {
+            if !function.isNamesake { groups[name, default: []].append(function) }
+            if functions.contains(where: { $0.isNamesake && $0.schema == function.schema }) {
+                groups[function.schema.lowercased() + "." + name, default: []].append(function)
             }
+        }
+        own.formUnion(groups.keys)
+        return functions.map(\.bodyMacro)
+            + groups.flatMap { name, functions in
+                statements(name, functions.filter { !$0.isProcedure }) + statements(Self.procedurePrefix + name, functions.filter(\.isProcedure))
+            }
+    }
+
+    private func statements(_ name: String, _ functions: [FunctionDefinition]) -> [String] {
+        let counts = functions.flatMap(\.argumentCounts)
+        return [false, true].flatMap { isInFrom in
+            let wanted = functions.filter { !isInFrom || $0.givesRows }
+            guard !wanted.isEmpty else { return ["DROP MACRO \(isInFrom ? "TABLE " : "")\(sqlIdentifier(name))"] }
+            return Set(counts).count < counts.count ? choosing(name, wanted, isInFrom) : [Self.macro(name, wanted.flatMap { forms(of: $0, isInFrom) })]
+        }
     }
 
     private static func macro(_ name: String, _ forms: [String]) -> String { "CREATE OR REPLACE MACRO \(sqlIdentifier(name))" + forms.joined(separator: ", ") }

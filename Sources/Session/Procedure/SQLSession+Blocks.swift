@@ -76,9 +76,8 @@ extension SQLSession {
         if !known.contains(where: \.isProcedure) {
             throw LeibrixError(.readOnlyRelation, "\(name.text) is not a procedure", hint: "To call a function, use SELECT.", position: name.position, sqlState: "42809")
         }
-        let composed = try parsed.text.composed([
-            .text("SELECT * FROM \(sqlIdentifier(FunctionMacros.procedurePrefix + name.last.name))("), .source(arguments), .text(")"),
-        ])
+        let macro = FunctionMacros.procedurePrefix + (known.first(where: \.isNamesake).map { $0.schema + "." } ?? "") + name.last.name
+        let composed = try parsed.text.composed([.text("SELECT * FROM \(sqlIdentifier(macro))("), .source(arguments), .text(")")])
         let plan = try await enginePlan(parsed, types, composed: composed, tag: "CALL")
         let hasRow = known.contains { !$0.columns.isEmpty && $0.columns.map(\.name) == plan.columns.map(\.name) }
         return PreparedStatement(

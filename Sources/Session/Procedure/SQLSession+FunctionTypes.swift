@@ -13,7 +13,8 @@ extension SQLSession {
     }
 
     /// What the engine calls a type, and the fields of one that is a table's row or composite. Parameters have no lengths and precisions.
-    func functionType(_ written: String, keepsModifiers: Bool = true) throws(LeibrixError) -> (sql: String, fields: [DataType.Field]) {
+    /// `schema` is that of a function that is there already, whose types are looked for there first.
+    func functionType(_ written: String, keepsModifiers: Bool = true, schema: String? = nil) throws(LeibrixError) -> (sql: String, fields: [DataType.Field]) {
         if let names = Self.columnNames(ofType: written) {
             guard let column = try fields(of: names.dropLast())?.first(where: { $0.name == names.last }) else {
                 throw LeibrixError(.undefinedRelation, "column \"\(written)\" does not exist", hint: "%TYPE stands behind table.column, or behind a variable.")
@@ -28,12 +29,12 @@ extension SQLSession {
             return (["numeric", "decimal", "dec"].contains(name.name) ? "numeric" + dimensions : "\(known.type)", [])
         }
         let text = try SQLText(bare)
-        let own = tableCatalog.types.first { $0.name == name.name }
+        let own = userType(name, in: (schema.map { [$0] } ?? []) + searchSchemas)
         let ofRelation = try? fields(of: text.tokens.compactMap { text.name($0) })
         if let fields = own.map({ $0.fields.map { DataType.Field($0.name, $0.type) } }) ?? ofRelation, !fields.isEmpty {
             return ("\(DataType.structure(fields))" + dimensions, name.dimensions == 0 ? fields : [])
         }
-        if own != nil { return (sqlIdentifier(name.name) + dimensions, []) }
+        if let own { return (sqlIdentifier(own.isNamesake ? own.qualifiedName : own.name) + dimensions, []) }
         return (text.tokens.contains { $0.kind == .leftParen } ? written : name.name + dimensions, [])
     }
 

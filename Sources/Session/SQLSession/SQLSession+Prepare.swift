@@ -37,7 +37,8 @@ extension SQLSession {
     func plan(
         _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]
     ) async throws(LeibrixError) -> PreparedStatement {
-        try await correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
+        let parsed = try withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
+        return try await correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
     }
 
     private func plannedOnce(

@@ -28,6 +28,9 @@ extension SQLSession {
                 resolved[reference] = value.map(sqlString) ?? "CAST(NULL AS VARCHAR)"
             case .setConfig(let name, let value, let isLocal):
                 resolved[reference] = try setConfig(text(name, parameters), text(value, parameters), flag(isLocal, parameters))
+            case .transactionID where transaction.number == 0:
+                transaction.number = server.nextTransaction()
+                fallthrough
             default: resolved[reference] = SessionFacts(self).sql(reference)
             }
         }
@@ -107,6 +110,7 @@ private struct SessionFacts: Sendable {
         case .currentDatabase: sqlString(database)
         case .currentSchema: path.first { !$0.hasPrefix(SQLSession.temporaryPrefix) }.map(sqlString) ?? "CAST(NULL AS VARCHAR)"
         case .currentSchemas(let implicit): schemas(implicit)
+        case .searchPath: schemas(true)
         case .version: sqlString(version)
         case .backendPID: "CAST(\(process) AS INTEGER)"
         case .triggerDepth: "CAST(\(triggerDepth) AS INTEGER)"

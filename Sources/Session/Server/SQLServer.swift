@@ -80,12 +80,15 @@ public final class SQLServer: DoorService {
         try FunctionCalls.install(into: database.connect()) { registry.session(number: $0) }
         if tables != nil {
             try TableFunctions.install(into: database.connect(), SequenceCalls { registry.session(number: $0) })
-            for type in tables?.catalog.types ?? [] { try database.connect().makeSystemType(type.name, type.storedType) }
         }
         try database.connect().installDialect()
-        let functions = tables?.catalog.functions ?? []
-        for macro in (tables?.catalog.types ?? []).map(\.castMacro) + FunctionMacros.statements(functions) { try database.connect().makeDialectMacro(macro) }
-        ownFunctions = Lock(Set(functions.map { $0.name.lowercased() }))
+        let connection = try database.connect()
+        for type in tables?.catalog.types ?? [] { try type.announce(to: connection) }
+        var names: Set<String> = []
+        for (name, functions) in Dictionary(grouping: tables?.catalog.functions ?? [], by: { $0.name.lowercased() }) {
+            for macro in FunctionMacros(name, functions).statements(replacing: &names) { try connection.makeDialectMacro(macro) }
+        }
+        ownFunctions = Lock(names)
         let facts = try EngineFacts(database)
         volatileNames = facts.volatileNames
         defaults = SettingsDefaults(configuration, zones: facts.zones)

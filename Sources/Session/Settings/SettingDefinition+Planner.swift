@@ -8,8 +8,8 @@ extension SettingDefinition {
 
     private static let methods = [
         "async_append", "bitmapscan", "gathermerge", "hashagg", "hashjoin", "incremental_sort", "indexonlyscan", "indexscan", "material", "memoize", "mergejoin",
-        "nestloop", "parallel_append", "parallel_hash", "partition_pruning", "sort", "tidscan",
-    ].map { SettingDefinition("enable_" + $0, .boolean, "on", group, unused) }
+            "nestloop", "parallel_append", "parallel_hash", "partition_pruning", "sort", "tidscan",
+        ].map { SettingDefinition("enable_" + $0, .boolean, "on", group, unused) }
         + ["enable_partitionwise_aggregate", "enable_partitionwise_join"].map { SettingDefinition($0, .boolean, "off", group, unused) }
         + [.init("enable_seqscan", .boolean, "on", group, "Reads a small table row by row; off leaves that to the engine.")]
         + [.init("geqo", .boolean, "on", group, unused), .init("parallel_leader_participation", .boolean, "on", group, unused)]

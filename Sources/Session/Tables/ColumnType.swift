@@ -70,13 +70,8 @@ extension ColumnType {
         case "timestamp", "datetime": type = .timestamp
         case "timestamp with time zone", "timestamptz": type = .timestampTZ
         case "time": type = .time
-        case "time with time zone", "timetz", "interval":
-            guard (name.modifiers.first ?? 6) == 6 else {
-                throw LeibrixError(
-                    .notSupported, "\(name.name)(\(name.modifiers[0])) is not supported", hint: "Leave the precision out: all six digits are kept.",
-                    position: name.position)
-            }
-            return ColumnType(type: name.name == "interval" ? .interval : .timeTZ, modifier: nil)
+        case "time with time zone", "timetz": type = .timeTZ
+        case "interval": return ColumnType(type: .interval, modifier: name.modifiers.first.map { .fields(IntervalFields(modifier: Int32($0))) })
         case let other where refused.contains(other):
             throw LeibrixError(
                 .notSupported, "type \"\(other)\" is not supported", hint: "Use text, numeric or another type that the engine has.", position: name.position)
@@ -125,6 +120,7 @@ extension TableColumn {
         case (.varchar, .fixedLength(let length)?): "character(\(length))"
         case (.bit, .length(let length)?): "bit varying(\(length))"
         case (.bit, .fixedLength(let length)?): "bit(\(length))"
+        case (.interval, .fields(let fields)?): fields.sql
         default: type.postgresName
         }
     }

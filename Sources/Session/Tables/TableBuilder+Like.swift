@@ -17,7 +17,7 @@ extension TableBuilder {
             if !includes("comments") { copy.comment = nil }
             copy.identity = nil
             if includes("identity"), let identity = column.identity, var sequence = catalog.sequence(identity.sequence) {
-                (sequence.id, sequence.schema, sequence.name) = (makeID(), table.schema, freeName("\(table.name)_\(column.name)_seq"))
+                (sequence.id, sequence.schema, sequence.name) = (makeID(), table.schema, freeName(MadeName([column.name], "seq")))
                 (sequence.owner, sequence.ownedBy) = (table.owner, .init(table: table.id, attributeNumber: copy.attributeNumber))
                 copy.identity = ColumnIdentity(identity.kind, sequence: sequence.id)
                 sequences.append(sequence)
@@ -52,7 +52,7 @@ extension TableBuilder {
         }
         for derived in other.derived where index.derivedSQL.contains(derived.sql) && !table.derived.contains(derived) { table.derived.append(derived) }
         let key = other.keys.first { $0.index == index.id }
-        let name = key?.kind == .primary ? "\(table.name)_pkey" : "\(table.name)_\(words.joined(separator: "_"))_\(key == nil ? "idx" : "key")"
+        let name = key?.kind == .primary ? MadeName([], "pkey") : MadeName(words, key == nil ? "idx" : "key")
         copy.name = freeName(name)
         table.indexes.append(copy)
         guard var key else { return }

@@ -78,7 +78,7 @@ struct TableBuilder {
         }
         column.isNotNull = true
         var sequence = SequenceDefinition(
-            id: makeID(), schema: table.schema, name: freeName("\(table.name)_\(column.name)_seq"), type: column.type,
+            id: makeID(), schema: table.schema, name: freeName(MadeName([column.name], "seq")), type: column.type,
             ownedBy: .init(table: table.id, attributeNumber: column.attributeNumber), owner: table.owner)
         try SequenceRules.apply(syntax.identityOptions, to: &sequence, isNew: true)
         sequences.append(sequence)
@@ -120,8 +120,7 @@ struct TableBuilder {
                 .syntax, "column appears twice in \(kind == .primary ? "primary key" : "unique") constraint", hint: "Name it once.",
                 position: syntax.position, sqlState: "42701")
         }
-        let columns = names.map(\.name).joined(separator: "_")
-        let name = try constraintName(syntax, fallback: kind == .primary ? "\(table.name)_pkey" : "\(table.name)_\(columns)_key")
+        let name = try constraintName(syntax, fallback: kind == .primary ? MadeName([], "pkey") : MadeName(names.map(\.name), "key"))
         if kind == .primary {
             for number in numbers { if let place = table.position(ofAttribute: number) { table.columns[place].isNotNull = true } }
         }
@@ -176,7 +175,7 @@ struct TableBuilder {
                     hint: "Give both the same type.", position: syntax.position)
             }
         }
-        let name = try constraintName(syntax, fallback: "\(table.name)_\(names.map(\.name).joined(separator: "_"))_fkey")
+        let name = try constraintName(syntax, fallback: MadeName(names.map(\.name), "fkey"))
         var made = ForeignKey(
             id: makeID(), name: name, columns: numbers, referencedTable: parent.id, referencedColumns: columns,
             onDelete: .init(rawValue: key.onDelete.rawValue) ?? .noAction, onUpdate: .init(rawValue: key.onUpdate.rawValue) ?? .noAction)
@@ -217,7 +216,7 @@ struct TableBuilder {
     // MARK: Names
 
     /// The name that is written, which must be free among the table's constraints, or one that is.
-    private func constraintName(_ syntax: ConstraintSyntax, fallback: String) throws(LeibrixError) -> String {
+    private func constraintName(_ syntax: ConstraintSyntax, fallback: MadeName) throws(LeibrixError) -> String {
         guard let name = syntax.name else { return freeName(fallback) }
         guard !constraintNames.contains(name.name) else {
             throw LeibrixError(
@@ -232,22 +231,22 @@ struct TableBuilder {
     }
 
     /// A name that neither the schema nor the table has: with a number behind it if need be.
-    func freeName(_ wanted: String) -> String {
+    func freeName(_ wanted: MadeName) -> String {
         let taken = constraintNames.union(table.indexes.map(\.name)).union(sequences.map(\.name)).union([table.name])
-        var name = wanted
+        var name = wanted.spelled(for: table.name)
         var number = 0
         while taken.contains(name) || catalog.lookup(schema: table.schema, exactly: name) != nil {
             number += 1
-            name = wanted + String(number)
+            name = wanted.spelled(for: table.name, number: number)
         }
         return name
     }
 
     /// After the column that it stands with, or the only one that it names.
-    private func checkName(_ column: String?, _ range: Range<Int>) -> String {
-        if let column { return "\(table.name)_\(column)_check" }
+    private func checkName(_ column: String?, _ range: Range<Int>) -> MadeName {
+        if let column { return MadeName([column], "check") }
         let named = Set(text.tokens(in: range).compactMap { text.name($0) }.filter { table.position(ofColumn: $0) != nil })
-        return named.count == 1 ? "\(table.name)_\(named.first!)_check" : "\(table.name)_check"
+        return MadeName(named.count == 1 ? Array(named) : [], "check")
     }
 }
 

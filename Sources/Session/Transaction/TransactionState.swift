@@ -31,7 +31,8 @@ struct TransactionState: Sendable {
     private(set) var isReadOnly = false
     /// Whether a query has read a snapshot in this block: then its isolation is decided.
     var hasRead = false
-    private(set) var number: UInt64 = 0
+    /// Of an implicit transaction 0, until somebody asks.
+    var number: UInt64 = 0
     /// When the transaction began, in microseconds since 1970; 0 until somebody asks.
     private var startedMicros: Int64 = 0
 
@@ -51,7 +52,7 @@ struct TransactionState: Sendable {
     /// Before a statement runs. True if an implicit transaction begins with it.
     mutating func enter() -> Bool {
         guard phase == .none else { return false }
-        phase = .implicit
+        (phase, number) = (.implicit, 0)
         return true
     }
 

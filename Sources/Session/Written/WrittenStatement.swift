@@ -77,7 +77,10 @@ extension WrittenStatement.Change {
 
 extension TableDefinition {
     /// Whether a row's values are all that is stored, and nothing is asked of them but NOT NULL and keys.
-    var storesAsWritten: Bool { triggers.isEmpty && checks.isEmpty && derived.isEmpty && !columns.contains { $0.generatedSQL != nil } }
+    var storesAsWritten: Bool {
+        // The fields of an interval say what a number without a unit is.
+        triggers.isEmpty && checks.isEmpty && derived.isEmpty && !columns.contains { $0.generatedSQL != nil || $0.type == .interval && $0.modifier != nil }
+    }
 }
 
 /// What values that are made when a statement runs depend on.

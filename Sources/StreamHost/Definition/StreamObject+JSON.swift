@@ -29,6 +29,7 @@ extension StreamObject {
         if !key.isEmpty { members.append(.init("key", .array(key.map { .string($0) }))) }
         if let eventTime { members.append(.init("event_time", eventTime.json)) }
         if !privileges.isEmpty { members.append(.init("privileges", .array(privileges.map(\.coded)))) }
+        if !comments.isEmpty { members.append(.init("comments", JSON(texts: comments))) }
         if !earlier.isEmpty { members.append(.init("earlier", .array(earlier.map(\.json)))) }
         return .object(members)
     }
@@ -66,6 +67,7 @@ extension StreamObject {
         declared = json["declared"]?.array?.compactMap { ColumnDefinition(json: $0) } ?? []
         asked = json["asked"]?.array?.compactMap(\.string) ?? []
         key = json["key"]?.array?.compactMap(\.string) ?? []
+        comments = json["comments"]?.texts ?? [:]
         privileges = json["privileges"]?.array?.compactMap { PrivilegeGrant(coded: $0) } ?? []
         for written in json["tables"]?.array ?? [] {
             guard let input = TableInput(json: written) else { return nil }

@@ -26,6 +26,8 @@ public struct StreamObject: Sendable, Hashable {
     public var owner: String
     /// Who else may read it, or insert into it.
     public var privileges: [PrivilegeGrant] = []
+    /// COMMENT ON: of columns by their names, and its own under the empty one.
+    public var comments: [String: String] = [:]
     /// The statement, for SHOW CREATE.
     public var text: String
 

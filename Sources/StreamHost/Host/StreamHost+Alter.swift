@@ -44,10 +44,16 @@ extension StreamHost {
     }
 
     /// Who may read an object, or insert into it, besides its owner. Blocks. Throws `streamUndefined`.
-    public func setPrivileges(_ privileges: [PrivilegeGrant], of name: String) throws(LeibrixError) {
+    public func setPrivileges(_ privileges: [PrivilegeGrant], of name: String) throws(LeibrixError) { try amend(name) { $0.privileges = privileges } }
+
+    /// `column` is nil for the object's own.
+    public func setComment(_ text: String?, of name: String, column: String?) throws(LeibrixError) { try amend(name) { $0.comments[column ?? ""] = text } }
+
+    /// Changes what no row depends on.
+    private func amend(_ name: String, _ change: (inout StreamObject) -> Void) throws(LeibrixError) {
         try defining { () throws(LeibrixError) in
             guard var object = object(name) else { throw LeibrixError(.streamUndefined, "stream \"\(name)\" does not exist", hint: "SHOW STREAMS lists what there is.") }
-            object.privileges = privileges
+            change(&object)
             try store.commit([.put(.setting(name: key(object), value: object.json.text()))])
             let made = object
             state.withLock { $0.objects[made.name] = made }

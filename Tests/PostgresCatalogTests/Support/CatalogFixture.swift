@@ -77,6 +77,7 @@ final class CatalogFixture: Sendable {
             case .currentDatabase: "'leibrix'"
             case .currentSchema: "'public'"
             case .currentSchemas(let implicit): implicit ? "['pg_catalog', 'public']" : "['public']"
+            case .searchPath: "['pg_catalog', 'public']"
             case .version: "'PostgreSQL 15.0'"
             case .backendPID, .transactionID: "1"
             case .temporarySchema, .triggerDepth: "0"
