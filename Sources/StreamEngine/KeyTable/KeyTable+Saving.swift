@@ -46,12 +46,11 @@ final class KeyRow {
 
     func read(_ reader: inout StateReader) throws(LeibrixError) {
         scratch.reset()
-        var nulls: [Int64] = []
-        for _ in Swift.stride(from: 0, to: max(kinds.count, 1), by: Self.keysAWord) { nulls.append(try reader.word()) }
-        for (index, kind) in kinds.enumerated() {
-            let isNull = nulls[index / Self.keysAWord] & (1 << Int64(index % Self.keysAWord)) != 0
-            vectors[index].nulls[0] = isNull ? 1 : 0
-            if isNull { continue }
+        for first in Swift.stride(from: 0, to: max(kinds.count, 1), by: Self.keysAWord) {
+            let nulls = try reader.word()
+            for index in first..<min(first + Self.keysAWord, kinds.count) { vectors[index].nulls[0] = UInt8(nulls >> Int64(index - first) & 1) }
+        }
+        for (index, kind) in kinds.enumerated() where vectors[index].nulls[0] == 0 {
             switch kind {
             case .text: vectors[index].texts[0] = try reader.text(scratch)
             case .bool: vectors[index].bools[0] = UInt8(truncatingIfNeeded: try reader.word())

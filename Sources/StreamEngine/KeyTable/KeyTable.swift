@@ -20,6 +20,8 @@ final class KeyTable {
     /// Slots from which on what is looked for is fetched before, and for how many rows at once.
     private static let prefetchSlots = 16_384
     private static let prefetchRows = 64
+    /// Slots from which on memory counts for more than a probe: such a table is three quarters full before it doubles.
+    private static let largeSlots = 1 << 20
 
     let kinds: [LaneKind]
     let keyCount: Int
@@ -279,12 +281,7 @@ final class KeyTable {
         isFilling = true
         defer {
             isFilling = false
-            var size = mask + 1
-            while count * 2 > size { size *= 2 }
-            unsafe slots.base.deallocate()
-            unsafe slots = Lane(.allocate(capacity: size))
-            slots.fill(0, count: size)
-            mask = size - 1
+            reserve(count)
             for number in 0..<used {
                 slots.prefetch(Int(record(min(number + Self.prefetchRows, used - 1)).load(0, as: UInt32.self)) & mask)
                 put(slot: UInt64(record(number).load(0, as: UInt32.self)) << 32 | UInt64(number + 1))
@@ -333,7 +330,7 @@ final class KeyTable {
     /// A zeroed record that its slot points to; nil at the limit.
     private func take(_ tag: UInt32) -> Memory? {
         if count >= limit { return nil }
-        if (count + 1) * 2 > mask + 1, !isFilling { grow() }
+        if count >= Self.room(in: mask + 1), !isFilling { resize(mask < Self.largeSlots / 2 ? (mask + 1) * 4 : (mask + 1) * 2) }
         var number = freeRecord
         if number >= 0 {
             freeRecord = Int(record(number).load(8, as: Int64.self))
@@ -359,10 +356,20 @@ final class KeyTable {
         slots[place] = slot
     }
 
-    private func grow() {
+    @inline(__always)
+    private static func room(in slots: Int) -> Int { slots < largeSlots ? slots / 2 : slots / 4 * 3 }
+
+    /// Makes room for so many keys at once.
+    func reserve(_ keys: Int) {
+        var size = mask + 1
+        while Self.room(in: size) < min(keys, limit) { size *= 2 }
+        if size > mask + 1 { resize(size) }
+    }
+
+    private func resize(_ size: Int) {
         let old = slots
         let oldCount = mask + 1
-        mask = oldCount * 4 - 1
+        mask = size - 1
         unsafe slots = Lane(.allocate(capacity: mask + 1))
         slots.fill(0, count: mask + 1)
         for place in 0..<oldCount where old[place] != 0 { put(slot: old[place]) }

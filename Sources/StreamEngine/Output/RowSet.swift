@@ -37,6 +37,10 @@ public final class RowSet: @unchecked Sendable {
     }
 
     public var byteCount: Int { table.byteCount }
+    public var distinctCount: Int { table.count }
+
+    /// Makes room for so many different rows at once.
+    public func reserve(_ rows: Int) { table.reserve(rows) }
 
     /// Adds a batch's rows (+1), or takes them back (-1). O(rows).
     public func change(_ batch: Batch, weight: (Int) -> Int) {

@@ -137,6 +137,11 @@ private final class BatchMemory: @unchecked Sendable {
 }
 
 extension [UInt8] {
+    /// Writes over what `append(integer:)` has left there.
+    mutating func store<T: FixedWidthInteger>(integer value: T, at offset: Int) {
+        for byte in 0..<T.bitWidth / 8 { self[offset + byte] = UInt8(truncatingIfNeeded: value >> (byte * 8)) }
+    }
+
     mutating func append<T: FixedWidthInteger>(integer value: T) {
         var left = value
         for _ in 0..<MemoryLayout<T>.size {

@@ -96,31 +96,32 @@ extension StreamHost {
     ///   u32 count, then each: u8 kind (1 view, 3 buffer, 2 buffer as version 1 wrote it) · u64 object · u64 position · u32 bytes · bytes
     private func savedRows() -> [UInt8] {
         let (objects, views, buffers) = state.withLock { ($0.objects, $0.views, $0.buffers) }
-        var parts: [(kind: UInt8, number: Int64, position: Int64, bytes: [UInt8])] = []
-        for (name, view) in views {
-            guard let object = objects[name] else { continue }
-            let saved = view.saved()
-            parts.append((1, object.number, saved.position, saved.bytes))
-        }
-        for (name, buffer) in buffers {
-            guard let object = objects[name] else { continue }
-            let saved = buffer.saved()
-            var bytes: [UInt8] = []
-            bytes.append(integer: UInt64(bitPattern: saved.lostThrough))
-            bytes.append(integer: UInt32(saved.rows.count))
-            for (page, rows) in saved.rows { BatchCoding.append(page.batch(rows, added: true), to: &bytes) }
-            parts.append((3, object.number, saved.durable, bytes))
-        }
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(parts.reduce(8) { $0 + 21 + $1.bytes.count })
-        bytes.append(integer: UInt32(parts.count))
-        for part in parts {
-            bytes.append(part.kind)
-            bytes.append(integer: UInt64(bitPattern: part.number))
-            bytes.append(integer: UInt64(bitPattern: part.position))
-            bytes.append(integer: UInt32(part.bytes.count))
-            bytes.append(contentsOf: part.bytes)
+        var count: UInt32 = 0
+        bytes.append(integer: count)
+        // A part is written in place, since a view may have hundreds of megabytes; `write` returns its position.
+        func part(_ kind: UInt8, _ name: String, _ write: (inout [UInt8]) -> Int64) {
+            guard let object = objects[name] else { return }
+            bytes.append(kind)
+            bytes.append(integer: UInt64(bitPattern: object.number))
+            let head = bytes.count
+            bytes += repeatElement(0, count: 12)
+            let position = write(&bytes)
+            bytes.store(integer: UInt64(bitPattern: position), at: head)
+            bytes.store(integer: UInt32(bytes.count - head - 12), at: head + 8)
+            count += 1
         }
+        for (name, view) in views { part(1, name) { view.save(to: &$0) } }
+        for (name, buffer) in buffers {
+            part(3, name) { bytes in
+                let saved = buffer.saved()
+                bytes.append(integer: UInt64(bitPattern: saved.lostThrough))
+                bytes.append(integer: UInt32(saved.rows.count))
+                for (page, rows) in saved.rows { BatchCoding.append(page.batch(rows, added: true), to: &bytes) }
+                return saved.durable
+            }
+        }
+        bytes.store(integer: count, at: 0)
         bytes.append(integer: LogChecksum.crc32c(bytes, from: 0))
         return bytes
     }
@@ -130,39 +131,41 @@ extension StreamHost {
     func loadRows(_ bytes: [UInt8]) throws(LeibrixError) -> (skips: [String: Int64], through: Int64) {
         guard bytes.count >= 8 else { throw .damagedRows }
         var end = bytes.count - 4
-        let body = Array(bytes[..<end])
-        guard try bytes.integer(UInt32.self, at: &end) == LogChecksum.crc32c(body, from: 0) else { throw .damagedRows }
+        let checksum = LogChecksum.crc32c(bytes, 0..<end)
+        guard try bytes.integer(UInt32.self, at: &end) == checksum else { throw .damagedRows }
         let (objects, views, buffers) = state.withLock { ($0.objects, $0.views, $0.buffers) }
         let names = Dictionary(uniqueKeysWithValues: objects.values.map { ($0.number, $0.name) })
         var offset = 0
         var skips: [String: Int64] = [:]
         var through: Int64 = 0
-        var loads: [(String, StreamView, Int64, [UInt8])] = []
+        var loads: [(String, StreamView, Int64, Int)] = []
         // The whole is as it was written: what does not read is of other columns, and of one stream.
         var failures: [(String, LeibrixError)] = []
-        for _ in 0..<Int(try body.integer(UInt32.self, at: &offset)) {
-            guard offset < body.count else { throw .damagedRows }
-            let kind = body[offset]
+        for _ in 0..<Int(try bytes.integer(UInt32.self, at: &offset)) {
+            guard offset < bytes.count else { throw .damagedRows }
+            let kind = bytes[offset]
             offset += 1
-            let number = Int64(bitPattern: try body.integer(UInt64.self, at: &offset))
-            let position = Int64(bitPattern: try body.integer(UInt64.self, at: &offset))
-            let count = Int(try body.integer(UInt32.self, at: &offset))
-            guard offset + count <= body.count else { throw .damagedRows }
-            let part = Array(body[offset..<offset + count])
+            let number = Int64(bitPattern: try bytes.integer(UInt64.self, at: &offset))
+            let position = Int64(bitPattern: try bytes.integer(UInt64.self, at: &offset))
+            let count = Int(try bytes.integer(UInt32.self, at: &offset))
+            guard offset + count <= bytes.count else { throw .damagedRows }
+            let start = offset
             offset += count
             guard let name = names[number] else { continue }
             through = max(through, position)
             if kind == 1 {
-                if let view = views[name] { loads.append((name, view, position, part)) }
+                if let view = views[name] { loads.append((name, view, position, start)) }
             } else if let buffer = buffers[name] {
-                let types = buffer.columns.map(\.type.carried)
+                let (part, types) = (Array(bytes[start..<offset]), buffer.columns.map(\.type.carried))
                 do throws(LeibrixError) {
                     if kind == 3 { try load(part, into: buffer, types: types) } else { try loadEntries(part, into: buffer, types: types) }
                     skips[name] = position
                 } catch { failures.append((name, error)) }
             }
         }
-        for (name, view, position, part) in loads { do throws(LeibrixError) { try view.load(position: position, part) } catch { failures.append((name, error)) } }
+        for (name, view, position, start) in loads {
+            do throws(LeibrixError) { try view.load(position: position, bytes, from: start) } catch { failures.append((name, error)) }
+        }
         for (name, error) in failures { if let object = object(name), object.failure == nil { fail(object, error) } }
         return (skips, through)
     }

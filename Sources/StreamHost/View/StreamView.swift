@@ -140,10 +140,10 @@ final class StreamView: LiveRelation {
 
     // MARK: what a checkpoint keeps
 
-    /// All rows, and the position they are of: u32 batches, each, then the same of rows that were taken back before they were there.
-    func saved() -> (position: Int64, bytes: [UInt8]) {
+    /// Appends all rows, and returns the position they are of: u32 batches, each, then the same of rows that were taken back before they were there.
+    func save(to bytes: inout [UInt8]) -> Int64 {
         state.withLock { state in
-            var bytes: [UInt8] = []
+            bytes.reserveCapacity(bytes.count + state.rows.count * columns.reduce(0) { $0 + $1.type.physicalWidth + 1 })
             for isOwed in [false, true] {
                 let start = bytes.count
                 bytes.append(integer: UInt32(0))
@@ -154,20 +154,23 @@ final class StreamView: LiveRelation {
                         count += 1
                     }
                 }
-                for byte in 0..<4 { bytes[start + byte] = UInt8(truncatingIfNeeded: count >> UInt32(byte * 8)) }
+                bytes.store(integer: count, at: start)
             }
-            return (state.position, bytes)
+            return state.position
         }
     }
 
     /// Before anything is appended to the buffer.
-    func load(position: Int64, _ bytes: [UInt8]) throws(LeibrixError) {
+    func load(position: Int64, _ bytes: [UInt8], from start: Int) throws(LeibrixError) {
         let rows = Self.empty(columns)
-        var offset = 0
+        var offset = start
         let types = columns.map(\.type)
         for weight in [1, -1] {
-            for _ in 0..<Int(try bytes.integer(UInt32.self, at: &offset)) {
+            let count = Int(try bytes.integer(UInt32.self, at: &offset))
+            for number in 0..<count {
                 rows.change(try BatchCoding.read(bytes, at: &offset, types: types)) { _ in weight }
+                // The first batch tells how many different rows the others have.
+                if number == 0, weight > 0 { rows.reserve(rows.distinctCount * (count - 1)) }
             }
         }
         let end = buffer.end
