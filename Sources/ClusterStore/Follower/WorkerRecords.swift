@@ -68,6 +68,14 @@ struct WorkerRecords: Sendable {
         return nil
     }
 
+    /// The leader's answer may come after the news of a later set, or of the dataset's end.
+    mutating func accepted(_ proposal: LeaderRequest.Proposal, token: Int64) {
+        guard case .dataset(let record)? = known[ControlKey.dataset(proposal.dataset).path].flatMap({ ControlRecord(etcdValue: $0) }),
+            record.createdMicros == proposal.createdMicros, sets[proposal.dataset]?.token ?? 0 <= token
+        else { return }
+        sets[proposal.dataset] = ReadySet(token: token, mark: proposal.mark, rows: EpochSet.rows(proposal.epochs))
+    }
+
     /// Its READY epochs, without what is a matter of this worker's files.
     private func ready(_ dataset: TenantName) -> [EpochRecord] {
         (epochs[dataset] ?? [:]).values.filter { $0.state == .ready }.sorted { $0.epochID < $1.epochID }.map { epoch in

@@ -107,10 +107,7 @@ public final class WorkerStore: ControlStore {
                     .notReady, "dataset \"\(proposal.dataset.name)\" went to other workers while it loaded", hint: "Run the statement again.")
             }
             let answer = try tie.ask(.ready(proposal))
-            state.withLock { state in
-                guard state.sets[proposal.dataset]?.token ?? 0 <= answer.token else { return }
-                state.sets[proposal.dataset] = ReadySet(token: answer.token, mark: proposal.mark, rows: EpochSet.rows(proposal.epochs))
-            }
+            state.withLock { $0.accepted(proposal, token: answer.token) }
         }
         let revision = try local.commit(writes)
         state.withLock { $0.apply(writes) }

@@ -11,6 +11,8 @@ struct LeaderRecords: Sendable {
     /// The same, read: placement looks at all of them twice a second.
     private var parsed: [String: ControlRecord] = [:]
     private(set) var sets: [TenantName: EpochSet] = [:]
+    /// The largest token of a dataset that was dropped. One of the same name goes on from there, so that no worker's old copy passes for it.
+    private var droppedToken: Int64 = 0
 
     /// What is to be written, and then to be told to `done`.
     struct Change: Sendable {
@@ -38,7 +40,10 @@ struct LeaderRecords: Sendable {
 
     mutating func done(_ change: Change) {
         for (path, value) in change.values { store(path, value) }
-        for (dataset, set) in change.sets { sets[dataset] = set }
+        for (dataset, set) in change.sets {
+            if set == nil { droppedToken = max(droppedToken, sets[dataset]?.token ?? 0) }
+            sets[dataset] = set
+        }
     }
 
     private mutating func store(_ path: String, _ value: String?) { (values[path], parsed[path]) = (value, value.flatMap { ControlRecord(etcdValue: $0) }) }
@@ -92,7 +97,7 @@ struct LeaderRecords: Sendable {
         guard case .dataset(let record)? = parsed[ControlKey.dataset(proposal.dataset).path],
             record.createdMicros == proposal.createdMicros
         else { throw LeibrixError(.cancelled, "dataset \"\(proposal.dataset.name)\" was dropped while it loaded") }
-        let old = sets[proposal.dataset]
+        let (old, floor) = (sets[proposal.dataset], max(floor, droppedToken + 1))
         let rows = EpochSet.rows(proposal.epochs)
         var change = Change()
         switch ReadyRule.decide(old?.ready, proposed: proposal.mark, rows: rows, known: proposal.known) {

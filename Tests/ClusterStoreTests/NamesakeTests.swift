@@ -1,0 +1,46 @@
+// A dataset is dropped while a worker's proposal is answered, and another gets its name.
+import Base
+import Catalog
+import ControlStore
+import Coordination
+import Testing
+
+@testable import ClusterStore
+
+struct NamesakeTests {
+    private let keys = ClusterKeys()
+    private let name = TenantName("default", "d")
+    private var path: String { ControlKey.dataset(name).path }
+
+    private func record(_ created: Int64) -> String {
+        ControlRecord.dataset(DatasetRecord(spec: DatasetSpec(tenant: "default", name: "d", source: ["lake", "d"]), createdMicros: created)).etcdValue
+    }
+
+    private func proposal(_ created: Int64) -> LeaderRequest.Proposal {
+        LeaderRequest.Proposal(dataset: name, createdMicros: created, mark: "of \(created)", epochs: [], known: 0)
+    }
+
+    @Test(arguments: [false, true]) func aLateAnswerLeavesNoSet(isMadeAgain: Bool) {
+        var worker = WorkerRecords()
+        _ = worker.hear([path: record(1)])
+        _ = worker.hear([path: isMadeAgain ? record(2) : nil])
+        worker.accepted(proposal(1), token: 9)
+        #expect(worker.sets.isEmpty)
+        _ = worker.hear([path: record(2)])
+        worker.accepted(proposal(2), token: 7)
+        #expect(worker.serving([(name, "of 2")]) == ["default/d": 7])
+    }
+
+    @Test func tokensOfOneNameNeverRepeat() throws {
+        var leader = LeaderRecords()
+        var tokens: [Int64] = []
+        for created: Int64 in 1...3 {
+            leader.done(try leader.define([.init(path: path, value: record(created), was: nil)], keys))
+            let change = try leader.ready(proposal(created), keys, floor: 100)
+            leader.done(change)
+            tokens.append(change.token)
+            leader.done(try leader.define([.init(path: path, value: nil, was: record(created))], keys))
+        }
+        #expect(tokens == [100, 101, 102])
+    }
+}
