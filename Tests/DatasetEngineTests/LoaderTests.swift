@@ -8,7 +8,7 @@ import Testing
 
 @testable import DatasetEngine
 
-private let leibrixProgram = packageRoot + "/.build/debug/leibrix"
+let leibrixProgram = packageRoot + "/.build/debug/leibrix"
 
 /// Sources read by processes of their own: what ends one harms nothing but its load.
 @Suite(.enabled(if: PostgresServer.isInstalled && Files.exists(leibrixProgram), "needs PostgreSQL 15 and the leibrix program"))

@@ -33,10 +33,11 @@ import Testing
         #expect(error?.code == .undefinedSourceTable)
     }
 
+    /// With loaders in processes of their own, as a server has them: the scanner aborts its process when the source stops during a poll.
     private func served(_ sql: String) async throws -> (PostgresServer, Bench) {
         let server = try PostgresServer()
         try server.psql(sql)
-        let bench = try await Bench(Folder())
+        let bench = try await Bench(Folder(), loader: leibrixProgram)
         try await bench.createCatalog("postgres", [SpecOption("uri", .string("postgresql://admin@127.0.0.1:\(server.port)/postgres"))])
         return (server, bench)
     }
@@ -135,7 +136,7 @@ import Testing
         try primary.psql("CREATE TABLE t AS SELECT 1 AS id")
         let replica = try PostgresServer(replicaOf: primary)
         defer { withExtendedLifetime((primary, replica)) {} }
-        let bench = try await Bench(Folder())
+        let bench = try await Bench(Folder(), loader: leibrixProgram)
         let uris = [primary, replica].map { SpecOption("uri", .string("postgresql://admin@127.0.0.1:\($0.port)/postgres?connect_timeout=600")) }
         primary.send(signal: SIGSTOP)
         async let waiting = failure { try await bench.engine.createCatalog(tenant: "default", name: "stopped", options: [SpecOption("type", "postgres"), uris[0]]) }
