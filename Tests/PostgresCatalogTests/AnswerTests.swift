@@ -18,7 +18,7 @@ struct AnswerTests {
         ]),
         ("SELECT format_type(1042, -1), format_type(1186, -1), format_type(18, NULL), format_type(0, -1), format_type(99, -1)", [["character", "interval", "\"char\"", "-", "???"]]),
         ("SELECT 'array_in'::regproc::oid::int, 750::regproc::text", [[750, "array_in"]]),
-        ("SELECT to_regclass('nope'), to_regtype('hstore') IS NULL, to_regclass('app.t')::text", [[.null, true, "app.t"]]),
+        ("SELECT to_regclass('nope'), to_regtype('ltree') IS NULL, to_regclass('app.t')::text", [[.null, true, "app.t"]]),
         ("SELECT pg_get_userbyid(10), pg_get_userbyid(77)", [["admin", "unknown (OID=77)"]]),
         ("SELECT obj_description('app.t'::regclass, 'pg_class'), col_description('app.t'::regclass, 1)", [["things", "the key"]]),
         ("SELECT pg_table_is_visible('lineitem'::regclass), pg_table_is_visible('app.t'::regclass)", [[true, false]]),

@@ -81,7 +81,7 @@ internal import Testing
         #expect(query.source == .query(6..<16))
     }
 
-    @Test(arguments: ["PRAGMA x", "COPY t FROM '/tmp/x'", "COPY t TO '/tmp/x'", "SET ROLE x"])
+    @Test(arguments: ["PRAGMA x", "COPY t FROM '/tmp/x'", "COPY t TO '/tmp/x'", "SET SESSION AUTHORIZATION x"])
     func refusesWithAHint(_ sql: String) throws {
         guard case .refused(let refused) = try parse(sql) else { Issue.record("\(sql) was not refused"); return }
         #expect(!refused.hint.isEmpty && refused.position >= 1)

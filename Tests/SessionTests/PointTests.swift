@@ -42,6 +42,17 @@ import Testing
         #expect(try await route(session, columns) == "local")
     }
 
+    @Test func longListsOfParametersAreOneArray() async throws {
+        let session = try await filled()
+        let list = (2...301).map { "$\($0)" }.joined(separator: ", ")
+        let keys: [Value] = [3] + (1...299).map { .integer($0 * 2) } + [.null]
+        #expect(try await session.run("SELECT count(*) FROM t WHERE n < $1 AND id IN (\(list))", keys) == [[107]])
+        #expect(try await session.run("SELECT count(*) FROM t WHERE n < $1 AND id NOT IN (\(list))", keys) == [[0]])
+        let sizes: [DataType?] = [.integer] + (1...300).map { $0 % 2 == 0 ? .smallInt : .bigInt }
+        #expect(try await session.run("SELECT count(*) FROM t WHERE n < $1 AND id NOT IN (\(list))", keys.dropLast() + [0], types: sizes) == [[108]])
+        #expect(try await session.tagged("DELETE FROM t WHERE id > $1 AND v IN (\(list))", [3] + (1...300).map { .string("v\($0)") }).tag == "DELETE 297")
+    }
+
     @Test func parametersAndArrays() async throws {
         let session = try await filled()
         #expect(try await session.run("SELECT v FROM t WHERE id = $1", [.integer(42)]) == [["v42"]])

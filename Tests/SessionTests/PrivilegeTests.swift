@@ -37,6 +37,73 @@ internal import Testing
         #expect(await ana.failure("GRANT SELECT ON t TO ana")?.sqlState == "42501")
     }
 
+    @Test func aRoleIsTakenByItsMembersAndUndoneWithItsTransaction() async throws {
+        let fixture = try Fixture()
+        let admin = try fixture.session()
+        try await admin.run("CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE readers; CREATE ROLE others; CREATE USER ana PASSWORD 'x' IN ROLE readers")
+        try await admin.run("GRANT SELECT ON t TO ana; CREATE TENANT apart; CREATE USER stranger PASSWORD 'x' TENANT apart")
+        let ana = try session("ana", fixture)
+        for sql in ["SET ROLE others", "SET ROLE admin", "SET role = 'admin'", "SELECT set_config('role', 'admin', false)"] {
+            #expect(await ana.failure(sql)?.sqlState == "42501", "\(sql)")
+        }
+        for role in ["stranger", "nobody"] { #expect(await admin.failure("SET ROLE \(role)")?.sqlState == "22023") }
+        #expect(throws: LeibrixError.self) {
+            try fixture.server.openSession(SessionOpening(user: "ana", database: "leibrix", settings: [("role", "admin")], peer: "127.0.0.1", door: "test"))
+        }
+        try await ana.run("SET ROLE 'readers'; RESET ALL")
+        #expect(try await ana.run("SELECT current_user::text, session_user::text") == [["readers", "ana"]])
+        #expect(await ana.failure("SELECT * FROM t WHERE id = 1")?.sqlState == "42501")
+        try await ana.run("DISCARD ALL")
+        #expect(try await ana.run("SELECT * FROM t WHERE id = 1") == [])
+
+        try await admin.run("BEGIN; SET LOCAL ROLE others; CREATE TABLE theirs (a int); COMMIT")
+        #expect(try await admin.run("SELECT current_user::text") == [["admin"]])
+        #expect(await admin.failure("DROP ROLE others")?.sqlState == "2BP01")
+        try await admin.run("BEGIN; SAVEPOINT s; SET ROLE others")
+        #expect(await admin.failure("CREATE USER eve PASSWORD 'x'") != nil)
+        try await admin.run("ROLLBACK TO s; INSERT INTO t VALUES (1); COMMIT")
+    }
+
+    @Test func functionsAreCalledByWhoWasGrantedThem() async throws {
+        let fixture = try Fixture()
+        let admin = try fixture.session()
+        try await admin.run("CREATE USER ana PASSWORD 'x'; CREATE FUNCTION twice(n int) RETURNS int LANGUAGE sql AS 'SELECT n * 2'")
+        try await admin.run("CREATE PROCEDURE rest() LANGUAGE sql AS 'SELECT 1'; CREATE VIEW four AS SELECT twice(2); GRANT SELECT ON four TO ana")
+        let ana = try session("ana", fixture)
+        #expect(try await ana.run("SELECT twice(1)") == [[2]])
+        try await admin.run("REVOKE ALL ON ALL ROUTINES IN SCHEMA public FROM PUBLIC")
+        try await admin.run("CREATE OR REPLACE FUNCTION twice(n int) RETURNS int LANGUAGE sql AS 'SELECT n + n'")
+        for sql in ["SELECT twice(1)", "SELECT * FROM four", "CALL rest()", "GRANT EXECUTE ON FUNCTION twice TO ana"] {
+            #expect(await ana.failure(sql)?.sqlState == "42501", "\(sql)")
+        }
+        #expect(try await admin.run("SELECT twice(1)") == [[2]])
+        try await admin.run("GRANT EXECUTE ON FUNCTION twice(int) TO ana")
+        #expect(try await ana.run("SELECT twice(1)") == [[2]])
+        #expect(await admin.failure("DROP USER ana")?.sqlState == "2BP01")
+        #expect(await ana.failure("COMMENT ON VIEW four IS 'mine'")?.sqlState == "42501")
+    }
+
+    @Test func whatIsMadeLaterHasItsSchemasDefaultPrivileges() async throws {
+        let fixture = try Fixture()
+        let admin = try fixture.session()
+        try await admin.run("CREATE USER ana PASSWORD 'x'; CREATE USER bo PASSWORD 'x'; CREATE TABLE earlier (a int)")
+        #expect(try await admin.tagged("ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT, INSERT ON TABLES TO ana").tag == "ALTER DEFAULT PRIVILEGES")
+        try await admin.run("ALTER DEFAULT PRIVILEGES FOR ROLE admin IN SCHEMA public GRANT USAGE ON SEQUENCES TO ana")
+        try await admin.run("CREATE TABLE t (id serial, a int); CREATE TABLE copied AS SELECT 1 AS a; CREATE VIEW v AS SELECT 2 AS a; CREATE SEQUENCE s")
+        let (ana, bo) = (try session("ana", fixture), try session("bo", fixture))
+        try await bo.run("CREATE TABLE others (a int)")
+        #expect(try await ana.run("INSERT INTO t (a) SELECT nextval('s') + c.a + v.a FROM copied c, v RETURNING id, a") == [[1, 4]])
+        for sql in ["SELECT * FROM earlier", "SELECT * FROM others", "DELETE FROM t", "ALTER DEFAULT PRIVILEGES FOR ROLE bo IN SCHEMA public GRANT ALL ON TABLES TO ana"]
+        {
+            #expect(await ana.failure(sql)?.sqlState == "42501", "\(sql)")
+        }
+        try await admin.run("DROP TABLE t, copied; DROP VIEW v; DROP SEQUENCE s")
+        #expect(await admin.failure("DROP USER ana")?.sqlState == "2BP01")
+        try await admin.run("ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM ana; CREATE TABLE later (a int)")
+        #expect(await ana.failure("SELECT * FROM later")?.sqlState == "42501")
+        #expect(await admin.failure("ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO ana")?.sqlState == "0A000")
+    }
+
     @Test func rolesGiveTheirPrivileges() async throws {
         let fixture = try Fixture()
         let admin = try fixture.session()

@@ -26,7 +26,7 @@ internal import Testing
         "SELECT * FROM glob('/*')", "COPY numbers TO '/tmp/x'", "COPY (SELECT 1) TO PROGRAM 'sh'", "ATTACH 'x.db'", "INSTALL httpfs",
         "LOAD httpfs", "PRAGMA threads = 1", "SELECT * FROM read_parquet('https://example.com/x')", "SET lock_configuration = false",
         "SET threads = 64", "EXPLAIN COPY numbers TO '/tmp/x'", "SELECT * FROM query('SELECT * FROM read_text(''/etc/passwd'')')",
-        "EXPORT DATABASE '/tmp/x'", "SELECT * FROM read_blob('/etc/passwd')", "SET ROLE admin", "CALL pragma_version()",
+        "EXPORT DATABASE '/tmp/x'", "SELECT * FROM read_blob('/etc/passwd')", "SET SESSION AUTHORIZATION admin", "CALL pragma_version()",
     ])
     func reachesNothingOutside(_ sql: String) async throws {
         let error = await (try Fixture(rows: 3).session()).failure(sql)

@@ -32,6 +32,25 @@ CREATE MATERIALIZED VIEW crm.days AS SELECT placed, count(*) AS n FROM crm.order
 SET search_path = crm;
 CREATE VIEW owing AS SELECT id, balance FROM customer WHERE balance < 3 WITH CHECK OPTION;
 RESET search_path;
+CREATE TABLE crm.notes (id int, mail citext, traits hstore, words text, PRIMARY KEY (id) INCLUDE (mail));
+CREATE INDEX ON crm.notes USING gin (words gin_trgm_ops);
+COMMENT ON TRIGGER louder ON crm.visits IS 'adds a mark';
+CREATE TABLE stock (id serial PRIMARY KEY, amount int);
+INSERT INTO stock (amount) VALUES (1), (1), (2);
+CREATE VIEW plenty AS SELECT id FROM stock WHERE amount > 1;
+CREATE MATERIALIZED VIEW amounts AS SELECT amount, count(*) AS n FROM stock GROUP BY amount;
+CREATE TABLE drafts (id int GENERATED ALWAYS AS IDENTITY, zone int) PARTITION BY LIST (zone);
+CREATE TABLE drafts_1 PARTITION OF drafts FOR VALUES IN (1) PARTITION BY RANGE (id);
+CREATE TABLE drafts_1_all PARTITION OF drafts_1 DEFAULT;
+INSERT INTO drafts (zone) VALUES (1), (1);
+ALTER TABLE drafts RENAME TO letters;
+CREATE ROLE readers;
+GRANT USAGE ON SCHEMA crm TO readers;
+GRANT SELECT, UPDATE ON crm.customer, crm.totals, crm.days TO readers;
+GRANT USAGE ON SEQUENCE crm.customer_id_seq TO readers;
+REVOKE ALL ON FUNCTION crm.latest FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION crm.latest TO readers;
+ALTER DEFAULT PRIVILEGES IN SCHEMA crm GRANT SELECT ON TABLES TO readers;
 """
 
 QUESTIONS = [
@@ -41,6 +60,10 @@ QUESTIONS = [
     "SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE connamespace = 'crm'::regnamespace ORDER BY 1",
     "SELECT indexname, indexdef FROM pg_indexes WHERE schemaname = 'crm' ORDER BY 1", "SELECT obj_description('crm.customer'::regclass)",
     "SELECT table_name, column_name, data_type, column_default FROM information_schema.columns WHERE table_schema = 'crm' ORDER BY 1, ordinal_position",
+    "SELECT relname, relacl::text FROM pg_class WHERE relnamespace = 'crm'::regnamespace ORDER BY 1", "SELECT defaclacl::text FROM pg_default_acl",
+    "SELECT proname, proacl::text FROM pg_proc WHERE pronamespace = 'crm'::regnamespace ORDER BY 1", "SELECT nspacl::text FROM pg_namespace WHERE nspname = 'crm'",
+    "SELECT obj_description(oid, 'pg_trigger') FROM pg_trigger", "SELECT * FROM plenty", "SELECT * FROM amounts ORDER BY 1",
+    "INSERT INTO letters (zone) VALUES (1) RETURNING id", "SELECT * FROM drafts_1_all ORDER BY 1",
 ]
 
 
@@ -60,6 +83,10 @@ def moves():
         source.execute(DEFINITIONS)
         source.execute("CREATE DATABASE copied")
         text = run("pg_dump", address("leibrix"))
+        # PostgreSQL reads it with an empty search_path, and in this order.
+        steps = ["CREATE EXTENSION IF NOT EXISTS citext", "home crm.place,", "CREATE SEQUENCE public.stock_id_seq", "nextval('public.stock_id_seq'", "EXECUTE FUNCTION crm.louder"]
+        equal(sorted(steps, key=text.index), steps)
+        equal('FROM "public".stock WHERE' in text, True)
         run("psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", address("copied"), given=text)
         with psycopg.connect(address("copied"), autocommit=True) as copy:
             for question in QUESTIONS:

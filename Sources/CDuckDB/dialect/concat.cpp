@@ -31,8 +31,10 @@ static bool IsWritten(const Expression &argument) {
 	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL || id == LogicalTypeId::STRUCT || IsOpen(argument.return_type);
 }
 
-static bool IsOfSearch(const Expression &argument) {
-	return argument.return_type.GetAlias() == "tsvector" || argument.return_type.GetAlias() == "tsquery";
+// Types that lbx_join_<type> joins.
+static bool HasOwnJoin(const Expression &argument) {
+	auto name = argument.return_type.GetAlias();
+	return name == "tsvector" || name == "tsquery" || name == "hstore";
 }
 
 static void JoinJsonb(DataChunk &input, ExpressionState &, Vector &result) {
@@ -42,7 +44,7 @@ static void JoinJsonb(DataChunk &input, ExpressionState &, Vector &result) {
 static unique_ptr<FunctionData> BindConcatenation(ClientContext &context, ScalarFunction &function,
                                                   vector<unique_ptr<Expression>> &arguments) {
 	for (auto &argument : arguments) {
-		if (IsOfSearch(*argument)) {
+		if (HasOwnJoin(*argument)) {
 			function.arguments = {argument->return_type, argument->return_type};
 			return nullptr;
 		}
@@ -75,7 +77,7 @@ static unique_ptr<FunctionData> BindConcatenation(ClientContext &context, Scalar
 
 // An array and NULL is the array.
 static Bound BindLists(FunctionBindExpressionInput &input) {
-	if (IsOfSearch(*input.children[0])) {
+	if (HasOwnJoin(*input.children[0])) {
 		auto name = "lbx_join_" + input.children[0]->return_type.GetAlias();
 		return OwnCall(input.context, name, std::move(input.children));
 	}

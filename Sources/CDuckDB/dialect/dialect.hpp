@@ -14,6 +14,7 @@
 #include "duckdb/parser/sql_statement.hpp"
 #include "duckdb/transaction/meta_transaction.hpp"
 
+#include <array>
 #include <optional>
 
 namespace lbx {
@@ -22,6 +23,8 @@ class DialectState final : public duckdb::ClientContextState {
 public:
 	lbx_dialect dialect = LBX_DIALECT_NONE;
 	lbx_day_order order = LBX_MONTH_FIRST;
+	// From which similarity on %, <% and <<% of texts are true.
+	std::array<double, 3> likeness = {0.3, 0.6, 0.5};
 	// now() of the client's transaction, in microseconds since 1970; 0 is that of the engine's own.
 	int64_t moment = 0;
 	// The number of the client's session.

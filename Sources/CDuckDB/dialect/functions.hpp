@@ -18,6 +18,7 @@ using duckdb::ScalarFunction;
 
 // Types by PostgreSQL's names.
 inline const LogicalType TEXT = LogicalType::VARCHAR;
+inline const LogicalType TEXTS = LogicalType::LIST(LogicalType::VARCHAR);
 inline const LogicalType INT4 = LogicalType::INTEGER;
 inline const LogicalType INT8 = LogicalType::BIGINT;
 
@@ -60,6 +61,7 @@ void AddOpenCasts(ClientContext &context);
 void AddOpenKeys(ClientContext &context, Functions &functions);
 void AddKeyedPlans(ClientContext &context);
 void AddLostDigits(ClientContext &context);
+void AddTrigrams(Functions &functions);
 void AddTerms(Functions &functions);
 void AddTermPlans(ClientContext &context);
 void AddAngles(Functions &functions);
@@ -83,6 +85,10 @@ void AddArithmetic(ClientContext &context, Functions &functions);
 void AddNumeric(Functions &functions, ScalarFunction function, bool is_alone = false);
 void AddDivision(Functions &functions);
 void AddNetworks(ClientContext &context, Functions &functions);
+void AddHstore(ClientContext &context, Functions &functions);
+void AddCitext(ClientContext &context, Functions &functions);
+// min and max of a type of texts that has an order of its own.
+void AddExtremes(Functions &functions, const LogicalType &type);
 void AddRangeTypes(ClientContext &context, Functions &functions);
 void AddRanges(ClientContext &context, Functions &functions);
 void AddVariance(Functions &functions);

@@ -50,6 +50,9 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddOpenAggregates(functions);
 			AddVariance(functions);
 			AddNetworks(context, functions);
+			AddHstore(context, functions);
+			AddCitext(context, functions);
+			AddTrigrams(functions);
 			AddRangeTypes(context, functions);
 			AddRanges(context, functions);
 			AddSearch(context, functions);
@@ -149,6 +152,10 @@ void lbx_connection_set_dialect(duckdb_connection connection, lbx_dialect dialec
 	auto state = DialectState::Of(*reinterpret_cast<Connection *>(connection)->context);
 	state->dialect = dialect;
 	state->order = order;
+}
+
+void lbx_connection_set_likeness(duckdb_connection connection, double whole, double word, double strict_word) {
+	DialectState::Of(*reinterpret_cast<Connection *>(connection)->context)->likeness = {whole, word, strict_word};
 }
 
 void lbx_connection_set_moment(duckdb_connection connection, int64_t micros) {

@@ -12,17 +12,6 @@ namespace lbx {
 
 using namespace duckdb;
 
-static const LogicalType TEXTS = LogicalType::LIST(LogicalType::VARCHAR);
-
-static vector<string> TextsOf(const Value &list) {
-	vector<string> texts;
-	for (auto &item : ListValue::GetChildren(list)) {
-		if (!item.IsNull()) {
-			texts.push_back(StringValue::Get(item));
-		}
-	}
-	return texts;
-}
 
 // 1. Changes of a part
 
@@ -221,15 +210,6 @@ static void StripNulls(Json &json) {
 }
 
 // 3. Registration
-
-// Of a list beside JSON: lists are read as values.
-template <class F>
-static ScalarFunction WithList(const char *name, vector<LogicalType> arguments, LogicalType type, F body) {
-	return ScalarFunction(name, std::move(arguments), std::move(type), [body](DataChunk &input, ExpressionState &, Vector &result) {
-		auto &lists = input.data[1];
-		RunRows(input, result, [&](const Row &row) { return body(row, TextsOf(lists.GetValue(row.row))); }, false);
-	});
-}
 
 static void AddOperators(Functions &functions, const LogicalType &jsonb) {
 	functions.Replace(Each("@>", {jsonb, jsonb}, LogicalType::BOOLEAN, [](const Row &row) { return Json::Parse(row.Text(0)).Contains(Json::Parse(row.Text(1))); }));

@@ -199,21 +199,6 @@ bool PushNetwork(ClientContext &context, Bound &source, const LogicalType &type)
 	return true;
 }
 
-// The engine's min and max ask for no key of a text without a collation.
-static unique_ptr<FunctionData> BindExtremeAddress(ClientContext &context, AggregateFunction &function, vector<Bound> &arguments) {
-	auto type = arguments[0]->return_type;
-	auto key = OwnCall(context, "lbx_network_key", Arguments(arguments[0]->Copy()));
-	arguments.push_back(std::move(key));
-	auto name = "arg_" + function.name;
-	auto entry =
-		Catalog::GetEntry(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, EntryLookupInfo(CatalogType::AGGREGATE_FUNCTION_ENTRY, name), OnEntryNotFound::THROW_EXCEPTION);
-	function = entry->Cast<AggregateFunctionCatalogEntry>().functions.GetFunctionByArguments(context, {TEXT, LogicalType::BLOB});
-	auto data = function.GetBindCallback()(context, function, arguments);
-	function.arguments[0] = type;
-	function.SetReturnType(type);
-	return data;
-}
-
 void AddNetworks(ClientContext &context, Functions &functions) {
 	auto inet = Aliased(LogicalTypeId::VARCHAR, "inet");
 	auto cidr = Aliased(LogicalTypeId::VARCHAR, "cidr");
@@ -227,11 +212,7 @@ void AddNetworks(ClientContext &context, Functions &functions) {
 	casts.RegisterCastFunction(inet, TEXT, BoundCastInfo(CastToText), 20);
 	casts.RegisterCastFunction(cidr, TEXT, BoundCastInfo(DefaultCasts::ReinterpretCast), 20);
 	functions.Add(Each("lbx_network_key", {inet}, LogicalType::BLOB, [](const Row &row) { return NetworkKey(row.Text(0)); }));
-	for (auto name : {"min", "max"}) {
-		AggregateFunction extreme(name, {inet}, inet, nullptr, nullptr, nullptr, nullptr, nullptr, FunctionNullHandling::DEFAULT_NULL_HANDLING, nullptr,
-		                          BindExtremeAddress);
-		functions.Overload(extreme);
-	}
+	AddExtremes(functions, inet);
 	AddTest(functions, "<<", inet, [](const Address &a, const Address &b) { return b.bits < a.bits && b.Contains(a); });
 	AddTest(functions, "<<=", inet, [](const Address &a, const Address &b) { return b.Contains(a); });
 	AddTest(functions, ">>", inet, [](const Address &a, const Address &b) { return a.bits < b.bits && a.Contains(b); });

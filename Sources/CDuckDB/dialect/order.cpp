@@ -1,11 +1,13 @@
 // Orders that the engine does not know: jsonb's, and that of intervals, whose parts may have different signs. Wherever the engine compares,
 // sorts or groups, it first pushes a column's collation; these are pushed as collations are.
 #include "binding.hpp"
+#include "citext.hpp"
 #include "json.hpp"
 #include "network.hpp"
 #include "open_type.hpp"
 #include "ranges.hpp"
 
+#include "duckdb/catalog/catalog_entry/aggregate_function_catalog_entry.hpp"
 #include "duckdb/planner/collation_binding.hpp"
 #include "duckdb/planner/expression_binder.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
@@ -135,13 +137,36 @@ interval_t Levelled(interval_t value) {
 
 } // namespace
 
+// The engine's min and max ask for no key of a text without a collation.
+static unique_ptr<FunctionData> BindExtremeText(ClientContext &context, AggregateFunction &function, vector<Bound> &arguments) {
+	auto type = arguments[0]->return_type;
+	auto key = OwnCall(context, "lbx_order_key", Arguments(arguments[0]->Copy()));
+	arguments.push_back(std::move(key));
+	auto name = "arg_" + function.name;
+	auto entry =
+		Catalog::GetEntry(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, EntryLookupInfo(CatalogType::AGGREGATE_FUNCTION_ENTRY, name), OnEntryNotFound::THROW_EXCEPTION);
+	function = entry->Cast<AggregateFunctionCatalogEntry>().functions.GetFunctionByArguments(context, {TEXT, LogicalType::BLOB});
+	auto data = function.GetBindCallback()(context, function, arguments);
+	function.arguments[0] = type;
+	function.SetReturnType(type);
+	return data;
+}
+
+void AddExtremes(Functions &functions, const LogicalType &type) {
+	for (auto name : {"min", "max"}) {
+		functions.Overload(
+			AggregateFunction(name, {type}, type, nullptr, nullptr, nullptr, nullptr, nullptr, FunctionNullHandling::DEFAULT_NULL_HANDLING, nullptr, BindExtremeText));
+	}
+}
+
 void AddOrders(ClientContext &context, Functions &functions) {
 	functions.Add(Each("lbx_jsonb_key", {JsonbType()}, LogicalType::BLOB, [](const Row &row) { return KeyOf(row.Text(0)); }));
 	// count(DISTINCT x): the engine pushes no collation there.
 	auto distinct = Planned("lbx_distinct", 1, [](FunctionBindExpressionInput &input) {
 		auto value = std::move(input.children[0]);
 		auto type = value->return_type;
-		if (!PushJsonb(input.context, value, type, CollationType::ALL_COLLATIONS) && !PushNetwork(input.context, value, type) && !PushRange(input.context, value, type)) {
+		if (!PushJsonb(input.context, value, type, CollationType::ALL_COLLATIONS) && !PushNetwork(input.context, value, type) && !PushRange(input.context, value, type) &&
+		    !PushCitext(input.context, value, type)) {
 			PushOpen(input.context, value, type);
 		}
 		return value;

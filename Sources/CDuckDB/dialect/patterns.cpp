@@ -1,4 +1,5 @@
 // regexp_… , substring(… FROM pattern), LIKE, SIMILAR TO and ~.
+#include "citext.hpp"
 #include "binding.hpp"
 #include "regex.hpp"
 
@@ -209,6 +210,10 @@ bool IsMatch(const Row &row) {
 
 // x ~ 'constant': the engine's own function, which its optimizer turns into a search for a text where it can.
 unique_ptr<Expression> BindMatch(FunctionBindExpressionInput &input) {
+	if (input.children.size() == 2 && IsCitext(input.children[0])) {
+		input.children.push_back(BoundText("i"));
+		return OwnCall(input.context, "lbx_matches", std::move(input.children));
+	}
 	auto pattern = KnownText(input.context, *input.children[1]);
 	auto flags = input.children.size() > 2 ? KnownText(input.context, *input.children[2]) : string();
 	auto known = pattern && flags ? Pattern::Of(*pattern, RegexFlags::Read(*flags)).ForEngine() : string();
@@ -233,7 +238,8 @@ unique_ptr<Expression> BindLike(FunctionBindExpressionInput &input) {
 	if (!is_plain) {
 		input.children.push_back(BoundText("\\"));
 	}
-	return EngineCall(input.context, is_plain ? LIKES[KIND].plain : LIKES[KIND].escaped, std::move(input.children));
+	auto &names = LIKES[KIND | (IsCitext(input.children[0]) ? 2 : 0)];
+	return EngineCall(input.context, is_plain ? names.plain : names.escaped, std::move(input.children));
 }
 
 template <int KIND>

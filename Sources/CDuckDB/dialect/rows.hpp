@@ -114,6 +114,26 @@ ScalarFunction EachWithNull(const char *name, vector<LogicalType> arguments, Log
 	return function;
 }
 
+inline vector<string> TextsOf(const duckdb::Value &list) {
+	vector<string> texts;
+	for (auto &item : duckdb::ListValue::GetChildren(list)) {
+		if (!item.IsNull()) {
+			texts.push_back(duckdb::StringValue::Get(item));
+		}
+	}
+	return texts;
+}
+
+// Of a value and a list of texts, which is read as a whole.
+template <class F>
+ScalarFunction WithList(const char *name, vector<LogicalType> arguments, LogicalType type, F body) {
+	return ScalarFunction(name, std::move(arguments), std::move(type), [body](DataChunk &input, ExpressionState &, Vector &result) {
+		auto &lists = input.data[1];
+		RunRows(
+			input, result, [&](const Row &row) { return body(row, TextsOf(lists.GetValue(row.row))); }, false);
+	});
+}
+
 // A cast of one value after the other. What a value fails with is the statement's error, or NULL under TRY_CAST.
 template <class FROM, class TO, class F>
 bool CastEach(Vector &source, Vector &result, idx_t count, duckdb::CastParameters &parameters, const F &convert) {

@@ -1,6 +1,6 @@
 // x[i] by the type of x: an element of an array, a part of a jsonb, a value of a map.
 #include "binding.hpp"
-#include "json.hpp"
+#include "hstore.hpp"
 
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 
@@ -19,6 +19,9 @@ static Bound BindPart(FunctionBindExpressionInput &input) {
 	if (type == JsonbType() || type.IsJSONType()) {
 		auto step = CastTo(input.context, std::move(index), TEXT);
 		return OwnCall(input.context, type.IsJSONType() ? "lbx_json_part" : "lbx_jsonb_part", Arguments(std::move(input.children[0]), std::move(step)));
+	}
+	if (type == HstoreType()) {
+		return OwnCall(input.context, "`->", Arguments(std::move(input.children[0]), CastTo(input.context, std::move(index), TEXT)));
 	}
 	if (type.id() == LogicalTypeId::MAP || type.id() == LogicalTypeId::VARIANT) {
 		return EngineCall(input.context, type.id() == LogicalTypeId::MAP ? "map_extract_value" : "variant_extract", std::move(input.children));

@@ -1,5 +1,6 @@
 // Puts a test of a GIN index's terms on the scan below each condition that the index can answer. The condition stays: equal terms prove nothing.
 #include "../scan.hpp"
+#include "citext.hpp"
 #include "dialect.hpp"
 #include "terms.hpp"
 
@@ -44,6 +45,10 @@ private:
 			return ExpressionIterator::EnumerateChildren(condition, [&](Expression &part) { Visit(part, below); });
 		}
 		auto call = condition.type == ExpressionType::BOUND_FUNCTION ? &condition.Cast<BoundFunctionExpression>() : nullptr;
+		if (call && IsLike(*call)) {
+			auto &value = call->children[0];
+			return Descend({"~~", (IsCitext(value) ? Uncast(value) : value)->Copy(), call->children[1]->Copy()}, below);
+		}
 		if (!call || !operations.count(call->function.name)) {
 			return;
 		}
@@ -54,6 +59,11 @@ private:
 		if (name == "<@" || name == "&&" || name == "@@") {
 			Descend({name == "<@" ? "@>" : name, call->children[1]->Copy(), call->children[0]->Copy()}, below);
 		}
+	}
+
+	bool IsLike(BoundFunctionExpression &call) {
+		auto &name = call.function.name;
+		return name == "~~" || name == "~~*" || ((name == "like_escape" || name == "ilike_escape") && KnownText(context, *call.children[2]) == "\\");
 	}
 
 	static void Inline(Bound &expression, LogicalProjection &projection) {

@@ -1,6 +1,8 @@
 #include "terms.hpp"
+#include "hstore.hpp"
 #include "json.hpp"
 #include "search.hpp"
+#include "trigrams.hpp"
 
 namespace lbx {
 
@@ -17,6 +19,14 @@ uint32_t TermOf(std::string_view text, std::string_view key = {}) {
 		}
 	}
 	return std::max<uint32_t>(hash, 1);
+}
+
+uint32_t TermOf(Trigram trigram) {
+	return TermOf(std::string_view(const_char_ptr_cast(&trigram), sizeof(trigram)));
+}
+
+bool HasTrigrams(const LogicalType &type) {
+	return type == TEXT || type.GetAlias() == "citext";
 }
 
 // Every key, and every scalar with the key that it stands under.
@@ -38,7 +48,7 @@ void AddTermsOf(const Json &json, std::string_view key, Terms &terms) {
 // Equal elements of these arrays have equal texts.
 bool HasTerms(const LogicalType &type) {
 	if (type.id() != LogicalTypeId::LIST) {
-		return type == JsonbType() || type.GetAlias() == "tsvector";
+		return type == JsonbType() || type == HstoreType() || type.GetAlias() == "tsvector" || HasTrigrams(type);
 	}
 	auto &element = ListType::GetChildType(type);
 	return element.IsIntegral() || element == TEXT || element == LogicalType::UUID || element == LogicalType::DATE || element.id() == LogicalTypeId::ENUM;
@@ -57,6 +67,12 @@ Terms TermsOf(const Value &value) {
 		}
 	} else if (value.type() == JsonbType()) {
 		AddTermsOf(Json::Parse(StringValue::Get(value)), {}, terms);
+	} else if (value.type() == HstoreType()) {
+		AddTermsOf(ReadHstore(StringValue::Get(value)), {}, terms);
+	} else if (HasTrigrams(value.type())) {
+		for (auto trigram : TrigramsOf(StringValue::Get(value))) {
+			terms.push_back(TermOf(trigram));
+		}
 	} else {
 		for (auto &entry : Document::Read(StringValue::Get(value)).lexemes) {
 			terms.push_back(TermOf(entry.first));
@@ -122,6 +138,16 @@ Terms WantedTerms(const string &operation, const LogicalType &value, const Value
 	if (query.IsNull()) {
 		return {};
 	}
+	if (HasTrigrams(value) != (operation == "~~")) {
+		return {};
+	}
+	if (operation == "~~") {
+		Terms wanted;
+		for (auto trigram : TrigramsOf(StringValue::Get(query), true)) {
+			wanted.insert(wanted.end(), {TermOf(trigram), 0});
+		}
+		return wanted;
+	}
 	if (operation == "@@") {
 		return query.type().GetAlias() == "tsquery" ? WantedBy(Search::Read(StringValue::Get(query))) : Terms();
 	}
@@ -154,7 +180,8 @@ void AddTerms(Functions &functions) {
 		if (auto &type = arguments[0]->return_type; !HasTerms(type)) {
 			Fail("LBX-0002", "42704",
 			     "data type " + StringUtil::Lower(type.ToString()) +
-			         " has no default operator class for access method \"gin\"\nIt takes jsonb, tsvector, and arrays of integers, texts, labels, uuids or dates.");
+			         " has no default operator class for access method \"gin\"\nIt takes jsonb, hstore, tsvector, texts with gin_trgm_ops, and arrays of integers, "
+			         "texts, labels, uuids or dates.");
 		}
 		return nullptr;
 	});

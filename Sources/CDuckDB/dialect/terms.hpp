@@ -1,4 +1,4 @@
-// What a GIN index keeps of a value, and asks of it (ADR 0029). A term is the hash of a key, member, element or lexeme. Terms are stored with rows, so how
+// What a GIN index keeps of a value, and asks of it (ADR 0029). A term is the hash of a key, member, element, lexeme or trigram. Terms are stored with rows, so how
 // they are made is part of the format.
 #pragma once
 #include "binding.hpp"

@@ -1,6 +1,7 @@
 // Functions over text that DuckDB lacks or has with another meaning.
 #include "../char_type.hpp"
 #include "binding.hpp"
+#include "characters.hpp"
 #include "rows.hpp"
 
 #include "duckdb/common/extension_type_info.hpp"
@@ -9,17 +10,6 @@
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 
 #include <cctype>
-
-namespace duckdb {
-// Of the library, which ships no header for it.
-class Utf8Proc {
-public:
-	static int32_t CodepointToUpper(int32_t codepoint);
-	static int32_t CodepointToLower(int32_t codepoint);
-	static int32_t UTF8ToCodepoint(const char *bytes, int &size);
-	static bool CodepointToUtf8(int codepoint, int &size, char *bytes);
-};
-} // namespace duckdb
 
 namespace lbx {
 
@@ -50,9 +40,17 @@ static string Escaped(const Row &row) {
 	return result;
 }
 
-static bool IsWord(std::string_view text, idx_t byte) {
-	auto first = static_cast<unsigned char>(text[byte]);
-	return first >= 0x80 || std::isalnum(first);
+bool IsWord(std::string_view text, idx_t byte) {
+	// Blanks, punctuation and symbols beyond ASCII. GIN indexes of trigrams are stored by this list.
+	static constexpr std::pair<int32_t, int32_t> others[] = {{0x80, 0xA9},     {0xAB, 0xB4},     {0xB6, 0xB9},     {0xBB, 0xBF},
+	                                                         {0xD7, 0xD7},     {0xF7, 0xF7},     {0x2000, 0x206F}, {0x20A0, 0x20CF},
+	                                                         {0x2190, 0x245F}, {0x2500, 0x2BFF}, {0x3000, 0x3004}, {0x1F300, 0x1FAFF}};
+	int size = 0;
+	auto codepoint = Utf8Proc::UTF8ToCodepoint(text.data() + byte, size);
+	if (codepoint < 0x80) {
+		return std::isalnum(codepoint);
+	}
+	return std::none_of(std::begin(others), std::end(others), [&](auto &range) { return codepoint >= range.first && codepoint <= range.second; });
 }
 
 // The first character of each word in upper case, the others in lower case.

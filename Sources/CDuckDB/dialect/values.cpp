@@ -5,6 +5,7 @@
 #include "values.hpp"
 
 #include "../char_type.hpp"
+#include "hstore.hpp"
 #include "json.hpp"
 #include "open_type.hpp"
 
@@ -229,6 +230,9 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row, con
 	auto text = Filled(type, Leaf(values, place));
 	if (IsJson(type)) {
 		return text;
+	}
+	if (type == HstoreType()) {
+		return ReadHstore(text).ToText();
 	}
 	if (type.id() == LogicalTypeId::BOOLEAN) {
 		return text == "t" ? "true" : "false";

@@ -24,6 +24,8 @@ char *lbx_dialect_install(duckdb_connection connection);
 char *lbx_dialect_macro(duckdb_connection connection, const char *statement);
 // For what the connection prepares from now on. While none of its statements runs.
 void lbx_connection_set_dialect(duckdb_connection connection, lbx_dialect dialect, lbx_day_order order);
+// The thresholds of pg_trgm's operators, for what it prepares from now on.
+void lbx_connection_set_likeness(duckdb_connection connection, double whole, double word, double strict_word);
 // What now() is in the transactions that the connection begins from now on, in microseconds since 1970; 0 is their own beginning.
 void lbx_connection_set_moment(duckdb_connection connection, int64_t micros);
 // A value of numeric without a precision; NULL for a text that is none.

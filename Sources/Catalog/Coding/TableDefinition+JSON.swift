@@ -67,7 +67,7 @@ extension TriggerDefinition {
         [
             "name": .string(name), "timing": .string(timing), "events": .array(events.map { .string($0) }), "columns": columns.coded,
             "row": .bool(isOfRows), "when": .optional(condition), "function": function.coded, "arguments": .array(arguments.map { .string($0) }),
-            "enabled": .bool(isEnabled), "old": .optional(transitions["old"]), "new": .optional(transitions["new"]),
+            "enabled": .bool(isEnabled), "old": .optional(transitions["old"]), "new": .optional(transitions["new"]), "comment": .optional(comment),
         ]
     }
 
@@ -78,7 +78,7 @@ extension TriggerDefinition {
         self.init(
             name: name, timing: timing, events: events, columns: (json["columns"]?.array ?? []).compactMap { $0.integer.map { Int16(truncatingIfNeeded: $0) } },
             isOfRows: json.flag("row"), condition: json["when"]?.string, function: function, arguments: arguments)
-        isEnabled = json.flag("enabled")
+        (isEnabled, comment) = (json.flag("enabled"), json["comment"]?.string)
         for side in ["old", "new"] { transitions[side] = json[side]?.string }
     }
 }
@@ -184,6 +184,7 @@ extension ForeignKey {
             "id": id.coded, "name": .string(name), "columns": columns.coded, "references": referencedTable.coded,
             "referencedColumns": referencedColumns.coded, "onDelete": .string(onDelete.rawValue), "onUpdate": .string(onUpdate.rawValue),
             "deferrable": .bool(isDeferrable), "deferred": .bool(isDeferred), "notValidated": .bool(!isValidated), "matchFull": .bool(isMatchFull),
+            "setColumns": setColumns.coded,
         ]
     }
 
@@ -199,6 +200,7 @@ extension ForeignKey {
         isDeferrable = json.flag("deferrable")
         isDeferred = json.flag("deferred")
         isMatchFull = json.flag("matchFull")
+        setColumns = json.attributes("setColumns") ?? []
         isValidated = !json.flag("notValidated")
     }
 }
@@ -325,6 +327,7 @@ extension SchemaDefinition {
         [
             "id": id.coded, "name": .string(name), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "restricted": .bool(isRestricted),
+            "defaults": .array(defaults.map { ["creator": .string($0.creator), "kind": .string($0.kind.rawValue), "grants": .array($0.grants.map(\.coded))] }),
         ]
     }
 
@@ -334,6 +337,12 @@ extension SchemaDefinition {
         else { return nil }
         self.init(id: id, name: name, owner: owner, privileges: privileges, comment: json["comment"]?.string)
         isRestricted = json.flag("restricted")
+        for entry in json["defaults"]?.array ?? [] {
+            guard let creator = entry["creator"]?.string, let kind = entry["kind"]?.string.flatMap({ DefaultPrivileges.Kind(rawValue: $0) }),
+                let grants = entry.list("grants", { PrivilegeGrant(coded: $0) })
+            else { return nil }
+            self[defaults: kind, creator] = grants
+        }
     }
 }
 
@@ -343,7 +352,7 @@ extension FunctionDefinition {
             "id": id.coded, "schema": .string(schema), "name": .string(name), "returns": result.coded, "body": .string(body), "macro": .string(macro),
             "arguments": .array(parameters.map(\.coded)), "owner": .string(owner), "language": .string(language), "statements": .bool(runsStatements),
             "columns": .array(columns.map(\.coded)), "set": .bool(returnsSet), "strict": .bool(isStrict), "procedure": .bool(isProcedure),
-            "definer": .bool(isDefiner), "namesake": .bool(isNamesake),
+            "definer": .bool(isDefiner), "namesake": .bool(isNamesake), "privileges": privileges.map { .array($0.map(\.coded)) } ?? .null,
             "volatility": .string(volatility), "comment": .optional(comment),
             "settings": .array(settings.sorted { $0.key < $1.key }.map { .array(([$0.key] + $0.value).map { .string($0) }) }),
         ]
@@ -362,6 +371,10 @@ extension FunctionDefinition {
         isStrict = json.flag("strict")
         isDefiner = json.flag("definer")
         isNamesake = json.flag("namesake")
+        if json["privileges"]?.array != nil {
+            guard let grants = json.list("privileges", { PrivilegeGrant(coded: $0) }) else { return nil }
+            privileges = grants
+        }
         isProcedure = json.flag("procedure")
         volatility = json["volatility"]?.string ?? volatility
         comment = json["comment"]?.string

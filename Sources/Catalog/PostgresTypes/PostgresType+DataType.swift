@@ -92,7 +92,7 @@ extension DataType {
     /// Types whose values the engine alone makes of their texts.
     package var isSpelledByEngine: Bool {
         switch self {
-        case .alias(let name, _): ["inet", "cidr", "macaddr", "tsvector", "tsquery"].contains(name) || Self.rangeElements[name] != nil
+        case .alias(let name, _): ["inet", "cidr", "macaddr", "tsvector", "tsquery", "hstore"].contains(name) || Self.rangeElements[name] != nil
         case .list(let element): element.isSpelledByEngine
         case .structure(let fields): fields.contains(where: \.type.isSpelledByEngine)
         default: false

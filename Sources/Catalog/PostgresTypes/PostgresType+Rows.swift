@@ -1,5 +1,5 @@
 // Rows of PostgreSQL 15's pg_type for its built-in base, pseudo, range and multirange types: numbers that clients have
-// compiled in, so they may never change. One row a line, in the order of `PostgresType.init(row:)`:
+// compiled in, so they may never change. The last four are extensions', which clients ask for. One row a line, in the order of `PostgresType.init(row:)`:
 // oid name length byValue kind category preferred delimiter element array align storage input output receive send
 extension PostgresType {
     static let rows = """
@@ -188,5 +188,9 @@ extension PostgresType {
         6153 _tstzmultirange -1 f b A f , 4534 0 d x array_in array_out array_recv array_send
         6155 _datemultirange -1 f b A f , 4535 0 i x array_in array_out array_recv array_send
         6157 _int8multirange -1 f b A f , 4536 0 d x array_in array_out array_recv array_send
+        13950 hstore -1 f b U f , 0 13951 i x textin textout textrecv textsend
+        13951 _hstore -1 f b A f , 13950 0 i x array_in array_out array_recv array_send
+        13952 citext -1 f b S f , 0 13953 i x textin textout textrecv textsend
+        13953 _citext -1 f b A f , 13952 0 i x array_in array_out array_recv array_send
         """
 }

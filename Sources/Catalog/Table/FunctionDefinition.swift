@@ -57,6 +57,8 @@ public struct FunctionDefinition: Sendable, Hashable {
     public var comment: String?
     /// Whether another schema, or the engine, had one that it could not be told from when it was made: the engine then knows it as "schema.name".
     public var isNamesake = false
+    /// nil until somebody grants or revokes: everybody may call it.
+    public var privileges: [PrivilegeGrant]?
 
     public init(id: TableID, schema: String, name: String, body: String, owner: String) {
         self.id = id
@@ -68,6 +70,8 @@ public struct FunctionDefinition: Sendable, Hashable {
 
     /// What a call gives it. CALL names a procedure's results, too.
     public var arguments: [Parameter] { parameters.filter { $0.mode != .table && ($0.mode != .output || isProcedure) } }
+    /// Whether a call has to ask who makes it.
+    public var isRestricted: Bool { privileges?.allows(.execute, to: []) == false }
     public var returnsTrigger: Bool { result.engineType.lowercased() == "trigger" }
     public var returnsVoid: Bool { result.engineType.lowercased() == "void" }
 }
@@ -90,6 +94,7 @@ public struct TriggerDefinition: Sendable, Hashable {
     /// REFERENCING: names for all rows of the statement, by "old" and "new".
     public var transitions: [String: String] = [:]
     public var isEnabled = true
+    public var comment: String?
 
     public init(
         name: String, timing: String, events: [String], columns: [Int16], isOfRows: Bool, condition: String?, function: TableID, arguments: [String]

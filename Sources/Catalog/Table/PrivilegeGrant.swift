@@ -1,6 +1,6 @@
 /// What GRANT can give on a table, view, sequence or schema.
 public enum TablePrivilege: String, Sendable, Hashable, CaseIterable {
-    case select, insert, update, delete, truncate, references, trigger, usage, create
+    case select, insert, update, delete, truncate, references, trigger, usage, create, execute
 
     /// As PostgreSQL's access lists write it.
     public var letter: String {
@@ -14,6 +14,7 @@ public enum TablePrivilege: String, Sendable, Hashable, CaseIterable {
         case .trigger: "t"
         case .usage: "U"
         case .create: "C"
+        case .execute: "X"
         }
     }
 
@@ -91,4 +92,9 @@ extension SchemaDefinition {
         guard name == TableCatalog.publicSchema, !isRestricted else { return privileges }
         return [PrivilegeGrant(grantee: PrivilegeGrant.everybody, privileges: [.usage, .create], grantor: owner)]
     }
+}
+
+extension FunctionDefinition {
+    /// Everybody may call it until a revocation says otherwise.
+    public var grants: [PrivilegeGrant] { privileges ?? [PrivilegeGrant(grantee: PrivilegeGrant.everybody, privileges: [.execute], grantor: owner)] }
 }

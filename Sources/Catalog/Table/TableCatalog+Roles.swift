@@ -1,13 +1,15 @@
 extension TableCatalog {
     /// Something that a role owns or was granted something on, in words; nil for nothing.
     public func object(of role: String) -> String? {
-        func uses(_ owner: String, _ privileges: [PrivilegeGrant], _ what: String) -> String? {
+        var all: [(what: String, owner: String, grants: [PrivilegeGrant])] = tables.map { ("table \($0.name)", $0.owner, $0.privileges) }
+        all += views.map { ("view \($0.name)", $0.owner, $0.privileges) }
+        all += sequences.map { ("sequence \($0.name)", $0.owner, $0.privileges) }
+        all += functions.map { ("function \($0.name)", $0.owner, $0.grants) }
+        for schema in schemas { all.append(("schema \(schema.name)", schema.owner, schema.privileges + schema.defaults.flatMap(\.grants))) }
+        for (what, owner, grants) in all {
             if owner == role { return "owner of \(what)" }
-            return privileges.contains { $0.grantee == role || $0.grantor == role } ? "privileges for \(what)" : nil
+            if grants.contains(where: { $0.grantee == role || $0.grantor == role }) { return "privileges for \(what)" }
         }
-        return tables.lazy.compactMap { uses($0.owner, $0.privileges, "table \($0.name)") }.first
-            ?? views.lazy.compactMap { uses($0.owner, $0.privileges, "view \($0.name)") }.first
-            ?? sequences.lazy.compactMap { uses($0.owner, $0.privileges, "sequence \($0.name)") }.first
-            ?? schemas.lazy.compactMap { uses($0.owner, $0.privileges, "schema \($0.name)") }.first
+        return nil
     }
 }

@@ -53,6 +53,8 @@ public struct ForeignKey: Sendable, Hashable {
     public var referencedColumns: [Int16]
     public var onDelete: Action
     public var onUpdate: Action
+    /// Those of `columns` that ON DELETE sets; empty for all.
+    public var setColumns: [Int16] = []
     /// DEFERRABLE: SET CONSTRAINTS moves the check between the statement's end and the transaction's.
     public var isDeferrable = false
     /// INITIALLY DEFERRED

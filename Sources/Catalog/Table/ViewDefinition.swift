@@ -49,6 +49,7 @@ public struct SchemaDefinition: Sendable, Hashable {
     public var privileges: [PrivilegeGrant]
     /// Of `public`: what everybody has there from the start was changed, so that `privileges` is all there is.
     public var isRestricted = false
+    public var defaults: [DefaultPrivileges] = []
     public var comment: String?
 
     public init(id: TableID, name: String, owner: String, privileges: [PrivilegeGrant] = [], comment: String? = nil) {

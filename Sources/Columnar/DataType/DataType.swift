@@ -31,6 +31,8 @@ public indirect enum DataType: Hashable, Sendable {
         }
     }
 
+    /// A text whose case does not count.
+    public static let citext = DataType.alias("citext", .varchar)
     public static let json = DataType.alias("JSON", .varchar)
 
     /// The type without its alias.

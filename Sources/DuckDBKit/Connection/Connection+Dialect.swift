@@ -41,6 +41,9 @@ extension Connection {
     /// The number of the session whose statement runs.
     public func setSession(_ number: Int32) { unsafe lbx_connection_set_session(handle, number) }
 
+    /// The thresholds of pg_trgm's %, <% and <<%.
+    public func setLikeness(_ thresholds: SIMD3<Double>) { unsafe lbx_connection_set_likeness(handle, thresholds.x, thresholds.y, thresholds.z) }
+
     /// For what is planned on this connection from now on. A connection without one reads all as DuckDB does.
     public func setDialect(_ dialect: SQLDialect, _ order: DayOrder = .monthFirst) {
         let dialect =

@@ -5,6 +5,7 @@ internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import PostgresCatalog
+internal import SQLSyntax
 internal import Session
 internal import StreamHost
 internal import Platform
@@ -95,6 +96,10 @@ final class CatalogDescription: Sendable {
         snapshot.databases = [SQLServerConfiguration.firstDatabase: UserRecord.adminName]
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
         snapshot.schemaAccess = described.schemaAccess
+        let names = Set(snapshot.relations.filter { $0.schema == TableCatalog.publicSchema }.map(\.name))
+        for query in snapshot.relations.compactMap(\.definition) {
+            snapshot.qualifiedQueries[query] = try? SQLText(query).qualifying { names.contains($0) ? TableCatalog.publicSchema : nil }
+        }
         snapshot.types = catalog.types
         snapshot.functions = catalog.functions
         return snapshot
@@ -109,7 +114,8 @@ final class CatalogDescription: Sendable {
                 columns: (streams.columns(of: object.name) ?? []).map { column in
                     .init(object.declared.first { $0.field == column } ?? ColumnDefinition(column.name, column.type))
                 },
-                comment: object.comments[""] ?? object.kind.rawValue.lowercased(), definition: object.query)
+                // pg_dump takes the last character of a view's query for a semicolon.
+                comment: object.comments[""] ?? (object.kind == .view ? nil : object.kind.rawValue.lowercased()), definition: object.query.map { " \($0);" })
             relation.comment(columns: object.comments)
             relation.owner = object.owner
             relation.privileges = object.privileges

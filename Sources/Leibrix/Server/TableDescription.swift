@@ -17,7 +17,7 @@ struct TableDescription {
     }
 
     var schemaAccess: [String: CatalogSnapshot.Access] {
-        Dictionary(catalog.schemas.map { ($0.name, .init(owner: $0.owner, privileges: $0.shownPrivileges)) }) { $1 }
+        Dictionary(catalog.schemas.map { ($0.name, .init(owner: $0.owner, privileges: $0.shownPrivileges, defaults: $0.defaults)) }) { $1 }
     }
 
     private func relation(_ table: TableDefinition) -> CatalogSnapshot.Relation {
@@ -179,9 +179,10 @@ struct TableDescription {
     private func constraints(_ table: TableDefinition) -> [CatalogSnapshot.Constraint] {
         var constraints = table.keys.map { key in
             let words = key.kind == .primary ? "PRIMARY KEY" : key.nullsNotDistinct ? "UNIQUE NULLS NOT DISTINCT" : "UNIQUE"
+            let include = table.index(key.index).flatMap { $0.included.isEmpty ? nil : " INCLUDE (\(list($0.included, table)))" } ?? ""
             var constraint = CatalogSnapshot.Constraint(
                 oid: key.id.rawValue, name: key.name, kind: key.kind == .primary ? .primary : .unique, columns: places(key.columns, table),
-                definition: "\(words) (\(list(key.columns, table)))" + (key.isDeferrable ? " DEFERRABLE" : "") + (key.isDeferred ? " INITIALLY DEFERRED" : ""))
+                definition: "\(words) (\(list(key.columns, table)))\(include)" + (key.isDeferrable ? " DEFERRABLE" : "") + (key.isDeferred ? " INITIALLY DEFERRED" : ""))
             (constraint.isDeferrable, constraint.isDeferred) = (key.isDeferrable, key.isDeferred)
             constraint.indexOID = key.index.rawValue
             return constraint
@@ -206,10 +207,11 @@ struct TableDescription {
         ]
         let (onUpdate, onDelete) = (actions[key.onUpdate]!, actions[key.onDelete]!)
         let parentName = parent.schema == "public" ? SQLIdentifier.shown(parent.name) : SQLIdentifier.shown(parent.schema) + "." + SQLIdentifier.shown(parent.name)
+        let set = key.setColumns.isEmpty ? "" : " (\(list(key.setColumns, table)))"
         let definition =
             "FOREIGN KEY (\(list(key.columns, table))) REFERENCES \(parentName)(\(list(key.referencedColumns, parent)))"
             + (key.isMatchFull ? " MATCH FULL" : "")
-            + (onUpdate.words.isEmpty ? "" : " ON UPDATE " + onUpdate.words) + (onDelete.words.isEmpty ? "" : " ON DELETE " + onDelete.words)
+            + (onUpdate.words.isEmpty ? "" : " ON UPDATE " + onUpdate.words) + (onDelete.words.isEmpty ? "" : " ON DELETE \(onDelete.words)\(set)")
             + (key.isDeferrable ? " DEFERRABLE" : "") + (key.isDeferred ? " INITIALLY DEFERRED" : "") + (key.isValidated ? "" : " NOT VALID")
         var constraint = CatalogSnapshot.Constraint(
             oid: key.id.rawValue, name: key.name, kind: .foreign, columns: places(key.columns, table), definition: definition)

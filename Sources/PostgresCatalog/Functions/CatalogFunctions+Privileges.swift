@@ -1,6 +1,7 @@
 // has_…_privilege and pg_has_role. Tables, views, sequences and schemas have privileges of their own; datasets are read by everybody
 // who has a session, and written by no one. Without a user they are asked for the session's, whom the rewriter puts in front.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 
@@ -17,7 +18,24 @@ extension CatalogFunctions {
 
     var privileges: [ScalarFunction] {
         Self.kinds.flatMap { kind, names in Self.forms(names).map { privilege("has_\(kind)_privilege", $0) } }
-            + Self.forms(1).map { privilege("pg_has_role", $0) }
+            + Self.forms(1).map { privilege("pg_has_role", $0) } + [firstAccessList]
+    }
+
+    /// The letters of everybody and of the owner on a new object, by its kind.
+    private static let firstLetters: [String: (everybody: String, owner: String)] = [
+        "r": ("", "arwdDxt"), "s": ("", "rwU"), "f": ("X", "X"), "n": ("", "UC"), "T": ("U", "U"), "l": ("U", "U"), "F": ("", "U"), "S": ("", "U"),
+        "d": ("Tc", "CTc"), "t": ("", "C"), "L": ("", "rw"), "p": ("", "sA"), "c": ("", ""),
+    ]
+
+    /// pg_dump writes GRANT and REVOKE for what differs from it.
+    private var firstAccessList: ScalarFunction {
+        strict("acldefault", [.varchar, .bigInt], .list(.alias("aclitem", .varchar))) { (model, values) throws(LeibrixError) in
+            guard let letters = Self.firstLetters[values[0].text] else {
+                throw LeibrixError(.invalidValue, "unrecognized object type abbreviation: \(values[0].text)", hint: "r is a relation, f a function, n a schema.")
+            }
+            let owner = SQLName.quoted(model.roleName(values[1].number))
+            return .list([("", letters.everybody), (owner, letters.owner)].filter { !$1.isEmpty }.map { .string("\($0)=\($1)/\(owner)") })
+        }
     }
 
     /// Objects by number or name, with and without a user in front, who again has a number or a name.
@@ -87,6 +105,11 @@ extension CatalogFunctions {
                 return model.allows(word, mayGrant: mayGrant, onSchema: name, to: role)
             }
             return model.schemas.first { $0.oid == object.number }.map { model.allows(word, mayGrant: mayGrant, onSchema: $0.name, to: role) } ?? false
+        case "function":
+            let oid = if case .string(let name) = object { model.function(named: name)?.oid } else { object.number }
+            guard let function = model.snapshot.functions.first(where: { $0.id.rawValue == oid }), let grants = function.privileges else { fallthrough }
+            let roles = role.roles.union([role.name])
+            return role.isSuperuser || roles.contains(function.owner) || (mayGrant ? grants.allowsGranting(.execute, by: roles) : grants.allows(.execute, to: roles))
         default: return role.isSuperuser ? true : nil
         }
     }

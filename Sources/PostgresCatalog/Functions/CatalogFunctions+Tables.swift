@@ -36,7 +36,7 @@ extension CatalogFunctions {
             guard let constraint = model.constraint(values[0].number) else { return .null }
             let definition = constraint.definition
             if let parent = model.relation(oid: constraint.referencedOID) {
-                let name = (model.isVisible(parent, in: schemas) ? "" : SQLName.quoted(parent.schema) + ".") + SQLName.quoted(parent.name)
+                let name = model.name(of: parent, in: schemas)
                 return .string(definition.replacing(") REFERENCES \(parent.sqlName)(", with: ") REFERENCES \(name)(", maxReplacements: 1))
             }
             guard values.last == true, definition.hasPrefix("CHECK ((") else { return .string(definition) }

@@ -95,6 +95,8 @@ struct CatalogFunctions: Sendable {
             },
         ]
         functions += alongPath("format_type", [.bigInt, .bigInt], .varchar) { model, schemas, values in
+            if let relation = model.relation(rowType: values[0].number) { return .string(model.name(of: relation, in: schemas)) }
+            if let relation = model.relation(arrayType: values[0].number) { return .string(model.name(of: relation, in: schemas) + "[]") }
             let name = TypeNames.sqlName(values[0].number, modifier: values[1].isNull ? nil : Int32(truncatingIfNeeded: values[1].signed), model)
             return .string(TypeNames.neededSchema(values[0].number, in: schemas, model).map { "\(SQLName.quoted($0)).\(name)" } ?? name)
         }
@@ -118,7 +120,12 @@ struct CatalogFunctions: Sendable {
         ]
         var functions = none.flatMap { constant($0.0, $0.1, .varchar, .null) }
         for parameters in [[DataType.varchar, .bigInt], [.varchar, .bigInt, .boolean]] {
-            functions.append(strict("pg_get_expr", parameters, .varchar) { _, values in values[0] })
+            functions += alongPath("pg_get_expr", parameters, .varchar) { model, schemas, values in
+                .string(
+                    model.sequences(in: values[0].text).reduce(values[0].text) { sql, called in
+                        sql.replacing("nextval('\(called.name)'", with: "nextval('\(model.name(of: called.relation, in: schemas))'")
+                    })
+            }
         }
         functions += tableDefinitions
         // Itself first; nothing for what has nothing to do with partitions.
@@ -132,8 +139,7 @@ struct CatalogFunctions: Sendable {
             return .list(found.map { .integer(Int64($0)) })
         }
         functions += onRelation("pg_get_partkeydef", [], .varchar) { _, relation in .optional(relation?.division?.definition) }
-        functions += onRelation("pg_get_viewdef", [], .varchar) { _, relation in Self.definition(relation) }
-        functions += onRelation("pg_get_viewdef", [.boolean], .varchar) { _, relation in Self.definition(relation) }
+        functions += [[], [DataType.boolean]].flatMap(viewDefinition)
         return functions + routineDefinitions
     }
 
@@ -155,16 +161,26 @@ struct CatalogFunctions: Sendable {
             }
         }
         return functions
-            + [[DataType.bigInt], [.bigInt, .boolean]].map { parameters in
-                strict("pg_get_triggerdef", parameters, .varchar) { model, values in
-                    .optional(model.triggers.first { $0.oid == values[0].number }.map { model.definitionSQL($0, isPretty: values.last == true) })
+            + [[DataType.bigInt], [.bigInt, .boolean]].flatMap { parameters in
+                alongPath("pg_get_triggerdef", parameters, .varchar) { model, schemas, values in
+                    .optional(model.triggers.first { $0.oid == values[0].number }.map { model.definitionSQL($0, isPretty: values.last == true, in: schemas) })
                 }
             }
     }
 
     /// NULL for what is no view; empty for a view of the server's own state.
-    private static func definition(_ relation: DescribedRelation?) -> Value {
-        relation?.kind == "v" || relation?.kind == "m" ? .string(relation?.definition ?? "") : .null
+    private func viewDefinition(_ more: [DataType]) -> [ScalarFunction] {
+        @Sendable func query(_ model: PostgresModel, _ relation: DescribedRelation?, _ schemas: [String]) -> Value {
+            guard relation?.kind == "v" || relation?.kind == "m", case let query = relation?.definition ?? "" else { return .null }
+            return .string(schemas.contains("public") ? query : model.snapshot.qualifiedQueries[query] ?? query)
+        }
+        let byName = ScalarFunction("pg_get_viewdef", [.list(.varchar), .varchar] + more, returns: .varchar) { [published] (values) throws(LeibrixError) in
+            guard !values.contains(.null), case .list(let path) = values[0] else { return .null }
+            let model = published(UInt32(values[1].text.trimmed))
+            return query(model, try model.requiredRelation(values[1].text), path.map(\.text))
+        }
+        return [byName, named("pg_get_viewdef", more, .varchar) { model, relation, _ in query(model, relation, ["public"]) }]
+            + alongPath("pg_get_viewdef", [.bigInt] + more, .varchar) { model, schemas, values in query(model, model.relation(oid: values[0].number), schemas) }
     }
 
     // MARK: Comments
@@ -176,6 +192,7 @@ struct CatalogFunctions: Sendable {
                 case "pg_class": .optional(model.relation(oid: values[0].number)?.comment)
                 case "pg_proc": .optional(model.ownFunction(values[0].number)?.comment)
                 case "pg_type": .optional(model.snapshot.types.first { $0.id.rawValue == values[0].number }?.comment)
+                case "pg_trigger": .optional(model.triggers.first { $0.oid == values[0].number }?.definition.comment)
                 case "pg_constraint": .optional(model.constraint(values[0].number)?.comment)
                 default: .null
                 }
@@ -289,6 +306,19 @@ extension PostgresModel {
     }
 
     /// Whether its name alone finds it.
+    /// With its schema where the session's do not find it.
+    func name(of relation: DescribedRelation, in schemas: [String]) -> String {
+        (isVisible(relation, in: schemas) ? "" : SQLName.quoted(relation.schema) + ".") + SQLName.quoted(relation.name)
+    }
+
+    /// Those whose next value a default asks for.
+    func sequences(in sql: String) -> [(name: String, relation: DescribedRelation)] {
+        (" " + sql).split(separator: "nextval('").dropFirst().compactMap { call in
+            let name = String(call.prefix { $0 != "'" })
+            return (try? SQLName(name)).flatMap(relation).map { (name, $0) }
+        }
+    }
+
     func isVisible(_ relation: DescribedRelation, in schemas: [String]) -> Bool {
         schemas.first { self.relation(SQLName(schema: $0, name: relation.name)) != nil } == relation.schema
     }

@@ -56,6 +56,19 @@ enum CatalogMacros {
         "host(address) AS regexp_replace(address::VARCHAR, '/.*$', '')",
         "convert_to(text, encoding) AS CASE WHEN upper(encoding) IN ('UTF8', 'UTF-8') THEN encode(text) ELSE error('22023: only UTF8 is converted to') END",
         "convert_from(bytes, encoding) AS CASE WHEN upper(encoding) IN ('UTF8', 'UTF-8') THEN decode(bytes) ELSE error('22023: only UTF8 is converted from') END",
+        // pg_trgm and hstore. As macros they give way to users' functions of these names.
+        "similarity(a, b) AS pg_catalog.lbx_similarity(a, b)", "word_similarity(a, b) AS pg_catalog.lbx_word_similarity(a, b)",
+        "strict_word_similarity(a, b) AS pg_catalog.lbx_strict_word_similarity(a, b)", "show_trgm(t) AS pg_catalog.lbx_trigrams(t)",
+        "hstore(x) AS pg_catalog.lbx_hstore(x), (k, v) AS pg_catalog.lbx_hstore(k, v)",
+        "akeys(h) AS pg_catalog.lbx_jsonb_keys(h::hstore::jsonb)",
+        "avals(h) AS pg_catalog.\"`->\"(h::hstore, pg_catalog.lbx_jsonb_keys(h::hstore::jsonb))",
+        "skeys(h) AS unnest(akeys(h))", "svals(h) AS unnest(avals(h))",
+        "skeys(h) AS TABLE SELECT unnest(akeys(h)) AS skeys", "svals(h) AS TABLE SELECT unnest(avals(h)) AS svals",
+        "each(h) AS TABLE SELECT unnest(akeys(h)) AS key, unnest(avals(h)) AS value",
+        "exist(h, k) AS pg_catalog.\"`!\"(h::hstore, k)", "defined(h, k) AS pg_catalog.\"`->\"(h::hstore, k::VARCHAR) IS NOT NULL",
+        "delete(h, x) AS pg_catalog.\"-\"(h::hstore, x)", "slice(h, keys) AS pg_catalog.lbx_hstore_slice(h::hstore, keys)",
+        "hstore_to_matrix(h) AS list_transform(akeys(h), lambda k, i: [k, avals(h)[i]])", "hstore_to_array(h) AS flatten(hstore_to_matrix(h))",
+        "hstore_to_json(h) AS h::hstore::json", "hstore_to_jsonb(h) AS h::hstore::jsonb",
         // uuid-ossp
         "uuid_generate_v4() AS uuid()",
         "uuid_nil() AS '00000000-0000-0000-0000-000000000000'::UUID",
@@ -72,7 +85,6 @@ enum CatalogMacros {
         """,
         "uuid_generate_v1mc() AS uuid_at(printf('%016x', epoch_us(now()) * 10 + 122192928000000000), replace(uuid()::VARCHAR, '-', ''))",
         "uuid_generate_v1() AS uuid_at(printf('%016x', epoch_us(now()) * 10 + 122192928000000000), replace(uuid()::VARCHAR, '-', ''))",
-        "acldefault(kind, owner) AS NULL::aclitem[]",
     ]
 
     /// Views that do not read a relation of the same name.

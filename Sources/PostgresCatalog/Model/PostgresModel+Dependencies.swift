@@ -45,9 +45,10 @@ extension PostgresModel {
         }
         for (place, column) in relation.columns.enumerated() {
             if column.typeOID >= SystemOID.userFirst { found.append((.relation(relation.oid, place + 1), .type(column.typeOID), "n")) }
-            if column.defaultSQL != nil, relation.isTable {
-                found.append((Address(kind: SystemOID.defaultClass, oid: relation.defaultOID(of: column)), .relation(relation.oid, place + 1), "a"))
-            }
+            guard let sql = column.defaultSQL, relation.isTable else { continue }
+            let value = Address(kind: SystemOID.defaultClass, oid: relation.defaultOID(of: column))
+            found.append((value, .relation(relation.oid, place + 1), "a"))
+            found += sequences(in: sql).map { (value, .relation($0.relation.oid), "n") }
         }
         return found + relation.constraints.flatMap { dependencies($0, relation) } + relation.indexes.flatMap { dependencies($0, relation) }
     }

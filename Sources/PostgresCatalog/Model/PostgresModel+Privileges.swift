@@ -4,8 +4,8 @@ internal import Columnar
 
 extension PostgresModel {
     /// {owner=arwd/owner,ana=r*/owner}; NULL where only the owner has privileges, as PostgreSQL keeps it.
-    func accessList(_ owner: String?, _ grants: [PrivilegeGrant]?, _ known: [TablePrivilege]) -> Value {
-        guard let grants, !grants.isEmpty else { return .null }
+    func accessList(_ owner: String?, _ grants: [PrivilegeGrant]?, _ known: [TablePrivilege], isAlways: Bool = false) -> Value {
+        guard let grants, !grants.isEmpty || isAlways else { return .null }
         let owner = owner ?? snapshot.owner
         func item(_ grantee: String, _ letters: String, _ grantor: String) -> Value {
             .string("\(grantee == PrivilegeGrant.everybody ? "" : SQLName.quoted(grantee))=\(letters)/\(SQLName.quoted(grantor))")
@@ -17,6 +17,18 @@ extension PostgresModel {
                     let letters = known.filter(grant.privileges.contains).map { $0.letter + (grant.grantable.contains($0) ? "*" : "") }
                     return item(grant.grantee, letters.joined(), grant.grantor)
                 })
+    }
+
+    /// A schema's defaults add to what owners have, so their lists do not name the owner.
+    func defaultAccessRows(_ shape: TableShape, _ number: UInt32, _ schema: String) -> [[Value]] {
+        (snapshot.schemaAccess[schema]?.defaults ?? []).compactMap { entry in
+            guard case .list(let items) = accessList(entry.creator, entry.grants, entry.kind.privileges) else { return nil }
+            return shape.row([
+                "oid": oid(SystemOID.derived("defaults", schema, entry.creator, entry.kind.rawValue)),
+                "defaclrole": oid(role(named: entry.creator)?.oid ?? SystemOID.owner),
+                "defaclnamespace": oid(number), "defaclobjtype": .string(entry.kind.rawValue), "defaclacl": .list(Array(items.dropFirst())),
+            ])
+        }
     }
 
     func role(named name: String) -> DescribedRole? { roles.first { $0.name == name } }

@@ -9,7 +9,8 @@ extension PostgresModel {
         case "pg_class": classRows(shape)
         case "pg_attribute": relations.flatMap { attributeRows(shape, $0) }
         case "pg_namespace": schemas.map { schemaRow(shape, $0.oid, $0.name) }
-        case "pg_description": descriptionRows(shape) + routineCommentRows(shape)
+        case "pg_default_acl": schemas.flatMap { defaultAccessRows(shape, $0.oid, $0.name) }
+        case "pg_description": descriptionRows(shape) + routineCommentRows(shape) + triggerCommentRows(shape)
         case "pg_trigger": triggers.map { triggerRow(shape, $0) }
         case "pg_tables": tableRows(shape)
         case "pg_views": viewRows(shape)
@@ -59,12 +60,13 @@ extension PostgresModel {
     func attributeRows(_ shape: TableShape, _ relation: DescribedRelation) -> [[Value]] {
         relation.columns.enumerated().map { index, column in
             let type = PostgresType[base(column).oid]
+            let isEnumeration = type == nil && snapshot.types.contains { $0.id.rawValue == column.typeOID && $0.domain == nil && $0.fields.isEmpty }
             return shape.row([
                 "attrelid": oid(relation.oid), "attname": .string(column.name), "atttypid": oid(column.typeOID), "attstattarget": -1,
                 "attlen": .integer(Int64(type?.length ?? -1)), "attnum": .integer(Int64(index + 1)),
                 "attndims": .integer(column.dimensions), "attcacheoff": -1, "atttypmod": .integer(Int64(column.modifier)),
                 "attbyval": .boolean(type?.isByValue ?? false), "attalign": .string(String(type?.alignment ?? "i")),
-                "attstorage": .string(String(type?.storage ?? "x")), "attnotnull": .boolean(column.isNotNull), "attislocal": true,
+                "attstorage": .string(String(type?.storage ?? (isEnumeration ? "p" : "x"))), "attnotnull": .boolean(column.isNotNull), "attislocal": true,
                 "atthasdef": .boolean(column.defaultSQL != nil), "attidentity": .string(column.identity),
                 "attgenerated": .string(column.isGenerated ? "s" : ""),
                 "attcollation": oid(column.collation.map { $0 == "C" ? SystemOID.cCollation : 951 } ?? collation(of: column.typeOID)),

@@ -33,7 +33,7 @@ extension PostgresModel {
             "proowner": oid(role(named: function.owner)?.oid ?? SystemOID.owner), "prolang": oid(function.language == "sql" ? 14 : SystemOID.procedural),
             "procost": .real(100), "prorows": .real(function.returnsSet ? 1_000 : 0), "provariadic": oid(variadic ?? 0), "prokind": .string(plain.kind),
             "proisstrict": .boolean(function.isStrict), "proretset": .boolean(function.returnsSet), "provolatile": .string(plain.volatility), "proparallel": "u",
-            "prosecdef": .boolean(function.isDefiner),
+            "prosecdef": .boolean(function.isDefiner), "proacl": accessList(function.owner, function.privileges, [.execute], isAlways: true),
             "pronargs": .integer(Int64(plain.arguments.count)), "pronargdefaults": .integer(Int64(defaults.count)), "prorettype": oid(plain.result),
             "proargtypes": .list(plain.arguments.map { oid($0) }), "prosrc": .string(function.body),
             "proallargtypes": hasModes ? .list(parameters.map { oid(typeOID($0)) }) : .null,

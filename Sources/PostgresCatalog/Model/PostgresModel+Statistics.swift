@@ -1,4 +1,5 @@
 // The statistics views: a row for each relation where PostgreSQL has one, with the counts that are known.
+internal import Catalog
 internal import Columnar
 
 extension PostgresModel {
@@ -18,12 +19,25 @@ extension PostgresModel {
     /// What the schema leibrix holds is the server's own, as an extension's objects are: pg_dump leaves it out. The others are PostgreSQL's
     /// whose functions are there.
     private func extensionRows(_ shape: TableShape) -> [[Value]] {
-        let all = [("leibrix", "leibrix", "1.0"), ("plpgsql", "pg_catalog", "1.0"), ("uuid-ossp", "pg_catalog", "1.1"), ("pgcrypto", "pg_catalog", "1.3")]
+        let all = [
+            ("leibrix", "leibrix", "1.0"), ("plpgsql", "pg_catalog", "1.0"), ("uuid-ossp", "pg_catalog", "1.1"), ("pgcrypto", "pg_catalog", "1.3"),
+            ("hstore", "pg_catalog", "1.8"), ("citext", "pg_catalog", "1.6"), ("pg_trgm", "pg_catalog", "1.6"),
+        ]
         return all.enumerated().map { place, known in
             shape.row([
-                "oid": oid(SystemOID.ownExtension + UInt32(place)), "extname": .string(known.0), "extowner": oid(SystemOID.owner),
+                "oid": oid(isUsed(known.0) ? SystemOID.derived("extension", known.0) : SystemOID.ownExtension + UInt32(place)),
+                "extname": .string(known.0), "extowner": oid(SystemOID.owner),
                 "extnamespace": oid(SystemOID.schema(known.1)), "extrelocatable": false, "extversion": .string(known.2),
             ])
+        }
+    }
+
+    /// Whether a table needs an extension, which then has a number among those of users: pg_dump writes CREATE EXTENSION for these.
+    private func isUsed(_ name: String) -> Bool {
+        let types = [PostgresType[name], PostgresType["_" + name]].compactMap { $0?.oid }
+        return relations.contains { relation in
+            relation.columns.contains { types.contains(base($0).oid) || name == "uuid-ossp" && $0.defaultSQL?.contains("uuid_generate_") == true }
+                || name == "pg_trgm" && relation.indexes.contains { $0.parts.contains { $0.operatorClass == "gin_trgm_ops" } }
         }
     }
 

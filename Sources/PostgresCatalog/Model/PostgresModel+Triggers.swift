@@ -26,6 +26,12 @@ extension PostgresModel {
         ])
     }
 
+    func triggerCommentRows(_ shape: TableShape) -> [[Value]] {
+        triggers.filter { $0.definition.comment != nil }.map {
+            shape.row(["objoid": oid($0.oid), "classoid": oid(SystemOID.triggerClass), "objsubid": 0, "description": .optional($0.definition.comment)])
+        }
+    }
+
     /// One an event; the standard has no TRUNCATE.
     func standardRows(_ shape: TableShape, _ described: DescribedTrigger) -> [[Value]] {
         let (trigger, relation) = (described.definition, described.relation)
@@ -42,17 +48,18 @@ extension PostgresModel {
     }
 
     /// A function's name needs no schema: it is one function in all of them.
-    private func actionSQL(_ trigger: TriggerDefinition) -> String {
-        "EXECUTE FUNCTION \(SQLName.quoted(ownFunction(trigger.function.rawValue)?.name ?? ""))(\(trigger.arguments.map(Self.constantSQL).joined(separator: ", ")))"
+    private func actionSQL(_ trigger: TriggerDefinition, in schemas: [String] = ["public"]) -> String {
+        let name = ownFunction(trigger.function.rawValue).map { (schemas.contains($0.schema) ? [$0.name] : [$0.schema, $0.name]).map(SQLName.quoted) } ?? []
+        return "EXECUTE FUNCTION \(name.joined(separator: "."))(\(trigger.arguments.map(Self.constantSQL).joined(separator: ", ")))"
     }
 
-    func definitionSQL(_ described: DescribedTrigger, isPretty: Bool) -> String {
+    func definitionSQL(_ described: DescribedTrigger, isPretty: Bool, in schemas: [String]) -> String {
         let (trigger, relation) = (described.definition, described.relation)
         let columns = trigger.columns.map { SQLName.quoted(relation.columns[Int($0) - 1].name) }.joined(separator: ", ")
         let events = described.events.map { $0 == "UPDATE" && !columns.isEmpty ? "UPDATE OF " + columns : $0 }.joined(separator: " OR ")
         let table = isPretty ? relation.sqlName : "\(SQLName.quoted(relation.schema)).\(SQLName.quoted(relation.name))"
         let transitions = ["old", "new"].compactMap { side in trigger.transitions[side].map { " \(side.uppercased()) TABLE AS \(SQLName.quoted($0))" } }.joined()
         return "CREATE TRIGGER \(SQLName.quoted(trigger.name)) \(trigger.timing) \(events) ON \(table)" + (transitions.isEmpty ? "" : " REFERENCING" + transitions)
-            + " FOR EACH \(trigger.isOfRows ? "ROW" : "STATEMENT") " + (trigger.condition.map { "WHEN (\($0)) " } ?? "") + actionSQL(trigger)
+            + " FOR EACH \(trigger.isOfRows ? "ROW" : "STATEMENT") " + (trigger.condition.map { "WHEN (\($0)) " } ?? "") + actionSQL(trigger, in: schemas)
     }
 }

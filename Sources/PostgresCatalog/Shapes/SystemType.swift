@@ -12,7 +12,7 @@ enum SystemType {
     ]
     static let texts = [
         "name", "char", "pg_node_tree", "aclitem", "tid", "inet", "cidr", "macaddr", "macaddr8", "xml", "pg_lsn", "anyarray",
-        "pg_ndistinct", "pg_dependencies", "pg_mcv_list", "refcursor", "tsvector", "tsquery", "txid_snapshot", "pg_snapshot",
+        "pg_ndistinct", "pg_dependencies", "pg_mcv_list", "refcursor", "tsvector", "tsquery", "txid_snapshot", "pg_snapshot", "hstore", "citext",
     ]
     static let oid = DataType.alias("oid", .bigInt)
     static let name = DataType.alias("name", .varchar)

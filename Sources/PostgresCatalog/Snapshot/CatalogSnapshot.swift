@@ -16,6 +16,8 @@ public struct CatalogSnapshot: Sendable {
     public var roles: [Role]
     /// Owners and privileges of schemas, where something was said of them.
     public var schemaAccess: [String: Access] = [:]
+    /// For each view's query, the same with `public` before the relations of that schema.
+    public var qualifiedQueries: [String: String] = [:]
     /// What CREATE TYPE made.
     public var types: [TypeDefinition] = []
     /// Users' functions and procedures.
@@ -24,7 +26,9 @@ public struct CatalogSnapshot: Sendable {
     public struct Access: Sendable, Hashable {
         public var owner: String
         public var privileges: [PrivilegeGrant]
-        public init(owner: String, privileges: [PrivilegeGrant]) {
+        public var defaults: [DefaultPrivileges]
+        public init(owner: String, privileges: [PrivilegeGrant], defaults: [DefaultPrivileges] = []) {
+            self.defaults = defaults
             self.owner = owner
             self.privileges = privileges
         }

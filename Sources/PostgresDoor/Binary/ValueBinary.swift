@@ -34,6 +34,7 @@ struct ValueBinary {
             if let range = RangeCoding(column.type) { return try range.append(column.text(at: row), to: out) }
             if case .alias(let name, _) = column.type {
                 if name.lowercased() == "jsonb" { out.append(UInt8(1)) }
+                if name == "hstore" { return HstoreBinary.append(text: column.text(at: row), to: out) }
                 if name == "tsvector" || name == "tsquery" {
                     throw LeibrixError(.notSupported, "\(name) has no binary form here", hint: "Ask for the column as text, or cast it to text.")
                 }

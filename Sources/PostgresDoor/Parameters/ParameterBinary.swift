@@ -25,6 +25,9 @@ struct ParameterBinary {
             guard bytes.first == 1 else { throw .invalidBinary("jsonb", "unknown version") }
             return .string(try text(Array(bytes.dropFirst())))
         case 3614, 3615: throw .invalidBinary(type.description, "it is taken as text alone")
+        case 13_950:
+            guard let pairs = HstoreBinary.text(binary: bytes) else { throw .invalidBinary("hstore", "the lengths do not fit") }
+            return .string(try text(pairs))
         case 650, 869:
             guard let address = NetworkBinary(binary: bytes) else { throw .invalidBinary(oid == 650 ? "cidr" : "inet", "the length does not fit") }
             return .string(address.text)

@@ -30,7 +30,17 @@ extension Parser {
         if accept("version") { advance() }
         _ = accept("cascade")
         try expectEnd()
-        return .createExtension(name, ifNotExists: exists)
+        return .extensions(.create, [name], isLenient: exists)
+    }
+
+    private mutating func dropExtension() throws(LeibrixError) -> Statement {
+        let exists = try ifExists()
+        var names: [Identifier] = []
+        repeat { names.append(try identifier("an extension")) } while accept(.comma)
+        if isAt("cascade") { throw refusal(of: "DROP EXTENSION … CASCADE", "Extensions come with the server: drop the columns that use one.", at: position) }
+        _ = accept("restrict")
+        try expectEnd()
+        return .extensions(.drop, names, isLenient: exists)
     }
 
     /// VIEW [CONCURRENTLY] name [WITH DATA]
@@ -85,6 +95,7 @@ extension Parser {
         }
         if accept("source") { return .stream(try inStreams { (parser) throws(LeibrixError) in try parser.alterSource() }) }
         if accept("table") { return .table(try alterTable()) }
+        if accept("default", "privileges") { return .administration(try defaultPrivileges()) }
         if let word = functionWord() { return .table(try alterFunction(word)) }
         if accept("trigger") { return .table(try renameTrigger()) }
         if accept("sequence") { return .table(try alterSequence()) }
@@ -114,6 +125,7 @@ extension Parser {
         if let object = try inStreams({ (parser) throws(LeibrixError) in try parser.dropStreamObject() }) { return object }
         if let relation = try dropRelation() { return .table(relation) }
         if accept("database") { return .administration(try dropDatabase()) }
+        if accept("extension") { return try dropExtension() }
         let isRole = isAt("role") || isAt("group")
         let kind = isRole ? "user" : text.lowered(token)
         guard ["dataset", "catalog", "tenant", "user"].contains(kind), token.kind == .word else {

@@ -106,7 +106,7 @@ extension Parser {
 
     private mutating func addPart() throws(LeibrixError) -> AlterTableAction {
         let isConstraint =
-            isAt("constraint") || isAt("primary", "key") || isAt("foreign", "key") || isAt("exclude")
+            isAt("constraint") || isAt("primary", "key") || isAt("foreign", "key") || isAtExclusion
             || isAt("check") && token(after: 1).kind == .leftParen
             || isAt("unique") && (token(after: 1).kind == .leftParen || text.isWord(token(after: 1), "using") || text.isWord(token(after: 1), "nulls"))
         if isConstraint, let constraint = try tableConstraint() { return .addConstraint(constraint) }

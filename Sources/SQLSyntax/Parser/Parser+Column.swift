@@ -65,7 +65,7 @@ extension Parser {
         return not
     }
 
-    private mutating func keyOptions() throws(LeibrixError) {
+    mutating func keyOptions() throws(LeibrixError) {
         if isAt("with"), token(after: 1).kind == .leftParen {
             advance()
             try storageParameters()

@@ -3,6 +3,36 @@ internal import Base
 /// GRANT and REVOKE: of roles, and of privileges on relations, sequences, schemas and the database.
 extension Parser {
     mutating func grant(_ verb: String) throws(LeibrixError) -> AdministrationStatement {
+        try grant(verb) { (parser, words) throws(LeibrixError) in try parser.grantedObjects(words) }
+    }
+
+    /// [FOR ROLE names] IN SCHEMA names GRANT … ON TABLES TO …
+    mutating func defaultPrivileges() throws(LeibrixError) -> AdministrationStatement {
+        var (creators, schemas): ([Identifier], [Identifier]) = ([], [])
+        while isAt("for") || isAt("in") {
+            if accept("in", "schema") {
+                repeat { schemas.append(try identifier("a schema")) } while accept(.comma)
+            } else {
+                try expect("for")
+                _ = try expectOne(of: ["role", "user"])
+                repeat { creators.append(try identifier("a user")) } while accept(.comma)
+            }
+        }
+        guard !schemas.isEmpty else { throw refusal(of: "ALTER DEFAULT PRIVILEGES for all schemas", "Name them: IN SCHEMA public.", at: position) }
+        let statement = try grant(try expectOne(of: ["grant", "revoke"])) { [creators, schemas] (parser, words) throws(LeibrixError) in
+            .defaults(words, kind: try parser.expectOne(of: ["tables", "sequences", "functions", "routines"]), creators: creators, schemas: schemas)
+        }
+        switch statement {
+        case .grant(let grant) where grant.isOfRole, .revoke(let grant) where grant.isOfRole:
+            throw LeibrixError(.syntax, "roles are no default privileges", hint: "Write GRANT SELECT ON TABLES TO ….", position: grant.position)
+        default: return statement
+        }
+    }
+
+    /// Reads what stands behind ON, given the privileges.
+    private typealias Objects = (inout Parser, String) throws(LeibrixError) -> GrantStatement.Privilege
+
+    private mutating func grant(_ verb: String, _ objects: Objects) throws(LeibrixError) -> AdministrationStatement {
         let start = position
         let isGrant = verb == "grant"
         var isOption = false
@@ -12,7 +42,7 @@ extension Parser {
             try expect("for")
             isOption = true
         }
-        let privilege = try privilege()
+        let privilege = try privilege(objects)
         try expect(isGrant ? "to" : "from")
         var users = [try grantee()]
         while accept(.comma) { users.append(try grantee()) }
@@ -39,7 +69,7 @@ extension Parser {
         return try identifier("a user")
     }
 
-    private mutating func privilege() throws(LeibrixError) -> GrantStatement.Privilege {
+    private mutating func privilege(_ objects: Objects) throws(LeibrixError) -> GrantStatement.Privilege {
         let first = try identifier("a privilege or role")
         var name = first.name.uppercased()
         if name == "ALL" { _ = accept("privileges") }
@@ -48,20 +78,18 @@ extension Parser {
             throw refusal(of: "GRANT of columns", "Grant the whole relation, or a view of the columns.", at: position)
         }
         guard accept("on") else { return .role(first) }
-        return try grantedObjects(name)
+        return try objects(&self, name)
     }
 
     private mutating func grantedObjects(_ name: String) throws(LeibrixError) -> GrantStatement.Privilege {
         if accept("all") {
-            let kind = try expectOne(of: ["datasets", "tables", "sequences", "functions", "routines"])
-            if kind == "functions" || kind == "routines" {
-                throw refusal(of: "GRANT on functions", "Everybody may call all functions.", at: position)
-            }
+            let kind = try expectOne(of: ["datasets", "tables", "sequences", "functions", "procedures", "routines"])
             var schemas: [Identifier] = []
             if accept("in") {
                 try expect("schema")
                 repeat { schemas.append(try identifier("a schema")) } while accept(.comma)
             }
+            if ["functions", "procedures", "routines"].contains(kind) { return .functions(name, word: kind.dropLast().uppercased(), [], schemas: schemas) }
             return .allRelations(name, schemas: schemas, areSequences: kind == "sequences")
         }
         if isAt("schema") || isAt("database") {
@@ -71,9 +99,14 @@ extension Parser {
             while accept(.comma) { names.append(try identifier("a schema or database")) }
             return isSchema ? .schema(name, names) : .database(name, names)
         }
-        for kind in ["function", "procedure", "routine", "language", "type", "domain", "tablespace", "foreign", "parameter", "large"] where isAt(kind) {
+        if token(after: 1).isName, !text.isWord(token(after: 1), "to"), !text.isWord(token(after: 1), "from"), let word = functionWord() {
+            var names = [try functionName(word)]
+            while accept(.comma) { names.append(try functionName(word)) }
+            return .functions(name, word: word, names, schemas: [])
+        }
+        for kind in ["language", "type", "domain", "tablespace", "foreign", "parameter", "large"] where isAt(kind) {
             guard token(after: 1).isName else { break }
-            throw refusal(of: "GRANT on a \(kind)", "Privileges are those of tables, views, sequences and schemas.", at: position)
+            throw refusal(of: "GRANT on a \(kind)", "Privileges are those of tables, views, sequences, functions and schemas.", at: position)
         }
         let isSequence = accept("sequence")
         if !isSequence { _ = accept("dataset") || accept("table") }

@@ -132,7 +132,7 @@ extension Parser {
         if accept("collate") { _ = try objectName("a collation") }
         if token.kind == .word, !isAt("asc"), !isAt("desc"), !isAt("nulls") {
             let at = position
-            let name = try identifier("an operator class").name
+            let name = try objectName("an operator class", partsMax: 2).last.name
             guard name.hasSuffix("_ops") else { throw unexpectedAt(at, name) }
             key.operatorClass = name
         }
@@ -181,9 +181,21 @@ extension Parser {
         return .truncate(Truncate(names: names, restartIdentity: restart, cascade: cascade))
     }
 
-    mutating func comment() throws(LeibrixError) -> TableStatement {
+    mutating func comment() throws(LeibrixError) -> Statement {
         advance()
         try expect("on")
+        if accept("extension") {
+            let name = try identifier("an extension")
+            _ = try commentText()
+            return .extensions(.comment, [name], isLenient: false)
+        }
+        guard accept("trigger") else { return .table(try commentOnObject()) }
+        let name = try identifier("a trigger")
+        try expect("on")
+        return .table(.commentTrigger(name, on: try objectName("a table"), try commentText()))
+    }
+
+    private mutating func commentOnObject() throws(LeibrixError) -> TableStatement {
         if let word = functionWord() { return .alterFunction(try functionName(word), word: word, .comment(try commentText())) }
         let words: [(String, RelationKind)] = [
             ("table", .table), ("column", .column), ("index", .index), ("sequence", .sequence), ("view", .view), ("schema", .schema),

@@ -35,7 +35,7 @@ extension Parser {
                 options.ownedBy = accept("none") ? .some(nil) : .some(try objectName("a column", partsMax: 4))
             case "sequence":
                 try expect("name")
-                _ = try objectName("a sequence")
+                options.name = try objectName("a sequence").last
             default: throw refusal(of: "an unlogged sequence", "Leave LOGGED and UNLOGGED out.", at: position)
             }
         }

@@ -23,35 +23,27 @@ extension Parser {
             try expect("transaction")
             return .transaction(.setSessionCharacteristics(try nonemptyModes()))
         }
-        if let own = ownIdentity() { return .setting(own) }
-        if isAt("session", "authorization") || isAt("role") { return .refused(identityChange()) }
         var scope = SettingScope.session
-        if !nextIsAssignment {
+        if !nextIsAssignment, !isAt("session", "authorization") {
             if accept("local") { scope = .local } else { _ = accept("session") || accept("global") }
         }
-        if let own = ownIdentity() { return .setting(own) }
+        if isAt("session", "authorization") { return sessionAuthorization() }
         return .setting(try assignment(scope))
     }
 
-    /// SET ROLE NONE, SET SESSION AUTHORIZATION DEFAULT: a session always has its own user.
-    private mutating func ownIdentity() -> SettingStatement? {
-        let isRole = isAt("role")
-        guard isRole || isAt("session", "authorization") else { return nil }
-        let value = token(after: isRole ? 1 : 2)
-        let end = token(after: isRole ? 2 : 3)
-        guard text.isWord(value, "none") && isRole || text.isWord(value, "default"), end.kind == .end || end.kind == .semicolon else { return nil }
-        return .set(.session, Identifier(isRole ? "role" : "session_authorization", position: position), .default)
+    /// A session always has its own user.
+    private func sessionAuthorization() -> Statement {
+        if text.isWord(token(after: 2), "default"), [.end, .semicolon].contains(token(after: 3).kind) {
+            return .setting(.set(.session, Identifier("session_authorization", position: position), .default))
+        }
+        return .refused(
+            RefusedStatement(
+                reason: .permission, command: "SET SESSION AUTHORIZATION", hint: "SET ROLE, or connect as the other user.", position: text.position(text.tokens[0])))
     }
 
     private var nextIsAssignment: Bool {
         let next = token(after: 1)
         return text.isSymbol(next, "=") || text.isWord(next, "to")
-    }
-
-    private mutating func identityChange() -> RefusedStatement {
-        RefusedStatement(
-            reason: .permission, command: isAt("role") ? "SET ROLE" : "SET SESSION AUTHORIZATION",
-            hint: "Connect as the other user.", position: text.position(text.tokens[0]))
     }
 
     private mutating func nonemptyModes() throws(LeibrixError) -> TransactionModes {
@@ -78,7 +70,7 @@ extension Parser {
             advance()
             return .set(scope, name, try timeZoneValue())
         }
-        for (word, setting) in [("names", "client_encoding"), ("schema", "search_path")] where isAt(word) && !nextIsAssignment {
+        for (word, setting) in [("names", "client_encoding"), ("schema", "search_path"), ("role", "role")] where isAt(word) && !nextIsAssignment {
             let name = Identifier(setting, position: position)
             advance()
             return .set(scope, name, isAtEnd ? .default : try settingValue())

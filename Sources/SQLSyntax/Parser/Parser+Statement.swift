@@ -43,7 +43,7 @@ extension Parser {
             return .change(try change())
         case "insert", "merge": return .change(try change())
         case "truncate": return .table(try truncate())
-        case "comment": return .table(try comment())
+        case "comment": return try comment()
         case "lock": return .table(try lock())
         case "vacuum", "analyze", "analyse", "reindex", "checkpoint", "cluster": return .table(try maintenance(word))
         case "listen", "unlisten", "notify": return .notification(try notification(word))

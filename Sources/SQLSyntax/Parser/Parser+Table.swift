@@ -115,9 +115,14 @@ extension Parser {
         return LikeSyntax(table: other, including: including, columnsBefore: columnsBefore)
     }
 
+    /// A column may have this name, too.
+    var isAtExclusion: Bool { isAt("exclude", "using") || isAt("exclude") && token(after: 1).kind == .leftParen }
+
     private var isAtTableConstraint: Bool {
-        isAt("constraint") || isAt("primary", "key") || isAt("foreign", "key") || isAt("exclude") || isAt("check")
-            && token(after: 1).kind == .leftParen || isAt("unique") && (token(after: 1).kind == .leftParen || text.isWord(token(after: 1), "nulls"))
+        isAt("constraint") || isAt("primary", "key") || isAt("foreign", "key") || isAtExclusion
+            || isAt("check")
+                && token(after: 1).kind == .leftParen
+            || isAt("unique") && (token(after: 1).kind == .leftParen || text.isWord(token(after: 1), "nulls"))
     }
 
     /// [CONSTRAINT name] PRIMARY KEY (…), UNIQUE (…), CHECK (…), FOREIGN KEY (…) REFERENCES …
@@ -125,14 +130,15 @@ extension Parser {
         let start = position
         let name = accept("constraint") ? try identifier("a constraint") : nil
         let kind: ConstraintSyntax.Kind
+        var include: [Identifier] = []
         if accept("primary", "key") {
-            if accept("using") { kind = try usingIndex(isPrimary: true) } else { kind = .primaryKey(columns: try keyColumns()) }
+            if accept("using") { kind = try usingIndex(isPrimary: true) } else { kind = .primaryKey(columns: try keyColumns(&include)) }
         } else if accept("unique") {
             if accept("using") {
                 kind = try usingIndex(isPrimary: false)
             } else {
                 let nulls = try nullsNotDistinct()
-                kind = .unique(columns: try keyColumns(), nullsNotDistinct: nulls)
+                kind = .unique(columns: try keyColumns(&include), nullsNotDistinct: nulls)
             }
         } else if accept("check") {
             kind = .check(try balanced())
@@ -145,7 +151,7 @@ extension Parser {
         } else {
             throw unexpected(oneOf: ["primary", "unique", "check", "foreign"])
         }
-        var constraint = ConstraintSyntax(name: name, kind: kind, position: start)
+        var constraint = ConstraintSyntax(name: name, kind: kind, position: start, include: include)
         try constraintAttributes(of: &constraint)
         return constraint
     }
@@ -162,24 +168,12 @@ extension Parser {
         return not
     }
 
-    /// (a, b) with the options of the index behind it, which have no meaning here.
-    private mutating func keyColumns() throws(LeibrixError) -> [Identifier] {
+    /// (a, b) [INCLUDE (c)] and the options of the index behind it.
+    private mutating func keyColumns(_ include: inout [Identifier]) throws(LeibrixError) -> [Identifier] {
         let columns = try nameList("a column")
-        try indexOptions()
+        if accept("include") { include = try nameList("a column") }
+        try keyOptions()
         return columns
-    }
-
-    /// INCLUDE is refused: the index points at the row, and needs no copy of other columns.
-    private mutating func indexOptions() throws(LeibrixError) {
-        if isAt("include") { throw refusal(of: "INCLUDE", "Leave it out: the whole row is at hand.", at: position) }
-        if isAt("with"), token(after: 1).kind == .leftParen {
-            advance()
-            try storageParameters()
-        }
-        if accept("using") {
-            try expect("index")
-            try tablespace()
-        }
     }
 
     mutating func references() throws(LeibrixError) -> ForeignKeySyntax {
@@ -195,6 +189,7 @@ extension Parser {
         while accept("on") {
             if try expectOne(of: ["delete", "update"]) == "delete" {
                 key.onDelete = try referentialAction()
+                if [.setNull, .setDefault].contains(key.onDelete), token.kind == .leftParen { key.setColumns = try nameList("a column") }
             } else {
                 key.onUpdate = try referentialAction()
             }

@@ -127,7 +127,7 @@ extension Rewriter {
     /// The engine has one name space of types, in which it knows users' ones as "schema.name", too.
     mutating func rewriteTypeName(qualifiedAt first: Int) -> Bool {
         guard let schema = text.name(token(at: first)), let name = text.name(token(at: first + 2)), !schema.hasPrefix("pg_"),
-            !["main", "information_schema", database].contains(schema)
+            !["main", "information_schema", database].contains(schema), !["hstore", "citext"].contains(name)
         else {
             replace(first, first + 2, with: "")
             return true

@@ -64,7 +64,8 @@ extension Rewriter {
 
     /// Functions whose answer depends on the session's schemas, which are put before their arguments.
     private static let withSearchPath: Set<String> = [
-        "pg_table_is_visible", "pg_type_is_visible", "pg_function_is_visible", "format_type", "to_regtype", "pg_get_constraintdef",
+        "pg_table_is_visible", "pg_type_is_visible", "pg_function_is_visible", "format_type", "to_regtype", "pg_get_constraintdef", "pg_get_triggerdef",
+        "pg_get_viewdef", "pg_get_expr",
     ]
 
     /// Functions that take the name of a relation first.

@@ -87,7 +87,8 @@ public indirect enum Statement: Sendable, Hashable {
     case procedure(DoStatement)
     /// CALL: the function and its arguments.
     case call(ObjectName, arguments: Range<Int>)
-    case createExtension(Identifier, ifNotExists: Bool)
+    /// `isLenient` after IF EXISTS or IF NOT EXISTS.
+    case extensions(ExtensionCommand, [Identifier], isLenient: Bool)
     /// Known, and refused: what it is, and what to do instead.
     case refused(RefusedStatement)
 }
@@ -273,8 +274,8 @@ public enum AdministrationStatement: Sendable, Hashable {
         case .createUser(_, _, _, let isRole): isRole ? "CREATE ROLE" : "CREATE USER"
         case .alterUser(_, _, let isRole), .alterUserSetting(_, _, _, let isRole): isRole ? "ALTER ROLE" : "ALTER USER"
         case .dropUser(_, _, let isRole): isRole ? "DROP ROLE" : "DROP USER"
-        case .grant(let grant): if case .role = grant.privilege { "GRANT ROLE" } else { "GRANT" }
-        case .revoke(let grant): if case .role = grant.privilege { "REVOKE ROLE" } else { "REVOKE" }
+        case .grant(let grant): grant.tag("GRANT")
+        case .revoke(let grant): grant.tag("REVOKE")
         case .createCatalog: "CREATE CATALOG"
         case .dropCatalog: "DROP CATALOG"
         case .createDataset: "CREATE DATASET"
@@ -310,6 +311,10 @@ public struct GrantStatement: Sendable, Hashable {
         case schema(String, [Identifier])
         case sequence(String, [ObjectName])
         case database(String, [Identifier])
+        /// `word` is FUNCTION, PROCEDURE or ROUTINE. Without names, all in the schemas.
+        case functions(String, word: String, [FunctionName], schemas: [Identifier])
+        /// ALTER DEFAULT PRIVILEGES. `kind` is tables, sequences, functions or routines.
+        case defaults(String, kind: String, creators: [Identifier], schemas: [Identifier])
     }
     public var privilege: Privilege
     public var users: [Identifier]
@@ -319,6 +324,16 @@ public struct GrantStatement: Sendable, Hashable {
     public var position: Int
 
     public var isOfRole: Bool { if case .role = privilege { true } else { false } }
+
+    public func tag(_ verb: String) -> String {
+        if case .defaults = privilege { "ALTER DEFAULT PRIVILEGES" } else { isOfRole ? verb + " ROLE" : verb }
+    }
+}
+
+public enum ExtensionCommand: String, Sendable, Hashable {
+    case create = "CREATE EXTENSION"
+    case drop = "DROP EXTENSION"
+    case comment = "COMMENT"
 }
 
 public struct CreateDataset: Sendable, Hashable {

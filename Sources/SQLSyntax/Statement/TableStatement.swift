@@ -62,6 +62,8 @@ public struct ConstraintSyntax: Sendable, Hashable {
     public var isDeferred = false
     /// NOT VALID: rows that are there are not looked at.
     public var isNotValid = false
+    /// INCLUDE of a key.
+    public var include: [Identifier] = []
 }
 
 public struct ForeignKeySyntax: Sendable, Hashable {
@@ -72,6 +74,8 @@ public struct ForeignKeySyntax: Sendable, Hashable {
     public var onDelete: Action
     public var onUpdate: Action
     public var isMatchFull: Bool
+    /// ON DELETE SET NULL (these); empty for all of the key.
+    public var setColumns: [Identifier] = []
 }
 
 public struct CreateTable: Sendable, Hashable {
@@ -228,6 +232,8 @@ public struct SequenceOptions: Sendable, Hashable {
     public var cycle: Bool?
     /// `.some(nil)` is OWNED BY NONE.
     public var ownedBy: ObjectName??
+    /// SEQUENCE NAME, of an identity.
+    public var name: Identifier?
     public init() {}
 }
 
@@ -300,6 +306,7 @@ public indirect enum TableStatement: Sendable, Hashable {
     case alterFunction(FunctionName, word: String, AlterFunctionAction)
     case createTrigger(CreateTrigger)
     case renameTrigger(Identifier, on: ObjectName, to: Identifier)
+    case commentTrigger(Identifier, on: ObjectName, String?)
     case dropTrigger(Identifier, on: ObjectName, ifExists: Bool)
     /// CREATE TYPE … AS ENUM
     case createEnum(ObjectName, labels: [String])
@@ -339,7 +346,7 @@ public indirect enum TableStatement: Sendable, Hashable {
         case .createDomain: "CREATE DOMAIN"
         case .alterType: "ALTER TYPE"
         case .alterDomain, .constrainDomain: "ALTER DOMAIN"
-        case .comment: "COMMENT"
+        case .comment, .commentTrigger: "COMMENT"
         case .maintenance(let maintenance): maintenance.command.rawValue
         case .lock: "LOCK TABLE"
         }

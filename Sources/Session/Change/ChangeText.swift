@@ -158,34 +158,37 @@ func sqlIdentifier(_ name: String) -> String {
 
 extension TableColumn {
     /// What stands before and behind a value to make it one of the column's: `TableFunctions` has the macros.
-    var opensCast: String {
-        switch (modifier, type.base) {
-        case (.length?, .varchar): "lbx_limit(CAST(("
-        case (.fixedLength?, .varchar): "lbx_limit(rtrim(CAST(("
-        case (.length?, .list(.varchar)) where modifier != .anyLength: "list_transform(CAST(("
-        case (.length?, .bit), (.fixedLength?, .bit): "lbx_bits(CAST(("
-        case (.precision?, .timestamp), (.precision?, .timestampTZ), (.precision?, .time), (.precision?, .timeTZ): "lbx_rounded(CAST(("
-        case (.fields?, .interval): "lbx_fitted_interval(CAST(("
-        case (.digits?, _): "lbx_digits(CAST(("
-        default: "CAST(("
-        }
-    }
+    var opensCast: String { (fitting.map { dimensions.count == 0 ? $0.opens : "list_transform(" } ?? "") + "CAST((" }
 
     var closesCast: String {
         let cast = ") AS \(type))"
-        switch (modifier, type.base) {
-        case (.length(let length)?, .varchar): return cast + ", \(length), 'character varying')"
-        case (.length(let length)?, .list(.varchar)) where modifier != .anyLength:
-            return cast + ", lambda lbx_element: lbx_limit(lbx_element, \(length), 'character varying'))"
-        // char(n) is kept without the blanks at its end, which mean nothing in it.
-        case (.fixedLength(let length)?, .varchar): return cast + ", ' '), \(length), 'character')"
-        case (.length(let length)?, .bit): return cast + ", \(length), false)"
-        case (.fixedLength(let length)?, .bit): return cast + ", \(length), true)"
+        guard let fitting else { return cast }
+        let count = dimensions.count
+        guard count > 0 else { return cast + fitting.closes }
+        let inner = (1..<count).map { "list_transform(lbx_element\($0), lambda lbx_element\($0 + 1): " }.joined()
+        return cast + ", lambda lbx_element1: \(inner)\(fitting.opens)lbx_element\(count)\(fitting.closes)" + String(repeating: ")", count: count)
+    }
+
+    private var dimensions: (count: Int, element: DataType) {
+        var found = (count: 0, element: type.base)
+        while case .list(let element) = found.element { found = (found.count + 1, element.base) }
+        return found
+    }
+
+    /// The call that fits a value, or each element of an array, to the modifier.
+    private var fitting: (opens: String, closes: String)? {
+        switch (modifier, dimensions.element) {
+        case (.length(let length)?, .varchar) where modifier != .anyLength || dimensions.count == 0: ("lbx_limit(", ", \(length), 'character varying')")
+        // char(n) is kept without the blanks at its end, which mean nothing in it. An array is written out as it is kept.
+        case (.fixedLength(let length)?, .varchar) where dimensions.count == 0: ("lbx_limit(rtrim(", ", ' '), \(length), 'character')")
+        case (.fixedLength(let length)?, .varchar): ("lbx_limit(", ", \(length), 'character')")
+        case (.length(let length)?, .bit): ("lbx_bits(", ", \(length), false)")
+        case (.fixedLength(let length)?, .bit): ("lbx_bits(", ", \(length), true)")
         case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ), (.precision(let digits)?, .time), (.precision(let digits)?, .timeTZ):
-            return cast + ", \(digits))"
-        case (.fields(let fields)?, .interval): return cast + ", \(fields.modifier))"
-        case (.digits(let precision, let scale)?, _): return cast + ", \(precision), \(scale))"
-        default: return cast
+            ("lbx_rounded(", ", \(digits))")
+        case (.fields(let fields)?, .interval): ("lbx_fitted_interval(", ", \(fields.modifier))")
+        case (.digits(let precision, let scale)?, _): ("lbx_digits(", ", \(precision), \(scale))")
+        default: nil
         }
     }
 }

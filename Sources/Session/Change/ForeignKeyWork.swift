@@ -168,13 +168,14 @@ extension SQLSession {
             guard let row = try tables.values(child.id, id) else { continue }
             let moved = changes[old] ?? nil
             var new = action == .cascade && moved == nil ? nil : row
-            for (index, place) in places.enumerated() { new?[place] = action == .cascade ? moved?[index] ?? .null : defaults[place] ?? .null }
+            for (index, place) in places.enumerated() where moved != nil || key.setColumns.isEmpty || key.setColumns.contains(key.columns[index]) {
+                new?[place] = action == .cascade ? moved?[index] ?? .null : defaults[place] ?? .null
+            }
             rows.append((id, ChangedRow(old: row, new: new)))
         }
         // A default may be the very key that is gone.
-        if action == .setDefault, case let value = places.map({ defaults[$0] ?? .null }), changes[value] != nil, !isDeferred(key),
-            (try? requireReferenced([value], key, child, tables)) == nil
-        {
+        for value in action == .setDefault && !isDeferred(key) ? Set(rows.compactMap { $0.change.new.map { new in places.map { new[$0] } } }) : []
+        where changes[value] != nil && (try? requireReferenced([value], key, child, tables)) == nil {
             throw .stillReferenced(key, parent, from: child, values: value)
         }
         return try await follow(rows, key, withRules(child), tables, control, depth)

@@ -336,11 +336,12 @@ extension TableColumn {
         case (.length(let length), .string(let text)):
             guard text.utf8.count > length, text.unicodeScalars.count > length else { return value }
             return .string(try shortened(text, to: length))
-        case (.length, .list(let elements)) where modifier != .anyLength: return .list(try elements.map(fitted))
+        case (_, .list(let elements)) where modifier != .anyLength: return .list(try elements.map(fitted))
         case (.fixedLength(let length), .string(let text)) where type.base == .varchar:
             let trimmed = Self.trimmed(text)
             guard trimmed.utf8.count <= length || trimmed.unicodeScalars.count <= length else { throw .tooLong(self) }
             return .string(trimmed)
+        case (.fixedLength(let length), .string(let text)) where type.base != .bit: return .string(try shortened(text, to: length))
         case (.precision(let digits), .timestamp(let micros)): return .timestamp(Self.rounded(micros, digits))
         case (.precision(let digits), .timestampTZ(let micros)): return .timestampTZ(Self.rounded(micros, digits))
         case (.precision(let digits), .time(let micros)): return .time(Self.rounded(micros, digits))

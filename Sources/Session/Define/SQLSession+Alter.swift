@@ -150,9 +150,8 @@ extension SQLSession {
 
     private func alterSchema(_ alter: AlterTable, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         let name = alter.name.last.name
-        // The schema public has no definition before something is said of it.
-        let implied = tableCatalog.hasSchema(name) ? SchemaDefinition(id: try requireTables().makeID(), name: name, owner: UserRecord.adminName) : nil
-        guard var schema = tableCatalog.schema(name) ?? implied else { throw try missing(alter.name, wanted: "schema") }
+        guard tableCatalog.hasSchema(name) else { throw try missing(alter.name, wanted: "schema") }
+        var schema = try definition(ofSchema: name, tableCatalog)
         try requireOwner(schema.owner, "schema", schema.name)
         guard case .owner(let owner)? = alter.actions.first else {
             throw LeibrixError(.notSupported, "a schema cannot be renamed", hint: "Make another, and SET SCHEMA of what is in this one.", position: alter.name.position)
@@ -196,7 +195,8 @@ extension SQLSession {
             let plan = try await enginePlan(parsed, [], composed: try parsed.text.composed(check.parts), tag: "SELECT")
             if try await rows(of: plan, [], control).contains(where: { $0.rowCount > 0 }) { throw check.error }
         }
-        for sequence in alteration.sequences + alteration.builder.sequences {
+        for var sequence in alteration.sequences + alteration.builder.sequences {
+            if tables.catalog.sequence(sequence.id) == nil { sequence.privileges = tables.catalog.defaultGrants(.sequence, in: sequence.schema, of: sequence.owner) }
             let outcome = try tables.put(sequence)
             if outcome != .done { return outcome }
         }

@@ -240,7 +240,7 @@ extension SQLSession {
             }
             var sequence = SequenceDefinition(
                 id: try requireTables().makeID(), schema: alteration.table.schema,
-                name: alteration.builder.freeName(MadeName([column.name], "seq")), type: column.type,
+                name: try alteration.builder.sequenceName(of: column, options), type: column.type,
                 ownedBy: .init(table: alteration.table.id, attributeNumber: column.attributeNumber), owner: alteration.table.owner)
             try SequenceRules.apply(options, to: &sequence, isNew: true)
             column.identity = ColumnIdentity(kind == .always ? .always : .byDefault, sequence: sequence.id)

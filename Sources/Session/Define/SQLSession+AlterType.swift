@@ -37,6 +37,7 @@ extension SQLSession {
         try await defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
         guard changed.storedType != type.storedType else { return Defined() }
         try await announce(changed, control)
+        try await renewViews(over: type, as: changed, control)
         try await renewFunctions(over: type.storedType, control)
         return Defined()
     }
@@ -102,10 +103,24 @@ extension SQLSession {
         return nil
     }
 
+    /// Views describe their columns by the type as it is now.
+    private func renewViews(over type: TypeDefinition, as changed: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {
+        try await defining(control) { (tables) async throws(LeibrixError) in
+            for old in tables.catalog.views where !old.isMaterialized {
+                var view = old
+                for place in view.columns.indices where view.columns[place].declared?.oid == type.id.rawValue { view.columns[place].type = changed.storedType }
+                let outcome = view == old ? .done : try tables.put(view)
+                if outcome != .done { return outcome }
+            }
+            return .done
+        }
+    }
+
     private func rewriteColumns(
         of type: TypeDefinition, as changed: TypeDefinition, _ action: AlterTypeAction, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) {
         let renamed: (old: String, new: String)? = if case .renameValue(let old, let new) = action { (old, new) } else { nil }
+        let isAdded = if case .addValue = action { true } else { false }
         // An array does not say whose elements it has: those of its own schema's type, where that is stored alike.
         let others = Set(tableCatalog.types.filter { $0.schema != type.schema && $0.storedType == type.storedType }.map(\.schema))
         func isInArray(_ column: TableColumn, _ schema: String) -> Bool { column.userType == nil && column.type.holds(type.storedType) && !others.contains(schema) }
@@ -113,23 +128,26 @@ extension SQLSession {
             throw LeibrixError(.notSupported, "type \"\(outer.name)\" has a field of type \"\(type.name)\"", hint: "Make other types, and ALTER COLUMN … TYPE to them.")
         }
         for table in tableCatalog.tables {
-            let places = table.columns.indices.filter { table.columns[$0].userType == type.id }
-            guard !table.columns.contains(where: { isInArray($0, table.schema) }) else {
+            let places = table.columns.indices.filter { table.columns[$0].userType == type.id || isInArray(table.columns[$0], table.schema) }
+            guard !places.isEmpty else { continue }
+            let isPlain = places.allSatisfy { table.columns[$0].userType != nil || isAdded && table.columns[$0].type == .list(type.storedType) }
+            guard isPlain else {
                 throw LeibrixError(.notSupported, "table \"\(table.name)\" has a column of an array of \"\(type.name)\"", hint: "Make another type, and ALTER COLUMN … TYPE to it.")
             }
-            guard !places.isEmpty else { continue }
-            if let view = tableCatalog.views.first(where: { $0.reads.contains(table.id) }) {
+            // A view's text may have the label that goes; a materialized one has rows of the type as it was.
+            if let view = tableCatalog.views.first(where: { $0.reads.contains(table.id) && ($0.isMaterialized || !isAdded) }) {
                 throw LeibrixError(.notSupported, "view \"\(view.name)\" reads a column of type \"\(type.name)\"", hint: "Drop the view first, and create it again.")
             }
             var alteration = Alteration(builder: try await builder(of: table, [], parsed), original: table)
             for place in places {
                 let column = table.columns[place]
-                let text = "CAST(\(sqlIdentifier(column.name)) AS VARCHAR)"
+                let (stored, texts) = column.userType == nil ? (DataType.list(changed.storedType), "VARCHAR[]") : (changed.storedType, "VARCHAR")
+                let text = "CAST(\(sqlIdentifier(column.name)) AS \(texts))"
                 let label = renamed.map { "CASE \(text) WHEN \(sqlString($0.old)) THEN \(sqlString($0.new)) ELSE \(text) END" } ?? text
                 let value = type.fields.isEmpty ? label : changed.row(sqlIdentifier(column.name), of: type)
-                alteration.table.columns[place].type = changed.storedType
+                alteration.table.columns[place].type = stored
                 if let renamed { alteration.table.columns[place].defaultSQL = column.defaultSQL?.replacing(sqlString(renamed.old), with: sqlString(renamed.new)) }
-                alteration.computed[column.attributeNumber] = [.text("CAST((\(value)) AS \(changed.storedType))")]
+                alteration.computed[column.attributeNumber] = [.text("CAST((\(value)) AS \(stored))")]
             }
             let ready = alteration
             try await defining(control) { (tables) async throws(LeibrixError) in try await carryOut(ready, parsed, tables, control) }

@@ -81,8 +81,7 @@ extension SQLSession {
         guard tableCatalog.hasSchema(name) else {
             throw LeibrixError(.undefinedSchema, "schema \"\(name)\" does not exist", hint: "SHOW SCHEMAS lists what there is.", position: comment.name.position)
         }
-        let id = try requireTables().makeID()
-        var schema = tableCatalog.schema(name) ?? SchemaDefinition(id: id, name: name, owner: UserRecord.adminName)
+        var schema = try definition(ofSchema: name, tableCatalog)
         try requireOwner(schema.owner, "schema", name)
         schema.comment = comment.text
         let changed = schema

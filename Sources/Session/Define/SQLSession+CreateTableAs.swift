@@ -19,6 +19,7 @@ extension SQLSession {
         try requireReadable(plan)
         let (schema, name) = try newName(create.name, isTemporary: create.isTemporary)
         var table = TableDefinition(id: try requireTables().makeID(), schema: schema, name: name, columns: [], owner: user.name, isTemporary: schema == temporarySchema)
+        table.privileges = tableCatalog.defaultGrants(.relation, in: schema, of: user.name)
         guard create.columns.count <= plan.description.columns.count else {
             throw LeibrixError(.syntax, "too many column names were specified", hint: "The query has \(plan.description.columns.count) columns.", position: create.name.position)
         }

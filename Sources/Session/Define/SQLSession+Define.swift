@@ -110,7 +110,8 @@ extension SQLSession {
         case .createFunction(let create): return try await createFunction(create, parsed, control)
         case .alterFunction(let name, let word, let action): return try await alterFunction(name, word, action, control)
         case .dropFunctions(let names, let word, let ifExists, let cascade): return try await dropFunctions(names, word, ifExists: ifExists, cascade: cascade, control)
-        case .renameTrigger(let name, let table, let new): return try await renameTrigger(name, table, new, control)
+        case .renameTrigger(let name, let table, let new): return try await alterTrigger(name, table, as: new, control) { $0.name = new.name }
+        case .commentTrigger(let name, let table, let text): return try await alterTrigger(name, table, control) { $0.comment = text }
         case .createTrigger(let create): return try await createTrigger(create, parsed, control)
         case .dropTrigger(let name, let table, let ifExists): return try await dropTrigger(name, table, ifExists, control)
         case .createSchema(let name, let ifNotExists, let owner, _): return try await createSchema(name, ifNotExists, owner, control)
@@ -178,7 +179,8 @@ extension SQLSession {
             }
             let outcome = try lockReferenced(by: builder.table, instead: nil, tables)
             if outcome != .done { return outcome }
-            for sequence in builder.sequences {
+            for var sequence in builder.sequences {
+                sequence.privileges = tables.catalog.defaultGrants(.sequence, in: sequence.schema, of: sequence.owner)
                 let outcome = try tables.put(sequence)
                 if outcome != .done { return outcome }
             }
@@ -201,8 +203,9 @@ extension SQLSession {
     private func build(_ create: CreateTable, _ parsed: ParsedQuery) async throws(LeibrixError) -> TableBuilder {
         let (schema, name) = try newName(create.name, isTemporary: create.isTemporary)
         let engine = try requireTables()
-        let empty = TableDefinition(
+        var empty = TableDefinition(
             id: engine.makeID(), schema: schema, name: name, columns: [], owner: user.name, isTemporary: schema == temporarySchema)
+        empty.privileges = tableCatalog.defaultGrants(.relation, in: schema, of: user.name)
         var builder = try await self.builder(of: empty, create.columns, parsed)
         for (index, column) in create.columns.enumerated() {
             for like in create.likes where like.columnsBefore == index { try add(like, to: &builder) }

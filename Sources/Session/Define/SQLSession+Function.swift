@@ -15,8 +15,11 @@ extension SQLSession {
             var function = try defined(create, parsed)
             if let old = try replaced(by: function, orReplace: create.orReplace) {
                 (function.id, function.owner, function.comment, function.isNamesake) = (old.id, old.owner, old.comment, old.isNamesake)
+                function.privileges = old.privileges
             } else {
                 function.isNamesake = try await isNamesake(function, control)
+                let grants = tableCatalog.defaultGrants(.function, in: function.schema, of: user.name)
+                if !grants.isEmpty { function.privileges = function.grants + grants.filter { $0.grantee != PrivilegeGrant.everybody } }
             }
             try await put(try await withMacro(function, control), control)
         } catch {
@@ -253,8 +256,22 @@ extension SQLSession {
         return tableCatalog.functions.filter { $0.name == last.name && !$0.isNamesake }
     }
 
-    /// nil where there is none. `word` is what the statement calls it.
     private func ownFunction(_ wanted: FunctionName, _ word: String) throws(LeibrixError) -> FunctionDefinition? {
+        guard let function = try function(wanted, word) else { return nil }
+        try requireOwner(function.owner, "function", function.name)
+        return function
+    }
+
+    /// Only the session knows who calls, so it runs the statements of a function that not everybody may call.
+    func setPrivileges(_ grants: [PrivilegeGrant], of old: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) {
+        var function = old
+        function.privileges = grants
+        if function.isRestricted { (function.macro, function.runsStatements) = (function.macroHead + function.callingBody, true) }
+        try await put(function, control)
+    }
+
+    /// nil where there is none. `word` is what the statement calls it.
+    func function(_ wanted: FunctionName, _ word: String) throws(LeibrixError) -> FunctionDefinition? {
         let name = wanted.name
         let types = wanted.types?.map { (try? functionType($0, keepsModifiers: false).sql) ?? $0 }
         let known = try functions(named: name).filter { types == nil || signature($0) == types }
@@ -267,11 +284,10 @@ extension SQLSession {
         guard word == "ROUTINE" || function.isProcedure == (word == "PROCEDURE") else {
             throw LeibrixError(.readOnlyRelation, "\(name.text) is not a \(word.lowercased())", hint: "ROUTINE is either.", position: name.position, sqlState: "42809")
         }
-        try requireOwner(function.owner, "function", function.name)
         return function
     }
 
-    private static func missing(_ wanted: FunctionName, _ word: String) -> LeibrixError {
+    static func missing(_ wanted: FunctionName, _ word: String) -> LeibrixError {
         LeibrixError(
             .undefinedFunction, "\(word.lowercased()) \(wanted.name.text)(\(wanted.types?.joined(separator: ", ") ?? "")) does not exist",
             hint: "pg_proc lists what there is.",

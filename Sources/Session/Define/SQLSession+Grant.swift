@@ -1,4 +1,4 @@
-// GRANT and REVOKE of privileges on tables, views, sequences, schemas and the database: changes of definitions, so they belong to
+// GRANT and REVOKE of privileges on tables, views, sequences, functions, schemas and the database: changes of definitions, so they belong to
 // the transaction. Roles are the control store's (SQLSession+Administration).
 internal import Base
 internal import Catalog
@@ -14,10 +14,12 @@ extension SQLSession {
         case table(TableID), view(TableID), sequence(TableID)
         case schema(String)
         case stream(StreamObject)
+        case function(FunctionDefinition)
+        case defaults(DefaultPrivileges.Kind, creator: String, schema: String)
     }
 
     func changePrivileges(_ grant: GrantStatement, revokes: Bool, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
-        let tag = revokes ? "REVOKE" : "GRANT"
+        let tag = grant.tag(revokes ? "REVOKE" : "GRANT")
         _ = try requireTables()
         try refuseReadOnly(tag)
         if case .database(let words, let names) = grant.privilege {
@@ -31,6 +33,11 @@ extension SQLSession {
         try await recorded(parsed, route: "control") { (control) async throws(LeibrixError) -> Void in
             for object in streams { try await self.change(object, words, grantees, grant, revokes) }
             if streams.count == objects.count { return }
+            for case .function(let function) in objects {
+                var grants = function.grants
+                try change(&grants, try privileges(words, [.execute], "function", grant), grantees, grant, revokes, ("function", function.name, function.owner))
+                try await setPrivileges(grants, of: function, control)
+            }
             try await defining(control) { (tables) async throws(LeibrixError) in
                 for object in objects {
                     let outcome = try self.change(object, words, grantees, grant, revokes, tables)
@@ -90,6 +97,19 @@ extension SQLSession {
             }
             return (words, objects)
         case .allRelations(let words, let schemas, let areSequences): return (words, try all(in: schemas, areSequences))
+        case .functions(let words, let word, let names, let schemas):
+            for name in schemas where !tableCatalog.hasSchema(name.name) { throw undefinedSchema(name) }
+            for name in names {
+                guard let function = try function(name, word) else { throw Self.missing(name, word) }
+                objects.append(.function(function))
+            }
+            let all = tableCatalog.functions.filter { function in schemas.contains { $0.name == function.schema } }
+            return (words, objects + all.filter { word == "ROUTINE" || $0.isProcedure == (word == "PROCEDURE") }.map { .function($0) })
+        case .defaults(let words, let word, let creators, let schemas):
+            for name in schemas where !tableCatalog.hasSchema(name.name) { throw undefinedSchema(name) }
+            let kind: DefaultPrivileges.Kind = ["tables": .relation, "sequences": .sequence][word] ?? .function
+            let names = creators.isEmpty ? [user.name] : try creators.map { (name) throws(LeibrixError) in try existingUser(name) }
+            return (words, names.flatMap { creator in schemas.map { .defaults(kind, creator: creator, schema: $0.name) } })
         case .role, .database: throw LeibrixError(.internal, "roles and databases are granted elsewhere")
         }
     }
@@ -124,7 +144,7 @@ extension SQLSession {
     ) throws(LeibrixError) -> WriteOutcome {
         let catalog = tables.catalog
         switch object {
-        case .stream: return .done
+        case .stream, .function: return .done
         case .table(let id):
             guard var table = catalog.table(id) else { return .done }
             let wanted = try privileges(words, TablePrivilege.ofTables, "relation", grant)
@@ -141,14 +161,25 @@ extension SQLSession {
             try change(&sequence.privileges, wanted, grantees, grant, revokes, ("sequence", sequence.name, sequence.owner))
             return try tables.put(sequence)
         case .schema(let name):
-            let id = try requireTables().makeID()
-            var schema = catalog.schema(name) ?? SchemaDefinition(id: id, name: name, owner: UserRecord.adminName)
+            var schema = try definition(ofSchema: name, catalog)
             let wanted = try privileges(words, TablePrivilege.ofSchemas, "schema", grant)
             schema.privileges = schema.shownPrivileges
             try change(&schema.privileges, wanted, grantees, grant, revokes, ("schema", schema.name, schema.owner))
             schema.isRestricted = true
             return try tables.put(schema)
+        case .defaults(let kind, let creator, let name):
+            guard owns(creator) else { throw LeibrixError(.permissionDenied, "must be member of role \"\(creator)\"", hint: "Leave FOR ROLE out.") }
+            var schema = try definition(ofSchema: name, catalog)
+            let wanted = try privileges(words, kind.privileges, "\(kind)", grant)
+            try change(&schema[defaults: kind, creator], wanted, grantees.filter { $0 != creator }, grant, revokes, ("schema", name, creator))
+            return try tables.put(schema)
         }
+    }
+
+    /// The schema public has no definition before something is said of it.
+    func definition(ofSchema name: String, _ catalog: TableCatalog) throws(LeibrixError) -> SchemaDefinition {
+        if let schema = catalog.schema(name) { return schema }
+        return SchemaDefinition(id: try requireTables().makeID(), name: name, owner: UserRecord.adminName)
     }
 
     private func privileges(

@@ -29,13 +29,22 @@ extension SQLSession {
     /// The same for a GIN index.
     func termsKey(_ key: CreateIndex.Key, of table: inout TableDefinition, _ parsed: ParsedQuery) async throws(LeibrixError) -> IndexDefinition.Key {
         var checked = table
-        let sql =
+        let value =
             switch try await indexKey(key, of: &checked, parsed).part {
-            case .column(let number): IndexDefinition.terms(of: sqlIdentifier(table.columnNames([number])[0]))
-            case .expression(let sql): IndexDefinition.terms(of: sql)
+            case .column(let number): sqlIdentifier(table.columnNames([number])[0])
+            case .expression(let sql): sql
             }
-        // Refuses a type without terms.
-        _ = try await enginePlan(try server.parsed.parse("SELECT \(sql)" + Self.emptyRow(table)), [], tag: "SELECT")
+        let sql = IndexDefinition.terms(of: value)
+        // The engine refuses a type without terms.
+        let type = try await enginePlan(try server.parsed.parse("SELECT \(sql), \(value)" + Self.emptyRow(table)), [], tag: "SELECT").description.columns[1].type
+        switch (type == .varchar || type == .citext, key.operatorClass == "gin_trgm_ops") {
+        case (true, false):
+            throw LeibrixError(
+                .undefinedObject, "data type \(type.postgresName) has no default operator class for access method \"gin\"", hint: "Name gin_trgm_ops, which helps LIKE.")
+        case (false, true):
+            throw LeibrixError(.typeMismatch, "operator class \"gin_trgm_ops\" does not accept data type \(type.postgresName)", hint: "Leave it out, or cast to text.")
+        default: break
+        }
         try add(sql, .blob, to: &table)
         return .init(.expression(sql))
     }

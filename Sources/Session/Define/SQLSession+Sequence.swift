@@ -11,6 +11,7 @@ extension SQLSession {
         if let skipped = try taken(name, ifNotExists, isTemporary: isTemporary) { return skipped }
         let (schema, last) = try newName(name, isTemporary: isTemporary)
         var sequence = SequenceDefinition(id: try requireTables().makeID(), schema: schema, name: last, owner: user.name)
+        sequence.privileges = tableCatalog.defaultGrants(.sequence, in: schema, of: user.name)
         try SequenceRules.apply(options, to: &sequence, isNew: true)
         sequence.ownedBy = try ownership(options) ?? nil
         let made = sequence

@@ -99,11 +99,13 @@ extension SQLSession {
         return Defined()
     }
 
-    func renameTrigger(_ name: Identifier, _ relation: SQLSyntax.ObjectName, _ new: Identifier, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+    func alterTrigger(
+        _ name: Identifier, _ relation: SQLSyntax.ObjectName, as new: Identifier? = nil, _ control: StatementControl, _ change: (inout TriggerDefinition) -> Void
+    ) async throws(LeibrixError) -> Defined {
         var owner = try triggerOwner(relation)
         guard let place = owner.triggers.firstIndex(where: { $0.name == name.name }) else { throw noTrigger(name, owner.table.name) }
-        try requireFree(new, owner)
-        owner.triggers[place].name = new.name
+        if let new { try requireFree(new, owner) }
+        change(&owner.triggers[place])
         return try await write(owner, control)
     }
 

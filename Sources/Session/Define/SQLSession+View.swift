@@ -65,7 +65,7 @@ extension SQLSession {
         let id = try requireTables().makeID()
         var view = ViewDefinition(
             id: old?.id ?? id, schema: schema, name: name, sql: sql, columns: columns, reads: reads, owner: old?.owner ?? user.name,
-            privileges: old?.privileges ?? [], comment: old?.comment)
+            privileges: old?.privileges ?? tableCatalog.defaultGrants(.relation, in: schema, of: user.name), comment: old?.comment)
         view.definition = try qualified(parsed.text.string(create.query))
         view.isMaterialized = create.isMaterialized
         view.triggers = old?.triggers ?? []

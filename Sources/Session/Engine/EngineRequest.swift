@@ -12,17 +12,22 @@ struct ExecutionProfile: Hashable, Sendable {
     let dialect: SQLDialect
     /// What 1/2/2024 is: DateStyle's MDY, DMY or YMD.
     let dayOrder: DayOrder
-    /// Rows that a statement\'s scans may read: the tenant\'s max_scan_rows.
+    /// The thresholds of pg_trgm's %, <% and <<%.
+    let likeness: SIMD3<Double>
+    /// Rows that a statement's scans may read: the tenant's max_scan_rows.
     var scanRowsMax: Int64?
     /// One spelling of everything that changes answers.
     let key: String
 
-    init(searchPath: String, timeZone: String, dialect: SQLDialect = .automatic, dayOrder: DayOrder = .monthFirst) {
+    static let usualLikeness = SIMD3(0.3, 0.6, 0.5)
+
+    init(searchPath: String, timeZone: String, dialect: SQLDialect = .automatic, dayOrder: DayOrder = .monthFirst, likeness: SIMD3<Double>? = nil) {
         self.searchPath = searchPath
         self.timeZone = timeZone
         self.dialect = dialect
         self.dayOrder = dayOrder
-        key = "\(searchPath)\u{1}\(timeZone)\u{1}\(dialect.rawValue)\(dayOrder.rawValue)"
+        key = "\(searchPath)\u{1}\(timeZone)\u{1}\(dialect.rawValue)\(dayOrder.rawValue)" + (likeness.map { "\($0)" } ?? "")
+        self.likeness = likeness ?? Self.usualLikeness
     }
 
     static func == (a: Self, b: Self) -> Bool { a.key == b.key && a.scanRowsMax == b.scanRowsMax }

@@ -39,6 +39,7 @@ final class Executor: @unchecked Sendable {
             try connection.execute(profile.scanRowsMax.map { "SET VARIABLE lbx_scan_rows_max = \($0)::BIGINT" } ?? "RESET VARIABLE lbx_scan_rows_max")
         }
         connection.setDialect(profile.dialect, profile.dayOrder)
+        connection.setLikeness(profile.likeness)
         applied = profile
     }
 

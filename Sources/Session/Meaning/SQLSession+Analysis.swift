@@ -62,7 +62,7 @@ extension SQLSession {
     private func namesTwins(_ parsed: ParsedQuery) -> Bool { !tableCatalog.twins.isEmpty && TwinNames.shown(parsed.sql) != parsed.sql }
 
     /// Whether a dataset's name stands in the text, or in a view whose name does. If it is read the engine finds out.
-    private func mayBeDuckDB(_ text: SQLText) -> Bool {
+    func mayBeDuckDB(_ text: SQLText) -> Bool {
         guard derived.profile.dialect == .automatic else { return derived.profile.dialect == .duckDB }
         let datasets = Set((server.datasets?.datasetNames ?? []).map { $0.lowercased() })
         guard !datasets.isEmpty else { return false }

@@ -42,6 +42,7 @@ extension SQLSession {
         let columns = table.columns.map { ColumnDefinition($0.name, $0.type) }
         var view = ViewDefinition(id: try requireTables().makeID(), schema: schema, name: name, sql: "", columns: columns, reads: [table.id], owner: user.name)
         view.partition = partition
+        view.privileges = tableCatalog.defaultGrants(.relation, in: schema, of: user.name)
         let made = view
         try await defining(control) { (tables) async throws(LeibrixError) in
             let outcome = try tables.put(self.written(made, table, tables.catalog))
@@ -224,11 +225,15 @@ extension SQLSession {
                     position: name.position)
             }
         }
+        // pg_dump attaches a table before its own partitions. One that has some already becomes a single partition with all their rows.
+        let division = (tableCatalog.partitions(of: old.id).isEmpty ? old.partitioning : nil).map { division in
+            " PARTITION BY \(division.strategy.rawValue) (\(division.keys(of: old, quoted: sqlIdentifier).map(\.sql).joined(separator: ", ")))"
+        }
         let moved = "lbx_attached_\(old.id.rawValue)"
         let columns = table.columns.filter { $0.generatedSQL == nil }.map { sqlIdentifier($0.name) }.joined(separator: ", ")
         return [
             "ALTER TABLE \(Self.relation(old)) RENAME TO \(moved)",
-            "CREATE TABLE \(Self.relation(old)) PARTITION OF \(parent.sql) \(parsed.text.string(bound.range))",
+            "CREATE TABLE \(Self.relation(old)) PARTITION OF \(parent.sql) \(parsed.text.string(bound.range))\(division ?? "")",
             "INSERT INTO \(Self.relation(old)) (\(columns)) OVERRIDING SYSTEM VALUE SELECT \(columns) FROM \(sqlIdentifier(old.schema)).\(moved)",
             "DROP TABLE \(sqlIdentifier(old.schema)).\(moved)",
         ]

@@ -40,10 +40,10 @@ extension SQLSession {
 
     /// The query of an EXPLAIN as a point statement; nil where the engine answers it.
     func explainedPoint(
-        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ explain: ExplainStatement
+        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ query: Range<Int>
     ) async throws(LeibrixError) -> PointStatement? {
         guard server.tables != nil else { return nil }
-        return pointQuery(parsed, range: explain.query, text, types, try await enginePlan(parsed, types, range: explain.query, tag: "SELECT"))
+        return pointQuery(parsed, range: query, text, types, try await enginePlan(parsed, types, range: query, tag: "SELECT"))
     }
 
     /// nil where the engine computes the change.

@@ -145,13 +145,17 @@ extension SQLSession {
             throw LeibrixError(.limitExceeded, "functions call each other more than \(Self.depthMax) levels deep", hint: "Use a loop.", sqlState: "54001")
         }
         let (outer, layers, caller) = (nesting, settings.layers, user)
-        if function.isDefiner { user = try definer(of: function) }
+        if let grants = function.privileges, !function.returnsTrigger, !mayUse(.execute, grants, owner: function.owner) {
+            throw denied(function.isProcedure ? "procedure" : "function", function.name, .execute, function.owner)
+        }
+        let lender = function.isDefiner ? try definer(of: function) : nil
         nesting = RoutineNesting(
             depth: outer.depth + 1, triggers: outer.triggers + (function.returnsTrigger ? 1 : 0),
-            ownsTransaction: outer.ownsTransaction && function.isProcedure && function.settings.isEmpty && !function.isDefiner)
+            ownsTransaction: outer.ownsTransaction && function.isProcedure && function.settings.isEmpty && !function.isDefiner, isLent: outer.isLent || lender != nil)
+        if let lender { user = lender }
         defer {
             nesting = outer
-            if function.isDefiner { user = caller }
+            if lender != nil { user = caller }
             settings.restore(function.settings.keys, of: layers)
         }
         let block = function.language == "plpgsql" ? try ProcedureBlock(function.body) : try ProcedureBlock(statements: function.body)

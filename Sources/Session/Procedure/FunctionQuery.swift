@@ -11,7 +11,7 @@ struct FunctionQuery {
     /// nil for a body that the session has to run: several statements, changes, what asks for the session's state or calls itself.
     init?(_ function: FunctionDefinition) throws(LeibrixError) {
         let statements = try splitStatements(function.body)
-        guard function.language == "sql", !function.isProcedure, !function.returnsVoid, function.settings.isEmpty, !function.isDefiner,
+        guard function.language == "sql", !function.isProcedure, !function.returnsVoid, function.settings.isEmpty, !function.isDefiner, !function.isRestricted,
             statements.count == 1,
             case .query(let head) = try ParsedStatement(statements[0].sql).statement, ["select", "with", "values"].contains(head.keyword)
         else { return nil }

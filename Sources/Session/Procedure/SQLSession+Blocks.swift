@@ -13,6 +13,8 @@ struct RoutineNesting {
     var triggers = 0
     /// The block that runs was reached by DO and CALL alone, outside a transaction block: it may COMMIT.
     var ownsTransaction = false
+    /// One of them has SECURITY DEFINER.
+    var isLent = false
 }
 
 /// Rows of one statement of a block.
@@ -115,20 +117,6 @@ extension SQLSession {
             transaction.resumeImplicit()
         }
         return try result.get()
-    }
-
-    /// Extensions come with the server: those that are there are there for good.
-    func createExtension(_ name: Identifier, ifNotExists: Bool) async throws(LeibrixError) -> SQLExecution {
-        guard try await !answer(to: "SELECT 1 FROM pg_extension WHERE extname = \(sqlString(name.name))").rows.isEmpty else {
-            throw LeibrixError(
-                .notSupported, "extension \"\(name.name)\" is not available", hint: "SELECT extname FROM pg_extension lists them. gen_random_uuid() needs none.",
-                position: name.position)
-        }
-        let error = LeibrixError(
-            .duplicateObject, "extension \"\(name.name)\" already exists\(ifNotExists ? ", skipping" : "")", hint: "It comes with the server.",
-            position: ifNotExists ? nil : name.position)
-        guard ifNotExists else { throw error }
-        return SQLExecution(tag: .fixed("CREATE EXTENSION"), notices: [error])
     }
 
     /// Runs a statement within this one, and takes all its rows.

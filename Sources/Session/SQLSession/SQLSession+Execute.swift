@@ -76,6 +76,7 @@ extension SQLSession {
         case .lifted(let statement, let values, let sql):
             try enterTransaction(statement.parsed)
             return try await point(statement, values, shown: sql)
+        case .gathered(let plan, let lists): return try await run(plan, lists.values(parameters))
         case .route(let plan):
             try enterTransaction(plan.parsed)
             return try await routeReport(plan, parameters)

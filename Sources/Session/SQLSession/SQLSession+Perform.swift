@@ -16,7 +16,7 @@ extension SQLSession {
         case .cursor(let statement): return try await perform(statement, parsed)
         case .notification(let statement): return try perform(statement)
         case .procedure(let statement): return try await run(statement, parsed)
-        case .createExtension(let name, let ifNotExists): return try await createExtension(name, ifNotExists: ifNotExists)
+        case .extensions(let command, let names, let isLenient): return try await perform(command, names, isLenient: isLenient)
         case .administration(.grant(let grant)) where !grant.isOfRole: return try await changePrivileges(grant, revokes: false, parsed)
         case .administration(.revoke(let grant)) where !grant.isOfRole: return try await changePrivileges(grant, revokes: true, parsed)
         case .stream(let statement): return try await performStream(statement, parsed)
@@ -98,6 +98,7 @@ extension SQLSession {
             await closeCursors(Set(cursors.keys))
             forgetStatements()
             settings.resetAll()
+            try settings.reset("role")
             forgotten = .everything
             lastExecutor = nil
             try await commitTables()

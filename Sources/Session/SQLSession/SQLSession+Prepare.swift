@@ -53,6 +53,7 @@ extension SQLSession {
         case .empty: return PreparedStatement(text: text, parameterTypes: [], outcome: .empty, plan: StatementPlan.empty)
         case .query(let head):
             if head.keyword == "describe", let sql = try describeStream(parsed) { return try await objects(text, sql) }
+            if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
             if let point = analyzedPoint(parsed, text, types) { return point }
             let plan = try await enginePlan(parsed, types, tag: Self.tag(head))
             if let point = pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
@@ -60,9 +61,9 @@ extension SQLSession {
         case .explain(let explain):
             if let stream = try await explainedStream(parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format) { return stream }
             if let change = try await explainedChange(parsed, text, types, explain) { return change }
-            try await checkExplained(parsed, explain.query, types)
-            let plan = try await enginePlan(parsed, types, range: explain.query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ", tag: "EXPLAIN")
-            let point = try await explainedPoint(parsed, text, types, explain)
+            let query = try explainedQuery(parsed, explain)
+            let plan = try await enginePlan(parsed, types, range: query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ", tag: "EXPLAIN")
+            let point = try await explainedPoint(parsed, text, types, query)
             return rows(text, plan, [ResultColumn("QUERY PLAN", .varchar)], .explain(plan, point, explain))
         case .explainRoute(let query):
             let plan = try await enginePlan(parsed, types, range: query, tag: "EXPLAIN")
@@ -97,6 +98,7 @@ extension SQLSession {
                 text: text, parameterTypes: plan.description.parameterTypes, outcome: .command, plan: StatementPlan.engine(plan))
         case .refused(let refused): throw Self.error(refused)
         case .change(let change):
+            if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
             let base = try throughViews(parsed, change)
             if base.checks.isEmpty, let written = try written(base.parsed, text, base.change) { return written.prepared }
             return try await changePlan(base.parsed, text, types, base.change, viewChecks: base.checks)
@@ -132,11 +134,12 @@ extension SQLSession {
         }
     }
 
-    /// EXPLAIN takes queries only.
-    private func checkExplained(_ parsed: ParsedQuery, _ range: Range<Int>, _ types: [DataType?]) async throws(LeibrixError) {
-        let inner = try server.parsed.parse(parsed.text.string(range))
-        switch inner.statement {
-        case .query: return
+    /// What the engine explains: a query, without the clause that locks its rows.
+    private func explainedQuery(_ parsed: ParsedQuery, _ explain: ExplainStatement) throws(LeibrixError) -> Range<Int> {
+        let range = explain.query
+        switch try server.parsed.parse(parsed.text.string(range)).statement {
+        case .query: return range
+        case .locking(let query) where query.rest == nil && !explain.analyze: return range.lowerBound..<range.lowerBound + query.tail.upperBound
         case .refused(let refused): throw Self.error(refused)
         default:
             throw LeibrixError(

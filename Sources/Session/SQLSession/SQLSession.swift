@@ -14,12 +14,12 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     let server: SQLServer
     /// Who has logged in. Other threads read this one.
     let login: UserRecord
-    /// Whose rights count: the same, but inside a function with SECURITY DEFINER.
+    /// Whose rights count: the same, but after SET ROLE and inside a function with SECURITY DEFINER.
     var user: UserRecord { didSet { settings.forgetDerived() } }
     let peer: String
     let door: String
     let openedMicros: Int64
-    var settings: SessionSettings
+    var settings: SessionSettings { didSet { followRole() } }
     var transaction = TransactionState()
     var held: HeldExecutor?
     /// The transaction over tables, once something of the block or statement has wanted one.
@@ -105,10 +105,12 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         identity = SessionIdentity(number: key.processID, user: user.name, tenant: user.tenant, door: opening.door)
         openedMicros = server.clock.wallMicros()
         settings = SessionSettings(
-            server.defaults, fixed: ["session_authorization": user.name, "is_superuser": user.isAdministrator ? "on" : "off"])
+            server.defaults, fixed: ["session_authorization": user.name, "is_superuser": user.isAdministrator ? "on" : "off"]
+        ) { [principals = server.principals] (role) throws(LeibrixError) in try principals.checkRole(role, for: user) }
         // A setting that was right once stops nobody from connecting.
         for (name, value) in user.settings { try? settings.start(name, value) }
         for (name, value) in opening.settings { try settings.start(name.lowercased(), value) }
+        followRole()
         noteState("idle")
     }
 

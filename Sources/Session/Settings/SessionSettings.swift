@@ -17,6 +17,8 @@ struct SessionSettings: Sendable {
     private var atBegin: Layers?
     /// Names of reported settings whose value may have changed.
     private var touched: Set<String> = []
+    /// Throws for a role that the session's user may not take.
+    private let checkRole: @Sendable (String) throws(LeibrixError) -> Void
 
     struct Layers: Sendable, Equatable {
         var session: [String: String] = [:]
@@ -24,8 +26,9 @@ struct SessionSettings: Sendable {
         var count: Int { session.count + local.count }
     }
 
-    init(_ defaults: SettingsDefaults, fixed: [String: String]) {
+    init(_ defaults: SettingsDefaults, fixed: [String: String], checkRole: @escaping @Sendable (String) throws(LeibrixError) -> Void) {
         self.defaults = defaults
+        self.checkRole = checkRole
         started = fixed
         touched = Set(SettingDefinition.all.filter(\.isReported).map(\.name))
     }
@@ -36,6 +39,9 @@ struct SessionSettings: Sendable {
         // What a transaction has not said for itself is what transactions begin with.
         return name.hasPrefix("transaction_") && name != "transaction_timeout" ? value("default_" + name) ?? defaults.values[name] : defaults.values[name]
     }
+
+    /// SET ROLE's; nil for none.
+    var role: String? { (layers.local["role"] ?? layers.session["role"] ?? started["role"]).flatMap { $0 == "none" ? nil : $0 } }
 
     func integer(_ name: String) -> Int { value(name).flatMap { Int($0) } ?? 0 }
 
@@ -95,6 +101,7 @@ struct SessionSettings: Sendable {
             let isEncoding = name == "client_encoding"
             let plain = isEncoding ? values.map { $0.filter { $0.isLetter || $0.isNumber } } : values
             let value = try definition.canonical(plain, zones: defaults.zones, current: self.value(name))
+            if name == "role", value != "none" { try checkRole(value) }
             return isEncoding ? Self.encodings[value] ?? value.uppercased() : value
         } catch {
             var error = error
@@ -130,10 +137,11 @@ struct SessionSettings: Sendable {
         touched.insert(name)
     }
 
+    /// The role stays.
     mutating func resetAll() {
         touched.formUnion(layers.session.keys)
         touched.formUnion(layers.local.keys)
-        layers = Layers()
+        layers = Layers(session: layers.session.filter { $0.key == "role" }, local: layers.local.filter { $0.key == "role" })
     }
 
     /// Puts back an older state of the layers: ROLLBACK, ROLLBACK TO.
@@ -225,11 +233,13 @@ extension SessionSettings {
         let zone = value("timezone") ?? "UTC"
         let dialect = value("sql_dialect").flatMap { SQLDialect(rawValue: $0) } ?? .automatic
         let order = value("datestyle").flatMap { DayOrder(rawValue: String($0.suffix(3))) } ?? .monthFirst
-        guard let catalog else { return ExecutionProfile(searchPath: "", timeZone: zone, dialect: dialect, dayOrder: order) }
+        let thresholds = SIMD3(SettingDefinition.likeness.map { value($0.name).flatMap { Double($0) } ?? 0 })
+        let likeness = thresholds == ExecutionProfile.usualLikeness ? nil : thresholds
+        guard let catalog else { return ExecutionProfile(searchPath: "", timeZone: zone, dialect: dialect, dayOrder: order, likeness: likeness) }
         var schemas = schemas(user: user, tableSchemas)
         if !schemas.contains("pg_catalog") { schemas.append("pg_catalog") }
         if let temporary { schemas.insert(temporary, at: 0) }
         let path = schemas.map { "\(catalog).\(sqlIdentifierIfNeeded("", $0))" }.joined(separator: ",")
-        return ExecutionProfile(searchPath: path, timeZone: zone, dialect: dialect, dayOrder: order)
+        return ExecutionProfile(searchPath: path, timeZone: zone, dialect: dialect, dayOrder: order, likeness: likeness)
     }
 }

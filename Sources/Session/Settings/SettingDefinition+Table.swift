@@ -2,7 +2,13 @@ extension SettingDefinition {
     /// Every setting, by name in lower case.
     static let table: [String: SettingDefinition] = Dictionary(uniqueKeysWithValues: all.map { ($0.name.lowercased(), $0) })
 
-    static let all: [SettingDefinition] = client + statement + transaction + planner + presets
+    static let all: [SettingDefinition] = client + statement + transaction + planner + presets + likeness
+
+    static let likeness = [("", "%"), ("word_", "<%"), ("strict_word_", "<<%")].enumerated().map { place, kind in
+        SettingDefinition(
+            "pg_trgm.\(kind.0)similarity_threshold", .real(0...1), "\(ExecutionProfile.usualLikeness[place])", "Customized Options",
+            "The similarity from which \(kind.1) of two texts is true.")
+    }
 
     /// By their letters and digits alone, as they are compared.
     private static let encodings = [
@@ -49,6 +55,7 @@ extension SettingDefinition {
         .init("synchronize_seqscans", .choice(["on", "off"]), "on", "Statements", "Scans give rows in no order that is promised."),
         .init("check_function_bodies", .boolean, "on", "Statements", "Whether CREATE FUNCTION plans a body that is one query."),
         .init("session_replication_role", .choice(["origin", "replica", "local"]), "origin", "Statements", "replica runs no triggers and checks no foreign keys."),
+        .init("default_with_oids", .choice(["off", "false"]), "off", "Statements", "Rows have no numbers; older dumps say so."),
         .init("row_security", .choice(["on", "off"]), "on", "Statements", "There are no row policies."),
         .init("default_tablespace", .choice(["", "pg_default"]), "", "Statements", "There are no tablespaces."),
         .init("default_table_access_method", .choice(["columnar", "heap"]), "columnar", "Statements", "Relations are stored in columns, whatever is said."),
@@ -78,7 +85,7 @@ extension SettingDefinition {
         .init("in_hot_standby", .fixed, "off", reported: true, "Server", "This is no standby."),
         .init("is_superuser", .fixed, "off", reported: true, "Server", "Whether the user is an administrator."),
         .init("session_authorization", .fixed, "", reported: true, "Server", "The session's user."),
-        .init("role", .fixed, "none", "Server", "Roles are not switched."),
+        .init("role", .text, "none", "Client", "The role whose rights count; none is the session's user."),
         .init("max_connections", .fixed, "", "Server", "Sessions at a time."),
         .init("max_prepared_transactions", .fixed, "0", "Server", "There is no two-phase commit."),
         .init("max_identifier_length", .fixed, "255", "Server", "Bytes of a name."),

@@ -21,6 +21,8 @@ enum StatementPlan: Sendable {
     case point(PointStatement)
     /// What an index answers, of a text whose constants are the values of its parameters.
     case lifted(PointStatement, [Value], sql: String)
+    /// The plan of a text whose long lists are one parameter each.
+    indirect case gathered(StatementPlan, GatheredLists)
     /// A change that the analyzer has understood whole
     case written(WrittenStatement)
     case explainWritten(WrittenStatement, ExplainStatement)

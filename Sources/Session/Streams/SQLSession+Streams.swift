@@ -115,7 +115,9 @@ extension SQLSession {
 
     func newObject(_ kind: StreamObject.Kind, _ name: Identifier, _ parsed: ParsedQuery) -> StreamObject {
         let hasOptions = [.source, .sink, .lookup].contains(kind)
-        return StreamObject(kind, name.name, tenant: user.tenant, owner: user.name, text: hasOptions ? parsed.text.withoutSecrets : parsed.sql)
+        var object = StreamObject(kind, name.name, tenant: user.tenant, owner: user.name, text: hasOptions ? parsed.text.withoutSecrets : parsed.sql)
+        if kind != .sink { object.privileges = tableCatalog.defaultGrants(.relation, in: TableCatalog.publicSchema, of: user.name) }
+        return object
     }
 
     /// Makes the object; positions in its query become positions in the statement.

@@ -34,12 +34,13 @@ extension ColumnType {
         "usmallint": .unsignedSmallInt, "uinteger": .unsignedInteger, "ubigint": .unsignedBigInt, "timestamp_s": .timestampSeconds,
         "timestamp_ms": .timestampMillis, "timestamp_ns": .timestampNanos,
         "inet": .inet, "cidr": .cidr, "macaddr": .macaddr, "tsvector": .alias("tsvector", .varchar), "tsquery": .alias("tsquery", .varchar),
+        "hstore": .alias("hstore", .varchar), "citext": .citext,
     ]
     private static let serials: [String: DataType] = [
         "serial": .integer, "serial4": .integer, "bigserial": .bigInt, "serial8": .bigInt, "smallserial": .smallInt, "serial2": .smallInt,
     ]
     private static let refused: Set<String> = [
-        "money", "macaddr8", "xml", "point", "line", "lseg", "box", "path", "polygon", "circle", "pg_lsn", "hstore", "citext",
+        "money", "macaddr8", "xml", "point", "line", "lseg", "box", "path", "polygon", "circle", "pg_lsn",
     ]
 
     private static func element(_ name: TypeName) throws(LeibrixError) -> ColumnType? {
@@ -118,6 +119,7 @@ extension TableColumn {
         case (.varchar, .length(let length)?): modifier == .anyLength ? "character varying" : "character varying(\(length))"
         case (.list(.varchar), .length(let length)?): modifier == .anyLength ? "character varying[]" : "character varying(\(length))[]"
         case (.varchar, .fixedLength(let length)?): "character(\(length))"
+        case (.list(.varchar), .fixedLength(let length)?): "character(\(length))[]"
         case (.bit, .length(let length)?): "bit varying(\(length))"
         case (.bit, .fixedLength(let length)?): "bit(\(length))"
         case (.interval, .fields(let fields)?): fields.sql

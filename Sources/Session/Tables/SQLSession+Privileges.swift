@@ -21,7 +21,9 @@ extension SQLSession {
     func denied(_ kind: String, _ name: String, _ privilege: TablePrivilege, _ owner: String) -> LeibrixError {
         LeibrixError(
             .permissionDenied, "permission denied for \(kind) \(name)",
-            hint: "Ask its owner, \(owner): GRANT \(privilege.rawValue.uppercased()) ON \(kind == "schema" ? "SCHEMA " : "")\(name) TO \(user.name).")
+            hint:
+                "Ask its owner, \(owner): GRANT \(privilege.rawValue.uppercased()) ON \(["schema", "function", "procedure"].contains(kind) ? kind.uppercased() + " " : "")\(name) TO \(user.name)."
+        )
     }
 
     /// SELECT on every table and view that a query names, as the engine prints the names.

@@ -78,7 +78,7 @@ struct TableBuilder {
         }
         column.isNotNull = true
         var sequence = SequenceDefinition(
-            id: makeID(), schema: table.schema, name: freeName(MadeName([column.name], "seq")), type: column.type,
+            id: makeID(), schema: table.schema, name: try sequenceName(of: column, syntax.identityOptions), type: column.type,
             ownedBy: .init(table: table.id, attributeNumber: column.attributeNumber), owner: table.owner)
         try SequenceRules.apply(syntax.identityOptions, to: &sequence, isNew: true)
         sequences.append(sequence)
@@ -120,12 +120,13 @@ struct TableBuilder {
                 .syntax, "column appears twice in \(kind == .primary ? "primary key" : "unique") constraint", hint: "Name it once.",
                 position: syntax.position, sqlState: "42701")
         }
-        let name = try constraintName(syntax, fallback: kind == .primary ? MadeName([], "pkey") : MadeName(names.map(\.name), "key"))
+        let name = try constraintName(syntax, fallback: kind == .primary ? MadeName([], "pkey") : MadeName((names + syntax.include).map(\.name), "key"))
         if kind == .primary {
             for number in numbers { if let place = table.position(ofAttribute: number) { table.columns[place].isNotNull = true } }
         }
         let index = IndexDefinition(
-            id: makeID(), name: name, keys: numbers.map { .init(.column($0)) }, isUnique: !syntax.isDeferrable, nullsNotDistinct: nullsNotDistinct)
+            id: makeID(), name: name, keys: numbers.map { .init(.column($0)) }, isUnique: !syntax.isDeferrable, nullsNotDistinct: nullsNotDistinct,
+            included: try attributes(syntax.include))
         table.indexes.append(index)
         var key = KeyConstraint(id: makeID(), name: name, kind: kind, columns: numbers, index: index.id, nullsNotDistinct: nullsNotDistinct)
         (key.isDeferrable, key.isDeferred) = (syntax.isDeferrable, syntax.isDeferred)
@@ -182,6 +183,12 @@ struct TableBuilder {
         (made.isDeferrable, made.isDeferred) = (syntax.isDeferrable, syntax.isDeferred)
         made.isValidated = !syntax.isNotValid
         made.isMatchFull = key.isMatchFull
+        made.setColumns = try attributes(key.setColumns)
+        if let (other, _) = zip(key.setColumns, made.setColumns).first(where: { !numbers.contains($1) }) {
+            throw LeibrixError(
+                .syntax, "column \"\(other.name)\" referenced in ON DELETE SET action must be part of foreign key", hint: "Name columns of the key.",
+                position: other.position, sqlState: "42P10")
+        }
         table.foreignKeys.append(made)
     }
 
@@ -240,6 +247,14 @@ struct TableBuilder {
             name = wanted.spelled(for: table.name, number: number)
         }
         return name
+    }
+
+    func sequenceName(of column: TableColumn, _ options: SequenceOptions) throws(LeibrixError) -> String {
+        guard let name = options.name else { return freeName(MadeName([column.name], "seq")) }
+        guard name.name != table.name, !sequences.contains(where: { $0.name == name.name }), catalog.lookup(schema: table.schema, exactly: name.name) == nil else {
+            throw LeibrixError(.duplicateRelation, "relation \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position)
+        }
+        return name.name
     }
 
     /// After the column that it stands with, or the only one that it names.

@@ -4,6 +4,7 @@
 //   integers     the type's width, big end first, sign bit turned
 //   floats       IEEE bits, big end first; negative ones complemented, others with the sign bit turned; -0 as 0; NaN above all
 //   numeric      `NumericKey`, as a blob
+//   citext       in lower case, letter by letter, as a text
 //   text, blobs  the bytes, 00 as 00 FF, then 00 00 (so a prefix sorts before what it begins)
 //   intervals    microseconds when a month has 30 days and a day 24 hours, as 16 bytes
 //   timetz       the instant's microseconds, then the offset
@@ -14,7 +15,7 @@ internal import ColumnStore
 
 /// One column of a key.
 struct KeyPart: Sendable {
-    enum Kind: Sendable { case signed, unsigned, real, double, text, numeric, interval, timeTZ }
+    enum Kind: Sendable { case signed, unsigned, real, double, text, caseless, numeric, interval, timeTZ }
 
     let column: Int
     let type: DataType
@@ -30,6 +31,7 @@ struct KeyPart: Sendable {
         width = type.physicalWidth
         switch (type.base, try type.requiredForm()) {
         case _ where type == .numeric: kind = .numeric
+        case _ where type == .citext: kind = .caseless
         case (.timeTZ, _): kind = .timeTZ
         case (_, .real): kind = .real
         case (_, .double): kind = .double
@@ -48,7 +50,7 @@ struct KeyPart: Sendable {
     }
 
     /// Whether cells hold it as bytes.
-    var isText: Bool { kind == .text || kind == .numeric }
+    var isText: Bool { kind == .text || kind == .caseless || kind == .numeric }
 
     /// Whether a word holds the value.
     var isWord: Bool { !isText && kind != .interval && kind != .timeTZ && width <= 8 }
@@ -113,6 +115,10 @@ struct KeyWriter {
 
     mutating func append(_ part: KeyPart, text: UnsafeRawBufferPointer) {
         if part.kind == .numeric { return unsafe appendEscaped(part, NumericKey.bytes(text)) }
+        if part.kind == .caseless {
+            let letters = unsafe String(decoding: text, as: UTF8.self).unicodeScalars.lazy.compactMap(\.properties.lowercaseMapping.unicodeScalars.first)
+            return appendEscaped(part, String(String.UnicodeScalarView(letters)).utf8)
+        }
         unsafe appendEscaped(part, text)
     }
 

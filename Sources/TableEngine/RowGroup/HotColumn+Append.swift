@@ -226,7 +226,8 @@ extension HotColumn {
     }
 
     private func mismatch(_ value: Value) -> LeibrixError {
-        LeibrixError(.typeMismatch, "a column of type \(type) cannot hold \(value)")
+        guard case .list = value else { return LeibrixError(.typeMismatch, "a column of type \(type) cannot hold \(value)") }
+        return LeibrixError(.typeMismatch, "an array has more dimensions than its column", hint: "Declare the column with a pair of brackets for each: integer[][].")
     }
 
     private func tooLarge(_ size: String, _ limit: String) -> LeibrixError {
