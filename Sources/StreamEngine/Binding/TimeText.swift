@@ -1,19 +1,29 @@
 // Times and intervals as they are written.
 
 enum TimeText {
-    /// Microseconds of `2026-01-31`, `2026-01-31 12:30`, `2026-01-31T12:30:00.5Z`.
+    /// Microseconds of `2026-01-31`, `2026-01-31 12:30`, `2026-01-31T12:30:00.5Z`, `0044-03-15 BC`, `infinity`.
     static func timestamp(_ text: String) -> Int64? {
-        let trimmed = text.hasSuffix("Z") ? String(text.dropLast()) : text
-        let halves = trimmed.split(maxSplits: 1) { $0 == " " || $0 == "T" }
+        if let sign = infinities[text] { return sign * Int64.max }
+        let isBefore = text.hasSuffix(" BC")
+        let halves = text.dropLast(isBefore ? 3 : text.hasSuffix("Z") ? 1 : 0).split(maxSplits: 1) { $0 == " " || $0 == "T" }
         guard let first = halves.first else { return nil }
         let parts = first.split(separator: "-", omittingEmptySubsequences: false).map { Int($0) }
-        guard parts.count == 3, let year = parts[0], let month = parts[1], let day = parts[2],
+        guard parts.count == 3, let written = parts[0], written <= yearMax, case let year = isBefore ? 1 - written : written, let month = parts[1], let day = parts[2],
             (1...12).contains(month), day >= 1, day <= Civil.daysInMonth(year, month)
         else { return nil }
         let micros = halves.count == 2 ? clock(halves[1]) : 0
         guard let micros else { return nil }
         return Civil.days(year, month, day) * 86_400_000_000 + micros
     }
+
+    /// Days of the same texts.
+    static func date(_ text: String) -> Int64? {
+        infinities[text].map { $0 * Int64(Int32.max) } ?? timestamp(text).map { floorDivide($0, 86_400_000_000) }
+    }
+
+    private static let infinities: [String: Int64] = ["infinity": 1, "-infinity": -1]
+    /// 64 bits hold the microseconds of so many years, before and after.
+    private static let yearMax = 290_000
 
     /// As DuckDB reads a BOOLEAN.
     static func flag(_ text: String) -> Bool? {
@@ -27,10 +37,11 @@ enum TimeText {
     /// `12:30`, `12:30:15.25`.
     private static func clock(_ text: Substring) -> Int64? {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-        guard (2...3).contains(parts.count), let hours = Int64(parts[0]), let minutes = Int64(parts[1]), hours < 24, minutes < 60 else { return nil }
+        guard (2...3).contains(parts.count), let hours = Int64(parts[0]), let minutes = Int64(parts[1]), (0..<24).contains(hours), (0..<60).contains(minutes)
+        else { return nil }
         var micros = (hours * 60 + minutes) * 60_000_000
         if parts.count == 3 {
-            guard let seconds = Double(parts[2]), seconds < 60 else { return nil }
+            guard let seconds = Double(parts[2]), (0..<60).contains(seconds) else { return nil }
             micros += Int64((seconds * 1_000_000).rounded())
         }
         return micros
@@ -45,6 +56,7 @@ enum TimeText {
         var micros: Int64 = 0
         for index in stride(from: 0, to: words.count, by: 2) {
             guard let number = Double(words[index]), let unit = unit(String(words[index + 1])) else { return nil }
+            guard (Double(months) + number * Double(unit.months)).magnitude < 2e9, (Double(micros) + number * Double(unit.micros)).magnitude < 4e18 else { return nil }
             months += Int64(number) * unit.months
             micros += Int64((number * Double(unit.micros)).rounded())
         }
@@ -53,7 +65,9 @@ enum TimeText {
 
     private static func clockInterval(_ text: Substring) -> Int64? {
         let parts = text.split(separator: ":")
-        guard parts.count == 3, let hours = Int64(parts[0]), let minutes = Int64(parts[1]), let seconds = Double(parts[2]) else { return nil }
+        guard parts.count == 3, let hours = Int64(parts[0]), let minutes = Int64(parts[1]), let seconds = Double(parts[2]),
+            [Double(hours), Double(minutes), seconds].allSatisfy({ $0.magnitude < 2e9 })
+        else { return nil }
         return (hours * 60 + minutes) * 60_000_000 + Int64((seconds * 1_000_000).rounded())
     }
 

@@ -49,7 +49,7 @@ enum Typing {
         if case .string(let text) = value {
             if to.base == .uuid { return uuid(text) }
             if to.isTimestamp, let micros = TimeText.timestamp(text) { return .timestamp(micros) }
-            if to.base == .date, let micros = TimeText.timestamp(text) { return .date(Int32(floorDivide(micros, 86_400_000_000))) }
+            if to.base == .date, let days = TimeText.date(text) { return .date(Int32(days)) }
         }
         return nil
     }

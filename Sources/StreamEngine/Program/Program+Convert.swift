@@ -117,9 +117,9 @@ extension Program {
                 if flag == nil { refuse(row, .invalidCast, instruction, count) }
                 continue
             }
-            let micros = TimeText.timestamp(text)
-            out.ints[row] = conversion == .textToDate ? floorDivide(micros ?? 0, 86_400_000_000) : micros ?? 0
-            if micros == nil { refuse(row, .invalidCast, instruction, count) }
+            let moment = conversion == .textToDate ? TimeText.date(text) : TimeText.timestamp(text)
+            out.ints[row] = moment ?? 0
+            if moment == nil { refuse(row, .invalidCast, instruction, count) }
         }
     }
 
