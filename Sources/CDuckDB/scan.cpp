@@ -1,5 +1,7 @@
 #include "scan.hpp"
 
+#include "dialect/dialect.hpp"
+
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
 #include "duckdb/parser/parsed_data/parse_info.hpp"
@@ -253,7 +255,7 @@ static void Scan(ClientContext &context, TableFunctionInput &input, DataChunk &o
 
 static unique_ptr<BaseStatistics> Statistics(ClientContext &context, TableFunctionGetStatisticsInput &input) {
 	auto &bind = input.bind_data->Cast<ScanBindData>();
-	if (bind.is_virtual || input.column_index.IsVirtualColumn() || input.column_index.HasChildren()) {
+	if (bind.is_virtual || input.column_index.IsVirtualColumn() || input.column_index.HasChildren() || DialectState::Of(context)->hides_statistics) {
 		return nullptr;
 	}
 	return bind.Known()->ColumnStatistics(input.column_index.GetPrimaryIndex());

@@ -37,6 +37,9 @@ public:
 	bool loses_digits = false;
 	// While that statement is bound once more: casts to numeric are widened also where its tree does not show them, in macros.
 	bool widens = false;
+	// While a statement is planned once more after an internal error: scans tell nothing of their values. The optimiser loses track of columns when
+	// it takes out a join that statistics show to match nothing.
+	bool hides_statistics = false;
 	// The catalog of a view that was looked up since this was last cleared.
 	optional_ptr<duckdb::Catalog> viewed;
 
@@ -66,9 +69,16 @@ public:
 	// The engine binds a statement anew for its parameters.
 	duckdb::RebindQueryInfo OnExecutePrepared(ClientContext &, duckdb::PreparedStatementCallbackInfo &info, duckdb::RebindQueryInfo) override {
 		bound = info.prepared_statement.unbound_statement.get();
+		loses_digits = false;
 		return duckdb::RebindQueryInfo::DO_NOT_REBIND;
 	}
+	// Only with its parameters may it show that it must be planned once more.
+	bool CanRequestRebind() override { return bound && dialect != LBX_DIALECT_NONE; }
+	duckdb::RebindQueryInfo OnPlanningError(ClientContext &, duckdb::SQLStatement &statement, duckdb::ErrorData &) override;
 	void QueryEnd() override {
+		if (bound) {
+			widens = hides_statistics = false;
+		}
 		bound = nullptr;
 	}
 

@@ -167,7 +167,8 @@ void lbx_connection_set_session(duckdb_connection connection, int32_t number) {
 }
 
 // Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
-static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement, bool widens = false) {
+static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement, bool widens = false,
+                                             bool hides_statistics = false) {
 	bool is_postgres = false;
 	state.loses_digits = false;
 	state.viewed = nullptr;
@@ -178,14 +179,25 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	}
 	state.prepares_postgres = is_postgres;
 	state.widens = widens;
+	state.hides_statistics = hides_statistics;
 	auto planned = connection.Prepare(std::move(statement));
-	state.widens = false;
+	state.widens = state.hides_statistics = false;
 	state.prepares_postgres.reset();
 	// The engine notes the catalogs of tables alone: a plan over a view that reads none would outlive the view.
 	if (state.viewed && !planned->HasError()) {
 		connection.context->RunFunctionInTransaction([&]() { planned->data->properties.RegisterDBRead(*state.viewed, *connection.context); }, false);
 	}
 	return planned;
+}
+
+RebindQueryInfo DialectState::OnPlanningError(ClientContext &, SQLStatement &statement, ErrorData &error) {
+	auto query = std::exchange(loses_digits, false) ? QueryOf(statement) : nullptr;
+	if (query) {
+		WidenDecimals(*query);
+	}
+	widens = query != nullptr;
+	hides_statistics = error.Type() == ExceptionType::INTERNAL;
+	return widens || hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
 }
 
 duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, duckdb_prepared_statement *statement) {
@@ -212,8 +224,12 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, duckdb_p
 	auto wrapper = make_uniq<PreparedStatementWrapper>();
 	try {
 		wrapper->statement = Planned(own, *state, std::move(statements[0]));
-		if (state->loses_digits) {
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), true);
+		bool widens = state->loses_digits;
+		if (widens) {
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), widens);
+		}
+		if (wrapper->statement->HasError() && wrapper->statement->GetErrorObject().Type() == ExceptionType::INTERNAL) {
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), widens, true);
 		}
 	} catch (const TooComplex &error) {
 		ErrorData refusal(error);

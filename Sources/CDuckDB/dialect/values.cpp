@@ -197,6 +197,9 @@ std::optional<string> WrittenText(const LogicalType &type, const Values &values,
 
 // '2024-01-01 02:00:00-08' as "2024-01-01T02:00:00-08:00".
 static string IsoText(string text, bool has_zone) {
+	if (auto era = text.find(" (BC)"); era != string::npos) {
+		return IsoText(text.erase(era, 5), has_zone) + " BC";
+	}
 	auto blank = text.find(' ');
 	if (blank != string::npos) {
 		text[blank] = 'T';
@@ -240,8 +243,7 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row, con
 	if ((type.IsNumeric() || IsOpen(type)) && std::isdigit(static_cast<unsigned char>(text.back()))) {
 		return text;
 	}
-	bool has_zone = type.id() == LogicalTypeId::TIMESTAMP_TZ;
-	return Json::String(has_zone || type.id() == LogicalTypeId::TIMESTAMP ? IsoText(text, has_zone) : text).ToText();
+	return Json::String(HasEra(type) ? IsoText(text, type.id() == LogicalTypeId::TIMESTAMP_TZ) : text).ToText();
 }
 
 LogicalType WrittenType(const LogicalType &type) {

@@ -6,6 +6,9 @@ struct SeedRun {
     private static let environment = ProcessInfo.processInfo.environment
     private static let isSoak = environment["LEIBRIX_SOAK"] != nil
 
+    /// For a test that takes one seed and counts nothing.
+    static let single = environment["LEIBRIX_SEED"].flatMap { UInt64($0) } ?? (isSoak ? UInt64(Date().timeIntervalSince1970) : 1_798_291_363)
+
     private(set) var seed: UInt64
     /// Statements or commits of this run.
     private(set) var done = 0

@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct DifferentialTests {
     /// LEIBRIX_SEED repeats a run; LEIBRIX_QUERIES sets how many (make soak runs thousands).
-    static let seed = ProcessInfo.processInfo.environment["LEIBRIX_SEED"].flatMap { UInt64($0) } ?? UInt64(Date().timeIntervalSince1970)
+    static let seed = SeedRun.single
     static let count = ProcessInfo.processInfo.environment["LEIBRIX_QUERIES"].flatMap { Int($0) } ?? 400
 
     @Test func generatedQueriesAgreeWithDuckDB() throws {
