@@ -12,8 +12,9 @@ BUILD_TESTS = $(BUILD) --disable-index-store --build-tests
 setup:
 	@scripts/setup
 
+# SCRATCH=FOLDER builds there, and not in .build, which one build at a time can use.
 build: setup
-	$(BUILD) -c release --product leibrix
+	$(BUILD) -c release --product leibrix $(if $(SCRATCH),--scratch-path $(SCRATCH))
 
 # The demo: TPC-H as Iceberg tables, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
 run: build

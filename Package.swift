@@ -196,9 +196,9 @@ let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"],
 let lines = ["-Xclang", "-debug-info-kind=line-tables-only"]
 let cSettings: [CSetting] = [.unsafeFlags(headers + lines + ["-fvisibility=hidden", "-O2"])]
 // Undefined for every file: under DEBUG, DuckDB's headers declare other class layouts than the library was built with.
-let cxxSettings: [CXXSetting] = [
-    .unsafeFlags(headers + ["-w", "-UDEBUG"]), .unsafeFlags(["-O0"], .when(configuration: .debug)), .define("NDEBUG", .when(configuration: .release)),
-]
+let cxxSettings: [CXXSetting] = [.unsafeFlags(headers + ["-w", "-UDEBUG"]), .define("NDEBUG", .when(configuration: .release))]
+/// Optimising DuckDB's templates would double a debug build's wait for them.
+let unoptimized: [CXXSetting] = [.unsafeFlags(["-O0"], .when(configuration: .debug))]
 let linkPaths: [LinkerSetting] = [
     .unsafeFlags(deps.flatMap { ["-L\($0)/duckdb/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/duckdb/lib"] })
 ]
@@ -210,7 +210,8 @@ func target(_ room: Room) -> Target {
     case .c, .system:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.name)", sources: room.units,
-            cSettings: cSettings + room.headers.map { folder in .unsafeFlags(["-w"] + deps.map { "-I\($0)/\(folder)" }) }, cxxSettings: cxxSettings, linkerSettings: linkPaths + links)
+            cSettings: cSettings + room.headers.map { folder in .unsafeFlags(["-w"] + deps.map { "-I\($0)/\(folder)" }) },
+            cxxSettings: cxxSettings + (room.name == "CDuckDB" ? unoptimized : []), linkerSettings: linkPaths + links)
     case .swift:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.name)",

@@ -12,8 +12,12 @@ Prints the table's rows and the sum of its ids, as the writer knows them.
 """
 import datetime
 import decimal
+import gc
 import os
 import sys
+
+# A third of this short run would go to collections while modules are imported.
+gc.disable()
 
 import pyarrow as pa
 

@@ -134,7 +134,7 @@ final class TenantParts: Sendable {
         streams.clock = configuration.clock
         streams.keepsLog = configuration.keepsStreamLog
         streams.cores = configuration.streamCores
-        streams.allocatesLogLate = tenant != TenantRecord.defaultName || configuration.gateways != nil
+        streams.allocatesLogLate = true
         streams.variables = configuration.variables
         streams.secrets = { rules.secrets(of: tenant) }
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }

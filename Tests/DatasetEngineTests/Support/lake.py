@@ -1,5 +1,9 @@
 # Helpers for tables of a lake under `root` (set by the caller).
-import datetime as dt, os
+import datetime as dt, gc, os
+
+# A third of this short run would go to collections while modules are imported.
+gc.disable()
+
 import pyarrow as pa
 
 

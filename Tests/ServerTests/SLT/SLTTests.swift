@@ -29,8 +29,12 @@ import Testing
     }
 
     @Test func thereAreEnough() throws {
-        let records = try SLTTests.files.map { try SLTFile(path: $0, text: String(contentsOfFile: "\(SLTTests.folder)/\($0)", encoding: .utf8)).records.count }
-        if ProcessInfo.processInfo.environment["LEIBRIX_SLT"] == nil { #expect(records.reduce(0, +) >= 300) }
+        guard ProcessInfo.processInfo.environment["LEIBRIX_SLT"] == nil else { return }
+        var records = 0
+        for name in SLTTests.files where records < 300 {
+            records += try SLTFile(path: name, text: String(contentsOfFile: "\(SLTTests.folder)/\(name)", encoding: .utf8)).records.count
+        }
+        #expect(records >= 300)
     }
 
     private static let updateLake = Result {
