@@ -42,17 +42,17 @@ final class CopyInPlan: Sendable {
     }
 }
 
-extension SQLSession {
+extension CopyHandler {
     func copyInPlan(_ parsed: ParsedQuery, _ text: StatementText, _ copy: CopyFromStatement) async throws(LeibrixError) -> PreparedStatement {
-        let source = try changedSource(copy.name, "INSERT")
+        let source = try SourceInsertHandler(context).changedSource(copy.name, "INSERT")
         if let condition = copy.condition, source != nil {
             throw LeibrixError(
                 .notSupported, "COPY into a source takes no WHERE", hint: "A stream over the source can leave rows out.",
                 position: parsed.text.characters(before: condition.lowerBound) + 1)
         }
-        let table = if let source { source } else { try writtenTable(copy.name, "INSERT") }
+        let table = if let source { source } else { try PartitionHandler(context).writtenTable(copy.name, "INSERT") }
         let target = ChangeTarget(name: copy.name, range: 0..<0)
-        let writer = changeText(table, target, parsed)
+        let writer = ChangeHandler(context).changeText(table, target, parsed)
         let places = copy.columns.isEmpty ? table.columns.indices.filter { table.columns[$0].generatedSQL == nil } : try writer.places(copy.columns)
         for place in places where table.columns[place].generatedSQL != nil {
             var error = writer.generatedAlways(table.columns[place], verb: "copy into")
@@ -60,13 +60,13 @@ extension SQLSession {
             throw error
         }
         var format = try CopyFormat(copy.options, isInput: true)
-        if format.encoding == nil, format.kind != .binary, let own = settings.value("client_encoding"), !["UTF8", "SQL_ASCII"].contains(own) { format.encoding = own }
+        if format.encoding == nil, format.kind != .binary, let own = context.settings.value("client_encoding"), !["UTF8", "SQL_ASCII"].contains(own) { format.encoding = own }
         let names = places.map { table.columns[$0].name }
         format.relation = table.name
         format.forceNull = try CopyFormat.columns("force_null", copy.options, names)
         format.forceNotNull = try CopyFormat.columns("force_not_null", copy.options, names)
         // Dates are read as ISO has them, unless DateStyle says that they come otherwise.
-        let readsDates = format.kind != .binary && derived.profile.dayOrder != .monthFirst && !table.isSource
+        let readsDates = format.kind != .binary && context.derived.profile.dayOrder != .monthFirst && !table.isSource
         let given = places.map { place in
             let type = table.columns[place].type
             // The binary form of an address or a range needs its type; what the door makes of it is a text all the same.
@@ -75,16 +75,6 @@ extension SQLSession {
         let plan = CopyInPlan(parsed: parsed, table: table, places: places, format: format, given: given, condition: copy.condition)
         let columns = zip(places, given).map { ResultColumn(table.columns[$0].name, $1) }
         return PreparedStatement(text: text, parameterTypes: [], outcome: .copyIn(format, columns), plan: StatementPlan.copyIn(plan))
-    }
-
-    /// Begins a COPY: rows come through the execution.
-    func copyIn(_ plan: CopyInPlan) throws(LeibrixError) -> SQLExecution {
-        try refuseReadOnly("COPY FROM")
-        try require(.insert, on: plan.table)
-        let tables = try tableTransaction()
-        transaction.hasRead = true
-        tables.beginStatement()
-        return SQLExecution(copyingInto: CopyIn(self, plan, tables, mark: tables.mark()))
     }
 }
 
@@ -112,7 +102,7 @@ final class CopyIn: @unchecked Sendable {
         self.plan = plan
         self.tables = tables
         self.mark = mark
-        pendingCount = session.pendingRows.count
+        pendingCount = session.work.pendingRows.count
         let record = session.begin(plan.parsed)
         finish = session.ending(record, session.arm(control), control)
         session.status.withLock { $0.control = control }
@@ -157,7 +147,7 @@ final class CopyIn: @unchecked Sendable {
     private func store(_ batch: Batch) async throws(LeibrixError) {
         let (table, tables) = (plan.table.id, tables)
         try await again { (_) async throws(LeibrixError) in
-            try await self.session.placed(rows: batch.rowCount) { () throws(LeibrixError) in try tables.insert(table, batch) }
+            try await self.session.context.placed(rows: batch.rowCount) { () throws(LeibrixError) in try tables.insert(table, batch) }
         }
         rows += batch.rowCount
     }
@@ -177,7 +167,7 @@ final class CopyIn: @unchecked Sendable {
             let fitted = try fitted(values)
             if !table.lateKeys.isEmpty { for row in fitted { keys.note(row: row, table) } }
             try await again { (_) throws(LeibrixError) in
-                try await self.session.placed(rows: fitted.count) { () throws(LeibrixError) in try tables.insert(table.id, rows: fitted) }
+                try await self.session.context.placed(rows: fitted.count) { () throws(LeibrixError) in try tables.insert(table.id, rows: fitted) }
             }
         } else {
             rows += try await storeComputed(values)
@@ -196,7 +186,7 @@ final class CopyIn: @unchecked Sendable {
             for (index, place) in places.enumerated() { whole[place] = try columns[place].fitted(row[index]) }
             return whole
         }
-        try session.keep([Batch.rows(ordered, fields)], for: plan.table.name)
+        try SourceInsertHandler(session.context).keep([Batch.rows(ordered, fields)], for: plan.table.name)
     }
 
     /// The rows in the table's order, as its columns hold them.
@@ -229,7 +219,7 @@ final class CopyIn: @unchecked Sendable {
         }
         let parameter = Value.list(fitted.map { row in .structure(zip(fields, row).map { .init($0.name, $1) }) })
         let computed = try await session.rows(of: change.steps[0].plan, [parameter], control)
-        let (step, batches) = try await session.firingBefore(change.steps[0], computed, change, [], tables, control)
+        let (step, batches) = try await TriggerFiring(session.context).firingBefore(change.steps[0], computed, change, [], tables, control)
         let run = ChangeRun(table: table, tables: tables, isReferenced: false, hasTriggers: table.watchesRows)
         try await again { (result) throws(LeibrixError) in
             var skipped: [PlacedRow] = []
@@ -249,22 +239,22 @@ final class CopyIn: @unchecked Sendable {
         if let change { return change }
         let (table, parsed) = (plan.table, plan.parsed)
         let type = DataType.list(.structure(fields))
-        let writer = session.changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
+        let writer = ChangeHandler(session.context).changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
         var source: [TextPart] = [.text("SELECT * FROM ")] + ChangeText.rows(1, type)
         if let condition = plan.condition {
             let list = plan.places.enumerated().map { "CAST(c\($0) AS \(table.columns[$1].type)) AS \(writer.quoted(table.columns[$1].name))" }.joined(separator: ", ")
             source = [.text("SELECT * FROM (SELECT \(list) FROM (")] + source + [.text(")) AS \(writer.quoted(table.name)) WHERE "), .source(condition)]
         }
         let parts = try writer.withChecks(writer.withGenerated(writer.select(from: source, plan.places, nil), hasRowID: false))
-        let engine = try await session.enginePlan(parsed, [type], composed: try parsed.text.composed(parts), tag: "COPY")
+        let engine = try await session.context.planner.enginePlan(parsed, [type], composed: try parsed.text.composed(parts), tag: "COPY")
         let step = ChangeStep(kind: .insert, plan: engine, columns: Array(table.storedTypes.indices), checks: table.checks, returning: 0)
-        let refit = try await ChangePlanner(session: session, parsed: parsed, types: [], writer: writer).refit(.insert, returning: nil)
+        let refit = try await ChangePlanner(context: session.context, parsed: parsed, types: [], writer: writer).refit(.insert, returning: nil)
         let made = ChangePlan(
             parsed: parsed, text: StatementText(sql: parsed.sql), clientTypes: [], statement: .insert(InsertStatement(target: writer.target, source: .defaults)),
             table: table,
             version: session.planVersion, steps: [step], refits: refit.map { [.insert: $0] } ?? [:], returned: nil)
         change = made
-        try await session.fireStatement("BEFORE", made.cause, control)
+        try await TriggerFiring(session.context).fireStatement("BEFORE", made.cause, control)
         return made
     }
 
@@ -293,9 +283,9 @@ final class CopyIn: @unchecked Sendable {
             try await settlePending()
             try control.check()
             while true {
-                switch try await session.settle(keys, plan.table, tables, control) {
+                switch try await ConstraintChecks(session.context).settle(keys, plan.table, tables, control) {
                 case .done:
-                    if !plan.table.triggers.isEmpty { try await session.fireAfter(changed, try await computing().cause, control) }
+                    if !plan.table.triggers.isEmpty { try await TriggerFiring(session.context).fireAfter(changed, try await computing().cause, control) }
                     hasEnded = true
                     return finish(SQLExecution.End(rows: 0, bytes: 0, error: nil, isPartial: false))
                 case .blocked(let other): try await session.wait(for: other, tables, control)
@@ -313,8 +303,8 @@ final class CopyIn: @unchecked Sendable {
         guard !hasEnded else { return }
         hasEnded = true
         if session.tables === tables { tables.rollBack(to: mark) }
-        if plan.table.isSource, session.pendingRows.count > pendingCount { session.pendingRows.removeSubrange(pendingCount...) }
-        finish(SQLExecution.End(rows: 0, bytes: 0, error: session.explained(error), isPartial: true))
+        if plan.table.isSource, session.work.pendingRows.count > pendingCount { session.work.pendingRows.removeSubrange(pendingCount...) }
+        finish(SQLExecution.End(rows: 0, bytes: 0, error: session.context.planner.explained(error), isPartial: true))
     }
 
     func close() async {
@@ -416,5 +406,17 @@ extension TableColumn {
         guard (.min + 2 * unit ... .max - unit).contains(micros) else { return micros }
         let shifted = micros + unit / 2
         return shifted - ((shifted % unit) + unit) % unit
+    }
+}
+
+extension SQLSession {
+    /// Begins a COPY: rows come through the execution.
+    func copyIn(_ plan: CopyInPlan) throws(LeibrixError) -> SQLExecution {
+        try refuseReadOnly("COPY FROM")
+        try context.privileges.require(.insert, on: plan.table)
+        let tables = try tableTransaction()
+        transaction.hasRead = true
+        tables.beginStatement()
+        return SQLExecution(copyingInto: CopyIn(self, plan, tables, mark: tables.mark()))
     }
 }

@@ -27,10 +27,10 @@ extension SQLSession {
     func perform(_ statement: NotificationStatement) throws(LeibrixError) -> SQLExecution {
         switch statement {
         case .listen(let channel):
-            notifications.listening.append(.begin(channel.name))
+            work.notifications.listening.append(.begin(channel.name))
             return SQLExecution(tag: .fixed("LISTEN"))
         case .unlisten(let channel):
-            notifications.listening.append(.end(channel?.name))
+            work.notifications.listening.append(.end(channel?.name))
             return SQLExecution(tag: .fixed("UNLISTEN"))
         case .notify(let channel, let payload):
             try notify(channel.name, payload)
@@ -46,18 +46,18 @@ extension SQLSession {
             throw LeibrixError(.invalidValue, "payload string too long", hint: "Send a key, and let listeners read the row.", sqlState: "22023")
         }
         let notification = Notification(processID: cancelKey.processID, channel: channel, payload: payload)
-        guard !notifications.sent.contains(notification) else { return }
-        guard notifications.sent.count < SessionLimits.notificationsMax else {
+        guard !work.notifications.sent.contains(notification) else { return }
+        guard work.notifications.sent.count < SessionLimits.notificationsMax else {
             throw LeibrixError(.limitExceeded, "a transaction notifies of more than \(SessionLimits.notificationsMax) things", hint: "Notify once, of all of them.")
         }
-        notifications.sent.append(notification)
+        work.notifications.sent.append(notification)
     }
 
     /// After the commit: everybody who listens hears of it, this session included.
     func announceNotifications() {
-        guard !notifications.isEmpty else { return }
-        let done = notifications
-        notifications = PendingNotifications()
+        guard !work.notifications.isEmpty else { return }
+        let done = work.notifications
+        work.notifications = PendingNotifications()
         for change in done.listening {
             switch change {
             case .begin(let channel):

@@ -58,7 +58,7 @@ extension SQLSession {
         guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC, !statement.readsAllRows || readsFewRows else { return nil }
         // A block with a snapshot takes it with its first query, whatever that is.
         if statement.plan.table == nil, transaction.holdsSnapshot { return nil }
-        if !user.isAdministrator { try requirePrivileges(statement) }
+        if !user.isAdministrator { try context.privileges.requirePrivileges(statement) }
         if parameters.contains(where: \.endsWithBlank), statement.plan.table?.hasFixedLengths == true { return nil }
         guard let scalars = statement.scalars(parameters) else { return nil }
         let start = PointStart(micros: server.clock.wallMicros(), nanos: server.clock.monotonicNanos())
@@ -94,7 +94,7 @@ extension SQLSession {
             attempt = try statement.change(tables, context)
         } catch {
             tables.rollBack(to: mark)
-            let error = explained(error)
+            let error = self.context.planner.explained(error)
             note(statement, shown, start, rows: 0, bytes: 0, error: error)
             throw error
         }
@@ -137,7 +137,7 @@ extension SQLSession {
         let prepared = try await plan(statement.parsed, statement.text, statement.clientTypes)
         guard let plan = prepared.sessionPlan, planVersion == version else { return try await general(statement, parameters) }
         guard prepared.isAlike(statement) else { throw Self.otherColumns }
-        if definitions == 0 { statement.succeed(version, plan) }
+        if work.definitions == 0 { statement.succeed(version, plan) }
         return try await run(plan, parameters)
     }
 
@@ -145,14 +145,14 @@ extension SQLSession {
         switch statement.general {
         case .query(let plan?): try await query(plan, parameters, tag: .rows(plan.tag))
         case .query(nil): try await query(try await lateQuery(statement), parameters, tag: .rows("SELECT"))
-        case .change(let plan): try await change(plan, parameters)
+        case .change(let plan): try await ChangeHandler(context).change(plan, parameters)
         }
     }
 
     private func lateQuery(_ statement: PointStatement) async throws(LeibrixError) -> EnginePlan {
         let profile = derived.profile
         if let known = statement.lateQuery.withLock({ $0 }), known.profile == profile { return known.plan }
-        let plan = try await enginePlan(statement.parsed, statement.clientTypes, tag: "SELECT")
+        let plan = try await context.planner.enginePlan(statement.parsed, statement.clientTypes, tag: "SELECT")
         guard plan.columns.map(\.type) == statement.layout.types else { throw Self.otherColumns }
         if statement.version == planVersion { statement.lateQuery.withLock { $0 = (profile, plan) } }
         return plan

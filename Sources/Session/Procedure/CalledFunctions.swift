@@ -145,8 +145,8 @@ extension SQLSession {
             throw LeibrixError(.limitExceeded, "functions call each other more than \(Self.depthMax) levels deep", hint: "Use a loop.", sqlState: "54001")
         }
         let (outer, layers, caller) = (nesting, settings.layers, user)
-        if let grants = function.privileges, !function.returnsTrigger, !mayUse(.execute, grants, owner: function.owner) {
-            throw denied(function.isProcedure ? "procedure" : "function", function.name, .execute, function.owner)
+        if let grants = function.privileges, !function.returnsTrigger, !context.privileges.mayUse(.execute, grants, owner: function.owner) {
+            throw context.privileges.denied(function.isProcedure ? "procedure" : "function", function.name, .execute, function.owner)
         }
         let lender = function.isDefiner ? try definer(of: function) : nil
         nesting = RoutineNesting(

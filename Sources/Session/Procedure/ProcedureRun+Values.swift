@@ -111,14 +111,14 @@ extension ProcedureRun {
     /// A variable of a type as it was written, which is NULL.
     func blank(_ type: String) throws(LeibrixError) -> ProcedureVariable {
         if type.lowercased() == "record" { return ProcedureVariable(shape: .record, fields: []) }
-        if let names = SQLSession.columnNames(ofType: type), let (place, count) = variables.find(names) {
+        if let names = Names.columnNames(ofType: type), let (place, count) = variables.find(names) {
             let other = variables[place]
             let fields = other.fields.filter { names.count == count || $0.name == names[count] }.map {
                 ProcedureVariable.Field(name: $0.name, type: $0.type, value: .null)
             }
             if !fields.isEmpty { return ProcedureVariable(shape: names.count == count ? other.shape : .plain, fields: fields) }
         }
-        let resolved = try session.functionType(result.polymorphic[type.lowercased()] ?? type)
+        let resolved = try session.context.names.functionType(result.polymorphic[type.lowercased()] ?? type)
         return resolved.fields.isEmpty ? .plain(resolved.sql, .null) : .row(resolved.fields, nil)
     }
 
@@ -217,7 +217,7 @@ extension ProcedureRun {
     /// What a procedure gives back goes to the variables that stand in the places of its OUT and INOUT parameters.
     private func takeResults(_ row: [Value], _ fields: [DataType.Field], of call: Range<Int>) throws(LeibrixError) {
         guard case .call(let name, let range) = try ParsedStatement(text.string(call)).statement,
-            let procedure = try session.functions(named: name).first(where: { $0.columns.map(\.name) == fields.map(\.name) })
+            let procedure = try session.context.names.functions(named: name).first(where: { $0.columns.map(\.name) == fields.map(\.name) })
         else { return }
         let list = try SQLText(text.string(call))
         var depth = 0

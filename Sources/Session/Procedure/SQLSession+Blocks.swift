@@ -71,7 +71,7 @@ extension SQLSession {
     func callPlan(
         _ name: SQLSyntax.ObjectName, _ arguments: Range<Int>, _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]
     ) async throws(LeibrixError) -> PreparedStatement {
-        let known = try functions(named: name)
+        let known = try context.names.functions(named: name)
         guard !known.isEmpty else {
             throw LeibrixError(.undefinedFunction, "procedure \(name.text) does not exist", hint: "pg_proc lists what there is.", position: name.position)
         }
@@ -80,7 +80,7 @@ extension SQLSession {
         }
         let macro = FunctionMacros.procedurePrefix + (known.first(where: \.isNamesake).map { $0.schema + "." } ?? "") + name.last.name
         let composed = try parsed.text.composed([.text("SELECT * FROM \(sqlIdentifier(macro))("), .source(arguments), .text(")")])
-        let plan = try await enginePlan(parsed, types, composed: composed, tag: "CALL")
+        let plan = try await context.planner.enginePlan(parsed, types, composed: composed, tag: "CALL")
         let hasRow = known.contains { !$0.columns.isEmpty && $0.columns.map(\.name) == plan.columns.map(\.name) }
         return PreparedStatement(
             text: text, parameterTypes: plan.description.parameterTypes, outcome: hasRow ? .rows(plan.columns) : .command, plan: StatementPlan.call(plan, hasRow: hasRow))

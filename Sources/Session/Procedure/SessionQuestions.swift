@@ -29,7 +29,7 @@ extension SQLSession {
         return switch words.first {
         case "user": .string(user.name)
         case "login": .string(login.name)
-        case "schema": .optional(searchSchemas.first { !$0.hasPrefix(Self.temporaryPrefix) })
+        case "schema": .optional(searchSchemas.first { !$0.hasPrefix(Names.temporaryPrefix) })
         case "setting": .string(try settings.required(name))
         default: .optional(settings.value(name))
         }

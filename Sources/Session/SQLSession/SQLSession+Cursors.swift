@@ -46,7 +46,7 @@ extension SQLSession {
                 hint: "Leave WITH HOLD out.", position: name.position)
         }
         var rows: [RowID] = []
-        let execution = try await lockRows(plan, parameters, noting: &rows)
+        let execution = try await LockingHandler(context).lockRows(plan, parameters, noting: &rows)
         let cursor = Cursor(
             name: name.name, text: plan.text.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns, isHold: false, isScroll: isScroll,
             execution: execution)
@@ -86,7 +86,7 @@ extension SQLSession {
         }
         let inner = try server.parsed.parse(parsed.text.string(query))
         guard case .stream(.subscribe(let subscribe)) = inner.statement else { throw LeibrixError(.internal, "SUBSCRIBE was read as something else") }
-        let plan = try subscribePlan(parsed, inner, subscribe, tag: "FETCH")
+        let plan = try StreamHandler(context).subscribePlan(parsed, inner, subscribe, tag: "FETCH")
         return PreparedStatement(
             text: text, parameterTypes: [], outcome: .command, plan: StatementPlan.declareSubscription(plan, name, isHold: isHold))
     }
@@ -134,7 +134,7 @@ extension SQLSession {
     }
 
     public func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)? {
-        guard !portalNotes.isEmpty, transactionStatus != .failed, case .local(let parsed)? = statement.sessionPlan,
+        guard !statements.portalNotes.isEmpty, transactionStatus != .failed, case .local(let parsed)? = statement.sessionPlan,
             case .cursor(.move(let name, .forward(let rows))) = parsed.statement, rows ?? 1 > 0
         else { return nil }
         return (name.name, rows)

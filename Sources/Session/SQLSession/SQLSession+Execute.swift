@@ -68,8 +68,8 @@ extension SQLSession {
             return try await call(plan, parameters, hasRow: hasRow)
         case .explain(let plan, let statement, let options):
             try enterTransaction(plan.parsed)
-            if let statement, let answer = try explainPoint(statement, parameters, options) { return answer }
-            return try await explain(plan, parameters, options)
+            if let statement, let answer = try ExplainHandler(context).explainPoint(statement, parameters, options) { return answer }
+            return try await ExplainHandler(context).explain(plan, parameters, options)
         case .point(let statement):
             try enterTransaction(statement.parsed)
             return try await point(statement, parameters)
@@ -79,25 +79,25 @@ extension SQLSession {
         case .gathered(let plan, let lists): return try await run(plan, lists.values(parameters))
         case .route(let plan):
             try enterTransaction(plan.parsed)
-            return try await routeReport(plan, parameters)
+            return try await ExplainHandler(context).routeReport(plan, parameters)
         case .written(let statement):
             try enterTransaction(statement.parsed)
-            return try await write(statement)
+            return try await WrittenHandler(context).write(statement)
         case .explainWritten(let statement, let options):
             try enterTransaction(statement.parsed)
-            return try await explain(statement, options)
+            return try await WrittenHandler(context).explain(statement, options)
         case .change(let plan):
             try enterTransaction(plan.parsed)
-            return try await change(plan, parameters)
+            return try await ChangeHandler(context).change(plan, parameters)
         case .combined(let plan):
             try enterTransaction(plan.parsed)
-            return try await runCombined(plan, parameters)
+            return try await CombinedHandler(context).runCombined(plan, parameters)
         case .explainChange(let plan, let point, let plans, let options):
             try enterTransaction(plan.parsed)
-            return try await explain(plan, point, plans, parameters, options)
+            return try await ExplainHandler(context).explain(plan, point, plans, parameters, options)
         case .locking(let plan):
             try enterTransaction(plan.parsed)
-            return try await lockRows(plan, parameters)
+            return try await LockingHandler(context).lockRows(plan, parameters)
         case .copyIn(let plan):
             try enterTransaction(plan.parsed)
             return try copyIn(plan)
@@ -106,7 +106,7 @@ extension SQLSession {
             return try await subscribe(plan)
         case .streamExplain(let plan):
             try enterTransaction(plan.parsed)
-            return try await explain(plan)
+            return try await StreamExplainHandler(context).explain(plan)
         case .declareLocking(let plan, let name, let isScroll, let isHold):
             try enterTransaction(plan.parsed)
             return try await declare(plan, parameters, name, isScroll: isScroll, isHold: isHold)
@@ -183,7 +183,7 @@ extension SQLSession {
             return execution
         } catch {
             held?.noteFailure()
-            let error = explained(error)
+            let error = context.planner.explained(error)
             ending(record, deadline, control)(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: true))
             throw error
         }
@@ -194,12 +194,12 @@ extension SQLSession {
         let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
         guard plan.description.readsTables || usesSequences, server.tables != nil else {
             // What describes definitions shows a transaction its own.
-            return definitions == 0 ? 0 : try tableTransaction().scanToken
+            return work.definitions == 0 ? 0 : try tableTransaction().scanToken
         }
-        try requireReadable(plan)
+        try context.privileges.requireReadable(plan)
         let tables = try tableTransaction()
         tables.beginStatement()
-        try noteReads(plan, tables)
+        try context.privileges.noteReads(plan, tables)
         return tables.scanToken
     }
 
@@ -230,19 +230,11 @@ extension SQLSession {
         return bound
     }
 
-    /// What an answer depends on; the definitions are among it, since a view that reads no table may be replaced.
-    func resultKey(_ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile) -> ResultKey {
-        let definitions = planVersion
-        return ResultKey(
-            sql: text.sql, parameters: parameters, settings: "\(profile.key)\u{1}\(definitions.catalog)\u{1}\(definitions.transaction)",
-            version: server.relationVersion)
-    }
-
     private func cacheKey(
         _ plan: EnginePlan, _ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile
     ) -> ResultKey? {
         guard plan.description.isCacheable, plan.sourceNames.isEmpty, !transaction.holdsSnapshot, plan.prefix.isEmpty else { return nil }
-        return resultKey(text, parameters, profile)
+        return context.planner.resultKey(text, parameters, profile)
     }
 
     private func keep(_ key: ResultKey, _ plan: EnginePlan, _ started: Engine.Started) {

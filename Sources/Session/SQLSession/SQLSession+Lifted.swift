@@ -18,7 +18,7 @@ extension SQLSession {
 
     /// nil in a failed block, and where the transaction's own definitions decide.
     func sight(of statement: StatementText, _ types: [DataType?]) -> Sight? {
-        guard !transaction.isFailed, definitions == 0, statement.sql.utf8.count <= SessionLimits.parsedBytesMax else { return nil }
+        guard !transaction.isFailed, work.definitions == 0, statement.sql.utf8.count <= SessionLimits.parsedBytesMax else { return nil }
         let key = StatementCache.Key(
             sql: statement.sql, profile: derived.profile, relations: server.relationVersion, tables: planVersion, clientTypes: types)
         var sight = Sight(key: key)
@@ -57,7 +57,7 @@ extension SQLSession {
 
     /// Keeps what was planned, and at the second sight of its shape plans that too.
     func keep(_ prepared: PreparedStatement, _ sight: Sight) async {
-        guard definitions == 0, planVersion == sight.key.tables, let plan = prepared.sessionPlan, plan.isForAll else { return }
+        guard work.definitions == 0, planVersion == sight.key.tables, let plan = prepared.sessionPlan, plan.isForAll else { return }
         // Constants are not worth keeping; their shape is.
         let isWritten = if case .written = plan { true } else { false }
         guard let shapeKey = sight.shapeKey, let lifted = sight.lifted else { return isWritten ? () : server.statements.keep(prepared, for: sight.key) }

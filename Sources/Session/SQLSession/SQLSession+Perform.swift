@@ -11,17 +11,17 @@ extension SQLSession {
         if let claim = server.configuration.claimHome, !isReadOnly, Self.defines(parsed.statement) { try await server.engine.pool.run(claim) }
         switch parsed.statement {
         case .setting(let statement): return try await perform(statement)
-        case .show(let show): return try showRows(show)
+        case .show(let show): return try ShowHandler(context).showRows(show)
         case .prepared(let command): return try await perform(command, parsed)
         case .cursor(let statement): return try await perform(statement, parsed)
         case .notification(let statement): return try perform(statement)
         case .procedure(let statement): return try await run(statement, parsed)
-        case .extensions(let command, let names, let isLenient): return try await perform(command, names, isLenient: isLenient)
-        case .administration(.grant(let grant)) where !grant.isOfRole: return try await changePrivileges(grant, revokes: false, parsed)
-        case .administration(.revoke(let grant)) where !grant.isOfRole: return try await changePrivileges(grant, revokes: true, parsed)
-        case .stream(let statement): return try await performStream(statement, parsed)
-        case .administration(let statement): return try await administer(statement, parsed)
-        case .table(let statement): return try await define(statement, parsed)
+        case .extensions(let command, let names, let isLenient): return try await ExtensionHandler(context).perform(command, names, isLenient: isLenient)
+        case .administration(.grant(let grant)) where !grant.isOfRole: return try await GrantHandler(context).changePrivileges(grant, revokes: false, parsed)
+        case .administration(.revoke(let grant)) where !grant.isOfRole: return try await GrantHandler(context).changePrivileges(grant, revokes: true, parsed)
+        case .stream(let statement): return try await StreamHandler(context).performStream(statement, parsed)
+        case .administration(let statement): return try await AdministrationHandler(context).administer(statement, parsed)
+        case .table(let statement): return try await DefinitionHandler(context).define(statement, parsed)
         default: throw LeibrixError(.internal, "a statement of another kind was planned as the session's own")
         }
     }
@@ -99,7 +99,7 @@ extension SQLSession {
             forgetStatements()
             settings.resetAll()
             try settings.reset("role")
-            forgotten = .everything
+            statements.forgotten = .everything
             lastExecutor = nil
             try await commitTables()
             unlockAllAdvisory()
@@ -124,29 +124,29 @@ extension SQLSession {
             try await prepareNamed(name, types, body, parsed)
             return SQLExecution(tag: .fixed("PREPARE"))
         case .deallocate(let name):
-            if protocolStatements.remove(name.name) == nil { _ = try statement(name) }
-            named[name.name] = nil
-            statementNotes[name.name] = nil
+            if statements.protocolStatements.remove(name.name) == nil { _ = try statement(name) }
+            statements.named[name.name] = nil
+            statements.statementNotes[name.name] = nil
             note(forgottenStatement: name.name)
             return SQLExecution(tag: .fixed("DEALLOCATE"))
         case .deallocateAll:
             forgetStatements()
-            if case .everything = forgotten {} else { forgotten = .allStatements }
+            if case .everything = statements.forgotten {} else { statements.forgotten = .allStatements }
             return SQLExecution(tag: .fixed("DEALLOCATE ALL"))
         case .execute: throw LeibrixError(.internal, "EXECUTE is planned as the statement it names")
         }
     }
 
     private func forgetStatements() {
-        named = [:]
-        protocolStatements = []
-        statementNotes = [:]
+        statements.named = [:]
+        statements.protocolStatements = []
+        statements.statementNotes = [:]
     }
 
     private func note(forgottenStatement name: String) {
-        switch forgotten {
-        case .nothing: forgotten = .statements([name])
-        case .statements(let names): forgotten = .statements(names + [name])
+        switch statements.forgotten {
+        case .nothing: statements.forgotten = .statements([name])
+        case .statements(let names): statements.forgotten = .statements(names + [name])
         case .allStatements, .everything: break
         }
     }
@@ -154,12 +154,12 @@ extension SQLSession {
     private func prepareNamed(
         _ name: Identifier, _ types: [String], _ body: Range<Int>, _ parsed: ParsedQuery
     ) async throws(LeibrixError) {
-        guard named[name.name] == nil else {
+        guard statements.named[name.name] == nil else {
             throw LeibrixError(
                 .duplicateStatement, "prepared statement \"\(name.name)\" already exists", hint: "DEALLOCATE it first.",
                 position: name.position)
         }
-        guard named.count < SessionLimits.namedStatementsMax else {
+        guard statements.named.count < SessionLimits.namedStatementsMax else {
             throw LeibrixError(.limitExceeded, "a session keeps at most \(SessionLimits.namedStatementsMax) statements", hint: "DEALLOCATE some.")
         }
         let offset = parsed.text.characters(before: body.lowerBound)
@@ -176,15 +176,15 @@ extension SQLSession {
         if case .copyOut = statement.outcome {
             throw LeibrixError(.syntax, "COPY cannot be prepared", hint: "Run it directly.", position: offset + 1)
         }
-        named[name.name] = statement.renamed(text)
-        statementNotes[name.name] = StatementNote(statement, server.clock.wallMicros(), isSQL: true, text: parsed.sql)
+        statements.named[name.name] = statement.renamed(text)
+        statements.statementNotes[name.name] = StatementNote(statement, server.clock.wallMicros(), isSQL: true, text: parsed.sql)
     }
 
     /// The types a PREPARE names, as the engine reads them.
     private func parameterTypes(_ names: [String]) async throws(LeibrixError) -> [DataType?] {
         var types: [DataType?] = []
         for name in names {
-            let plan = try await enginePlan(try server.parsed.parse("SELECT CAST(NULL AS \(name))"), [], tag: "SELECT")
+            let plan = try await context.planner.enginePlan(try server.parsed.parse("SELECT CAST(NULL AS \(name))"), [], tag: "SELECT")
             let type = plan.description.columns.first?.type
             // numeric has no digits of its own: each value brings them.
             types.append(type?.isDecimal == true ? .numeric : type)

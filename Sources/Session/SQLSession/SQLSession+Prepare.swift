@@ -37,8 +37,8 @@ extension SQLSession {
     func plan(
         _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]
     ) async throws(LeibrixError) -> PreparedStatement {
-        let parsed = try withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
-        return try await correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
+        let parsed = try context.names.withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
+        return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
     }
 
     private func plannedOnce(
@@ -47,39 +47,39 @@ extension SQLSession {
         tables?.renewDefinitions()
         if let sql = parsed.withLockingItems {
             let inner = try server.parsed.parse(sql)
-            if case .combined(let combined) = inner.statement { return try await combinedPlan(inner, text, types, combined) }
+            if case .combined(let combined) = inner.statement { return try await CombinedHandler(context).combinedPlan(inner, text, types, combined) }
         }
         switch parsed.statement {
         case .empty: return PreparedStatement(text: text, parameterTypes: [], outcome: .empty, plan: StatementPlan.empty)
         case .query(let head):
-            if head.keyword == "describe", let sql = try describeStream(parsed) { return try await objects(text, sql) }
+            if head.keyword == "describe", let sql = try ShowHandler(context).describeStream(parsed) { return try await ShowHandler(context).objects(text, sql) }
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
-            if let point = analyzedPoint(parsed, text, types) { return point }
-            let plan = try await enginePlan(parsed, types, tag: Self.tag(head))
-            if let point = pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
+            if let point = PointPlanning(context).analyzedPoint(parsed, text, types) { return point }
+            let plan = try await context.planner.enginePlan(parsed, types, tag: Self.tag(head))
+            if let point = PointPlanning(context).pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
             return rows(text, plan, plan.columns, .engine(plan))
         case .explain(let explain):
-            if let stream = try await explainedStream(parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format) { return stream }
-            if let change = try await explainedChange(parsed, text, types, explain) { return change }
+            if let stream = try await StreamExplainHandler(context).explainedStream(parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format) { return stream }
+            if let change = try await ExplainHandler(context).explainedChange(parsed, text, types, explain) { return change }
             let query = try explainedQuery(parsed, explain)
-            let plan = try await enginePlan(parsed, types, range: query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ", tag: "EXPLAIN")
-            let point = try await explainedPoint(parsed, text, types, query)
+            let plan = try await context.planner.enginePlan(parsed, types, range: query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ", tag: "EXPLAIN")
+            let point = try await PointPlanning(context).explainedPoint(parsed, text, types, query)
             return rows(text, plan, [ResultColumn("QUERY PLAN", .varchar)], .explain(plan, point, explain))
         case .explainRoute(let query):
-            let plan = try await enginePlan(parsed, types, range: query, tag: "EXPLAIN")
+            let plan = try await context.planner.enginePlan(parsed, types, range: query, tag: "EXPLAIN")
             return rows(text, plan, RouteReport.columns, .route(plan))
-        case .copy(let copy): return try await copyPlan(parsed, text, copy)
-        case .show(let show): return try await showPlan(parsed, text, show)
+        case .copy(let copy): return try await CopyHandler(context).copyPlan(parsed, text, copy)
+        case .show(let show): return try await ShowHandler(context).showPlan(parsed, text, show)
         case .prepared(.execute(let name, let arguments, _)):
             return try await executePlan(parsed, text, name, arguments)
         case .cursor(.fetch(let name, _)):
             return PreparedStatement(
                 text: text, parameterTypes: [], outcome: .rows(try cursor(name).columns), plan: StatementPlan.local(parsed))
         case .stream(.subscribe(let subscribe)):
-            let plan = try subscribePlan(parsed, parsed, subscribe, tag: "SUBSCRIBE")
+            let plan = try StreamHandler(context).subscribePlan(parsed, parsed, subscribe, tag: "SUBSCRIBE")
             return PreparedStatement(text: text, parameterTypes: [], outcome: .rows(plan.columns), plan: StatementPlan.subscribe(plan))
         case .stream(.explainState(let query)):
-            if let stream = try await explainedStream(parsed, text, query, .state) { return stream }
+            if let stream = try await StreamExplainHandler(context).explainedStream(parsed, text, query, .state) { return stream }
             throw LeibrixError(
                 .streamUndefined, "EXPLAIN STATE needs a stream, or a query that could be one",
                 hint: "SHOW STREAMS lists what there is.", position: parsed.text.characters(before: query.lowerBound) + 1)
@@ -88,24 +88,24 @@ extension SQLSession {
         case .cursor(.declare(let name, _, let scroll, let hold, let query)):
             let inner = try server.parsed.parse(parsed.text.string(query))
             if case .locking(let locking) = inner.statement {
-                let plan = try await makeLockingPlan(inner, text, types, locking)
+                let plan = try await LockingHandler(context).makeLockingPlan(inner, text, types, locking)
                 return PreparedStatement(
                     text: text, parameterTypes: plan.plan.description.parameterTypes, outcome: .command,
                     plan: StatementPlan.declareLocking(plan, name, isScroll: scroll == true, isHold: hold))
             }
-            let plan = try await enginePlan(parsed, types, range: query, tag: "FETCH")
+            let plan = try await context.planner.enginePlan(parsed, types, range: query, tag: "FETCH")
             return PreparedStatement(
                 text: text, parameterTypes: plan.description.parameterTypes, outcome: .command, plan: StatementPlan.engine(plan))
         case .refused(let refused): throw Self.error(refused)
         case .change(let change):
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
-            let base = try throughViews(parsed, change)
-            if base.checks.isEmpty, let written = try written(base.parsed, text, base.change) { return written.prepared }
-            return try await changePlan(base.parsed, text, types, base.change, viewChecks: base.checks)
+            let base = try ChangeHandler(context).throughViews(parsed, change)
+            if base.checks.isEmpty, let written = try WrittenHandler(context).written(base.parsed, text, base.change) { return written.prepared }
+            return try await ChangeHandler(context).changePlan(base.parsed, text, types, base.change, viewChecks: base.checks)
         case .call(let name, let arguments): return try await callPlan(name, arguments, parsed, text, types)
-        case .combined(let combined): return try await combinedPlan(parsed, text, types, combined)
-        case .copyFrom(let copy): return try await copyInPlan(parsed, text, copy)
-        case .locking(let query): return try await lockingPlan(parsed, text, types, query)
+        case .combined(let combined): return try await CombinedHandler(context).combinedPlan(parsed, text, types, combined)
+        case .copyFrom(let copy): return try await CopyHandler(context).copyInPlan(parsed, text, copy)
+        case .locking(let query): return try await LockingHandler(context).lockingPlan(parsed, text, types, query)
         default: return PreparedStatement(text: text, parameterTypes: [], outcome: .command, plan: StatementPlan.local(parsed))
         }
     }
@@ -148,67 +148,6 @@ extension SQLSession {
         }
     }
 
-    /// Describes a query, or a part of a statement that is one. One hop, unless it was described before.
-    func enginePlan(
-        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String = "",
-        suffix: String = "", tag: String
-    ) async throws(LeibrixError) -> EnginePlan {
-        guard composed == nil else { return try await described(parsed, types, composed: composed, prefix: prefix, suffix: suffix, tag: tag, isClients: false) }
-        return try await analyzing(parsed, range, types) { (parsed) async throws(LeibrixError) in
-            let plan = try await described(parsed, types, range: range, prefix: prefix, suffix: suffix, tag: tag, isClients: prefix.isEmpty)
-            guard prefix.isEmpty, plan.sourceNames.isEmpty, let named = NamedNumbers(plan.description.columns) else { return plan }
-            return try await described(parsed, types, range: NamedNumbers.body(parsed.text, range), prefix: named.prefix, suffix: named.suffix, tag: tag, isClients: true)
-        }
-    }
-
-    /// `isClients` where the columns are those of the client's query.
-    private func described(
-        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String, suffix: String, tag: String, isClients: Bool
-    ) async throws(LeibrixError) -> EnginePlan {
-        let rewritten = if let composed { composed } else { try parsed.text.rewritten(range, database: server.configuration.database) }
-        let session = describing()
-        let names = server.datasets?.datasetNames ?? []
-        let describer = Describer(
-            rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
-            volatileNames: volatileNames, datasetNames: Set(names), tableNames: tableNames, hasViews: !tableCatalog.views.isEmpty,
-            output: isClients ? outputQuestion(parsed, range) : nil)
-        let profile = profile
-        let key = DescriptionCache.Key(
-            sql: prefix + rewritten.assemble(session: session).sql + suffix, parameters: rewritten.parameters, profile: profile, version: server.relationVersion,
-            tables: planVersion, clientTypes: types, wantedTypes: describer.wantedTypes)
-        var description: Description
-        // A transaction that has changed definitions is described with them, for itself.
-        let token = definitions == 0 ? 0 : try tableTransaction().scanToken
-        if let known = server.descriptions.lookup(key) {
-            description = known
-        } else {
-            do throws(LeibrixError) {
-                // The engine may compute now() when it plans.
-                let moment = transaction.isBlock ? transaction.moment(server.clock.wallMicros()) : 0
-                description = try await tracked { (control) async throws(LeibrixError) in
-                    try await server.engine.withExecutor(profile, scanToken: token, momentMicros: moment, control) { (executor) throws(LeibrixError) in try describer.describe(executor) }
-                }
-            } catch {
-                if let source = try await sourceDescription(describer, error) {
-                    return EnginePlan(
-                        parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,
-                        sourceNames: source.names)
-                }
-                throw explained(error)
-            }
-            if definitions == 0 { server.descriptions.insert(key, description) }
-        }
-        if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
-        return EnginePlan(
-            parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag, types: tableCatalog.types)
-    }
-
-    /// Functions that may answer otherwise each time: the engine's, and all whose statements the session runs.
-    private var volatileNames: Set<String> {
-        let own = tableCatalog.functions.filter(\.runsStatements)
-        return own.isEmpty ? server.volatileNames : server.volatileNames.union(own.map { $0.name.lowercased() })
-    }
-
     private func executePlan(
         _ parsed: ParsedQuery, _ text: StatementText, _ name: Identifier, _ arguments: [Range<Int>]
     ) async throws(LeibrixError) -> PreparedStatement {
@@ -223,17 +162,17 @@ extension SQLSession {
         for (range, type) in zip(arguments, statement.parameterTypes) {
             // A numeric keeps the digits that it is given here.
             let name = type.isDecimal && type != .numeric ? "DECIMAL" : "\(type)"
-            plans.append(try await enginePlan(parsed, [], range: range, prefix: "SELECT CAST((", suffix: ") AS \(name))", tag: "SELECT"))
+            plans.append(try await context.planner.enginePlan(parsed, [], range: range, prefix: "SELECT CAST((", suffix: ") AS \(name))", tag: "SELECT"))
         }
         return PreparedStatement(
             text: text, parameterTypes: [], outcome: statement.outcome, plan: StatementPlan.named(statement, arguments: plans))
     }
 
     func statement(_ name: Identifier) throws(LeibrixError) -> PreparedStatement {
-        guard let statement = named[name.name] else {
+        guard let statement = statements.named[name.name] else {
             throw LeibrixError(
                 .undefinedStatement, "prepared statement \"\(name.name)\" does not exist",
-                hint: suggestion(for: name.name, among: Array(named.keys), what: "statements"), position: name.position)
+                hint: suggestion(for: name.name, among: Array(statements.named.keys), what: "statements"), position: name.position)
         }
         return statement
     }

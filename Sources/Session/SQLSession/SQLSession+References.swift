@@ -90,7 +90,7 @@ private struct SessionFacts: Sendable {
         settings = session.settings
         (user, login) = (session.user.name, session.login.name)
         path = session.searchSchemas
-        temporarySchema = session.temporarySchema
+        temporarySchema = session.context.names.temporarySchema
         catalog = session.tableCatalog
         database = session.server.configuration.database
         version = session.server.versionText
@@ -98,8 +98,8 @@ private struct SessionFacts: Sendable {
         transaction = session.transaction.number
         triggerDepth = session.nesting.triggers
         startedMicros = session.server.startedMicros
-        statements = session.statementNotes
-        cursors = session.portalNotes.mapValues { StatementNote.Cursor($0) }.merging(
+        statements = session.statements.statementNotes
+        cursors = session.statements.portalNotes.mapValues { StatementNote.Cursor($0) }.merging(
             session.cursors.mapValues { StatementNote.Cursor($0) }) { $1 }
     }
 
@@ -108,7 +108,7 @@ private struct SessionFacts: Sendable {
         case .currentUser: sqlString(user)
         case .sessionUser: sqlString(login)
         case .currentDatabase: sqlString(database)
-        case .currentSchema: path.first { !$0.hasPrefix(SQLSession.temporaryPrefix) }.map(sqlString) ?? "CAST(NULL AS VARCHAR)"
+        case .currentSchema: path.first { !$0.hasPrefix(Names.temporaryPrefix) }.map(sqlString) ?? "CAST(NULL AS VARCHAR)"
         case .currentSchemas(let implicit): schemas(implicit)
         case .searchPath: schemas(true)
         case .version: sqlString(version)

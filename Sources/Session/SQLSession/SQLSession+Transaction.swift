@@ -11,12 +11,12 @@ extension SQLSession {
         case .rollback(let chain): return try await end(commits: false, chain: chain)
         case .savepoint(let name): return try savepoint(name)
         case .release(let name):
-            try requireBlock("RELEASE SAVEPOINT")
+            try context.requireBlock("RELEASE SAVEPOINT")
             try transaction.release(name)
             return SQLExecution(tag: .fixed("RELEASE"))
         case .rollbackTo(let name): return try await rollBack(to: name)
         case .setTransaction(let modes, let position): return try setTransaction(modes, position)
-        case .setConstraints(let names, let isDeferred): return try await setConstraints(names, isDeferred: isDeferred)
+        case .setConstraints(let names, let isDeferred): return try await ConstraintChecks(context).setConstraints(names, isDeferred: isDeferred)
         case .setSessionCharacteristics(let modes):
             if transaction.enter() { settings.beginTransaction() }
             try setDefaults(modes)
@@ -53,7 +53,7 @@ extension SQLSession {
 
     private func end(commits: Bool, chain: Bool) async throws(LeibrixError) -> SQLExecution {
         guard transaction.isBlock else {
-            if chain { try requireBlock(commits ? "COMMIT AND CHAIN" : "ROLLBACK AND CHAIN") }
+            if chain { try context.requireBlock(commits ? "COMMIT AND CHAIN" : "ROLLBACK AND CHAIN") }
             if commits { try await commitTables() } else { rollBackTables() }
             if transaction.phase == .implicit {
                 settings.endTransaction(committed: commits)
@@ -67,13 +67,13 @@ extension SQLSession {
         do throws(LeibrixError) {
             try await endCursors(committed: committed)
             if committed { try await commitTables() }
-            if committed { (announcedTypes, announcedFunctions) = ([], []) }
+            if committed { (work.announcedTypes, work.announcedFunctions) = ([], []) }
         } catch {
             await abandon()
             throw error
         }
         rollBackTables()
-        await restoreTypes()
+        await TypeHandler(context).restoreTypes()
         await releaseHeld()
         settings.endTransaction(committed: committed)
         transaction.end()
@@ -85,43 +85,37 @@ extension SQLSession {
     private func abandon() async {
         await closeCursors(Set(cursors.keys))
         rollBackTables()
-        await restoreTypes()
+        await TypeHandler(context).restoreTypes()
         await releaseHeld()
         settings.endTransaction(committed: false)
         transaction.end()
         noteState("idle")
     }
 
-    func requireBlock(_ command: String) throws(LeibrixError) {
-        guard !transaction.isBlock else { return }
-        throw LeibrixError(
-            .noActiveTransaction, "\(command) can only be used in transaction blocks", hint: "BEGIN first.")
-    }
-
     private func savepoint(_ name: Identifier) throws(LeibrixError) -> SQLExecution {
-        try requireBlock("SAVEPOINT")
+        try context.requireBlock("SAVEPOINT")
         let mark = server.tables == nil ? nil : try tableTransaction().mark()
         try transaction.save(
-            TransactionState.Savepoint(name: name.name, settings: settings.layers, cursors: Set(cursors.keys), mark: mark, pendingCount: pendingRows.count,
-                notificationCount: notifications.mark, lockCount: advisory.transaction.count, droppedUserCount: droppedUsers.count,
-                constraints: deferred.chosen))
+            TransactionState.Savepoint(name: name.name, settings: settings.layers, cursors: Set(cursors.keys), mark: mark, pendingCount: work.pendingRows.count,
+                notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, droppedUserCount: work.droppedUsers.count,
+                constraints: work.deferred.chosen))
         return SQLExecution(tag: .fixed("SAVEPOINT"))
     }
 
     /// Settings go back to what they were, cursors opened since are closed, and a failed block is whole again. If the
     /// error ended the engine's snapshot of a REPEATABLE READ block, its next query says so.
     private func rollBack(to name: Identifier) async throws(LeibrixError) -> SQLExecution {
-        try requireBlock("ROLLBACK TO SAVEPOINT")
+        try context.requireBlock("ROLLBACK TO SAVEPOINT")
         let savepoint = try transaction.rollBack(to: name)
         settings.restore(savepoint.settings)
-        deferred.chosen = savepoint.constraints
-        if pendingRows.count > savepoint.pendingCount { pendingRows.removeSubrange(savepoint.pendingCount...) }
-        notifications.rollBack(to: savepoint.notificationCount)
-        droppedUsers.removeSubrange(min(savepoint.droppedUserCount, droppedUsers.count)...)
+        work.deferred.chosen = savepoint.constraints
+        if work.pendingRows.count > savepoint.pendingCount { work.pendingRows.removeSubrange(savepoint.pendingCount...) }
+        work.notifications.rollBack(to: savepoint.notificationCount)
+        work.droppedUsers.removeSubrange(min(savepoint.droppedUserCount, work.droppedUsers.count)...)
         endTransactionLocks(downTo: savepoint.lockCount)
         if let mark = savepoint.mark {
             tables?.rollBack(to: mark)
-            if definitions != 0 { definitions = server.nextTransaction() }
+            if work.definitions != 0 { work.definitions = server.nextTransaction() }
         }
         await closeCursors(Set(cursors.keys).subtracting(savepoint.cursors))
         noteState("idle in transaction")

@@ -32,44 +32,20 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     private var knownTenant: (version: UInt64, record: TenantRecord?)?
     /// What the record of statements keeps of this session.
     let identity: SessionIdentity
-    /// Rows for sources, pushed when the transaction commits.
-    var pendingRows: [PendingRows] = []
-    /// Not 0 once the transaction has changed definitions: plans made since are its own.
-    var definitions: UInt64 = 0
-    /// What a statement that defines something was made of has changed: it is made again.
-    var definesAnew: DefinesAnew?
-    /// Names of types that the transaction has made known to the engine, in lower case.
-    var announcedTypes: Set<String> = []
-    /// The same of functions.
-    var announcedFunctions: Set<String> = []
-    /// Once the session has made a temporary relation.
-    var hasTemporary = false
-    /// What a commit does to temporary tables.
-    var onCommit: [TableID: OnCommit] = [:]
-    /// Foreign keys that are checked when the transaction ends.
-    var deferred = DeferredKeys()
+    let work = TransactionWork()
     /// nextval's last answers, for currval and lastval. Written on the engine's thread while the session waits for it.
     var sequenceValues: [TableID: Int64] = [:]
     /// Advisory locks, written as those are.
     var advisory = AdvisoryState()
-    /// Roles that go when the transaction is committed.
-    var droppedUsers: [String] = []
     /// Functions that the running query calls.
     let calls = Lock(CalledFunctions())
     var nesting = RoutineNesting()
-    /// What the transaction says with NOTIFY and LISTEN, the channels it hears, and what its client has not taken yet.
-    var notifications = PendingNotifications()
+    /// The channels it hears, and what its client has not taken yet.
     var listensTo: Set<String> = []
     let inbox = NotificationInbox()
     var lastSequence: TableID?
-    var named: [String: PreparedStatement] = [:]
-    /// Names of the door's statements.
-    var protocolStatements: Set<String> = []
-    /// What pg_prepared_statements and pg_cursors say of all of them, and of the door's portals.
-    var statementNotes: [String: StatementNote] = [:]
-    var portalNotes: [String: StatementNote] = [:]
+    var statements = NamedStatements()
     var cursors: [String: Cursor] = [:]
-    var forgotten = Forgotten.nothing
     /// The executor that ran the last statement: its plans are likely wanted again.
     var lastExecutor: Int?
     /// The execution on the held executor that may still be reading.
@@ -114,6 +90,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         noteState("idle")
     }
 
+    var context: StatementContext { StatementContext(self) }
+
     public var transactionStatus: TransactionStatus { transaction.status }
 
     public func takeParameterStatus() -> [(name: String, value: String)] { settings.takeReported() }
@@ -135,24 +113,24 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     public func takeForgotten() -> Forgotten {
-        defer { forgotten = .nothing }
-        return forgotten
+        defer { statements.forgotten = .nothing }
+        return statements.forgotten
     }
 
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {
         if let statement {
-            protocolStatements.insert(name)
-            statementNotes[name] = StatementNote(statement, server.clock.wallMicros(), isSQL: false)
-        } else if protocolStatements.remove(name) != nil {
-            statementNotes[name] = nil
+            statements.protocolStatements.insert(name)
+            statements.statementNotes[name] = StatementNote(statement, server.clock.wallMicros(), isSQL: false)
+        } else if statements.protocolStatements.remove(name) != nil {
+            statements.statementNotes[name] = nil
         }
     }
 
     public func note(portal name: String, _ statement: PreparedStatement?) {
-        portalNotes[name] = statement.map { StatementNote($0, server.clock.wallMicros(), isSQL: false) }
+        statements.portalNotes[name] = statement.map { StatementNote($0, server.clock.wallMicros(), isSQL: false) }
     }
 
-    public func namedStatement(_ name: String) -> PreparedStatement? { named[name] }
+    public func namedStatement(_ name: String) -> PreparedStatement? { statements.named[name] }
 
     public func endImplicitTransactionNow(failed: Bool) -> Bool {
         guard !failed else { return false }
@@ -160,12 +138,12 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             notBusy()
             return true
         }
-        guard pendingRows.isEmpty, onCommit.isEmpty, deferred.values.isEmpty, notifications.isEmpty, advisory.transaction.isEmpty else { return false }
+        guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty else { return false }
         if let running = tables {
             guard running.endReading() else { return false }
             tables = nil
             spareTables = running
-            definitions = 0
+            work.definitions = 0
         }
         notBusy()
         if transaction.phase == .implicit {
@@ -190,7 +168,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         var failure: LeibrixError?
         if failed {
             rollBackTables()
-            await restoreTypes()
+            await TypeHandler(context).restoreTypes()
         } else {
             do throws(LeibrixError) { try await commitTables() } catch { failure = error }
         }
@@ -277,7 +255,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     var derived: DerivedSettings {
-        settings.derive(catalog: server.configuration.relationCatalog, user: user.name, version: planVersion, temporary: temporaryIfAny) {
+        settings.derive(catalog: server.configuration.relationCatalog, user: user.name, version: planVersion, temporary: context.names.temporaryIfAny) {
             server.tables == nil ? [] : tableCatalog.schemas.map(\.name)
         }
     }

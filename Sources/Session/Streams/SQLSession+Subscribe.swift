@@ -27,35 +27,11 @@ final class SubscribePlan: Sendable {
 }
 
 extension SQLSession {
-    /// `inner` is the SUBSCRIBE itself, which may stand inside COPY (…) or DECLARE.
-    func subscribePlan(_ parsed: ParsedQuery, _ inner: ParsedQuery, _ subscribe: Subscribe, tag: String) throws(LeibrixError) -> SubscribePlan {
-        do throws(LeibrixError) { return try planned(parsed, inner, subscribe, tag) } catch { throw error.inStreams }
-    }
-
-    private func planned(_ parsed: ParsedQuery, _ inner: ParsedQuery, _ subscribe: Subscribe, _ tag: String) throws(LeibrixError) -> SubscribePlan {
-        let host = try requireStreams()
-        let name = try streamName(subscribe.name)
-        guard let object = host.object(name.name), object.kind != .sink else {
-            let names = host.objects.filter { [.stream, .view, .late].contains($0.kind) }.map(\.name)
-            throw LeibrixError(
-                .streamUndefined, "stream \"\(name.name)\" does not exist",
-                hint: suggestion(for: name.name, among: names, what: "streams") ?? "SHOW STREAMS lists what there is.", position: name.position)
-        }
-        guard object.kind != .source else {
-            throw LeibrixError(
-                .streamNotSupported, "\"\(name.name)\" is a source: its rows cannot be subscribed to",
-                hint: "CREATE STREAM s AS SELECT * FROM \(name.name), and SUBSCRIBE s.", position: name.position)
-        }
-        let columns = (host.subscribedColumns(of: name.name) ?? []) + StreamSubscription.addedColumns
-        return SubscribePlan(
-            parsed, subscribe, name.name, try subscribe.condition.map { (range) throws(LeibrixError) in try StreamText(inner.text, [.source(range)], host).sql }, columns.map { ResultColumn($0.name, $0.type) }, tag: tag)
-    }
-
     /// A subscription's rows as they come; of a cursor those at hand.
     func subscribe(_ plan: SubscribePlan, isCursor: Bool = false) async throws(LeibrixError) -> SQLExecution {
-        let host = try requireStreams()
+        let host = try context.requireStreams()
         let (name, epoch, filter) = (plan.name, plan.epoch, plan.filter)
-        try requireReadable(stream: name, host)
+        try context.privileges.requireReadable(stream: name, host)
         let subscription = try await host.pool.run { () throws(LeibrixError) in try host.subscribe(name, after: epoch, filter: filter) }
         guard subscription.columns.map(\.type) == plan.columns.map(\.type) else {
             throw LeibrixError(
@@ -113,4 +89,30 @@ final class SubscriptionFeed: Sendable {
     }
 
     func close() { subscription.cancel() }
+}
+
+extension StreamHandler {
+    /// `inner` is the SUBSCRIBE itself, which may stand inside COPY (…) or DECLARE.
+    func subscribePlan(_ parsed: ParsedQuery, _ inner: ParsedQuery, _ subscribe: Subscribe, tag: String) throws(LeibrixError) -> SubscribePlan {
+        do throws(LeibrixError) { return try planned(parsed, inner, subscribe, tag) } catch { throw error.inStreams }
+    }
+
+    private func planned(_ parsed: ParsedQuery, _ inner: ParsedQuery, _ subscribe: Subscribe, _ tag: String) throws(LeibrixError) -> SubscribePlan {
+        let host = try context.requireStreams()
+        let name = try context.names.streamName(subscribe.name)
+        guard let object = host.object(name.name), object.kind != .sink else {
+            let names = host.objects.filter { [.stream, .view, .late].contains($0.kind) }.map(\.name)
+            throw LeibrixError(
+                .streamUndefined, "stream \"\(name.name)\" does not exist",
+                hint: suggestion(for: name.name, among: names, what: "streams") ?? "SHOW STREAMS lists what there is.", position: name.position)
+        }
+        guard object.kind != .source else {
+            throw LeibrixError(
+                .streamNotSupported, "\"\(name.name)\" is a source: its rows cannot be subscribed to",
+                hint: "CREATE STREAM s AS SELECT * FROM \(name.name), and SUBSCRIBE s.", position: name.position)
+        }
+        let columns = (host.subscribedColumns(of: name.name) ?? []) + StreamSubscription.addedColumns
+        return SubscribePlan(
+            parsed, subscribe, name.name, try subscribe.condition.map { (range) throws(LeibrixError) in try StreamText(inner.text, [.source(range)], host).sql }, columns.map { ResultColumn($0.name, $0.type) }, tag: tag)
+    }
 }

@@ -1,0 +1,246 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import ControlStore
+internal import Platform
+internal import Reactor
+internal import SQLSyntax
+internal import Synchronization
+internal import TableEngine
+
+/// Statements on catalogs, datasets, tenants and users. The control store has these, so no transaction takes them back.
+struct AdministrationHandler: StatementWork {
+    let context: StatementContext
+
+    /// Statements on tenants, users, catalogs and datasets: administrators only, and never inside a transaction block,
+    /// since they cannot be rolled back.
+    func administer(_ statement: AdministrationStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        guard context.server.principals.user(context.user.name)?.mayRun(statement) == true else {
+            throw LeibrixError(
+                .permissionDenied, "permission denied for \(statement.tag)", hint: "Ask an administrator: SHOW USERS lists them.")
+        }
+        // A role goes when the block is committed; the rest cannot be rolled back.
+        let waits = if case .dropUser = statement { true } else { false }
+        guard !context.transaction.isBlock || waits else {
+            throw LeibrixError(
+                .failedTransaction, "\(statement.tag) cannot run inside a transaction block",
+                hint: "It cannot be rolled back: COMMIT first, or connect with autocommit.", sqlState: "25001")
+        }
+        guard !context.settings.isOn("default_transaction_read_only") else {
+            throw LeibrixError(
+                .readOnlyTransaction, "cannot execute \(statement.tag) in a read-only transaction",
+                hint: "SET default_transaction_read_only = off.")
+        }
+        return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in try await apply(statement).map { [$0] } ?? [] }
+    }
+
+    private func apply(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {
+        switch statement {
+        case .createTenant, .alterTenant, .dropTenant, .createUser, .alterUser, .alterUserSetting, .dropUser, .grant, .revoke:
+            return try await applyPrincipals(statement)
+        case .createDatabase(let name, let options):
+            try await DatabaseHandler(context).createDatabase(name, options)
+            return nil
+        case .dropDatabase(let name, let ifExists, let isForced): return try await DatabaseHandler(context).dropDatabase(name, ifExists, isForced)
+        default: break
+        }
+        guard let datasets = context.server.datasets else {
+            throw LeibrixError(.notSupported, "this database has no datasets", hint: "Connect to database \(SQLServerConfiguration.firstDatabase).")
+        }
+        switch statement {
+        case .createCatalog(let name, let ifNotExists, let options):
+            if ifNotExists, datasets.catalogNames.contains(name.name) { return exists("catalog", name) }
+            try await datasets.createCatalog(name.name, options: options.map(\.spec))
+        case .dropCatalog(let name, let ifExists):
+            if ifExists, !datasets.catalogNames.contains(name.name) { return missing("catalog", name) }
+            try await located(name) { () async throws(LeibrixError) in try await datasets.dropCatalog(name.name) }
+        case .createDataset(let create):
+            let name = try datasetName(create.name)
+            if create.ifNotExists, datasets.datasetNames.contains(name.name) { return exists("dataset", name) }
+            try await located(create.source.parts[0]) { () async throws(LeibrixError) in
+                try await datasets.createDataset(
+                    name.name, source: create.source.parts.map(\.name), options: create.options.map(\.spec), tenant: context.user.tenant)
+            }
+        case .alterDataset(let name, let options):
+            try ShowHandler(context).checkDataset(name)
+            try await datasets.alterDataset(try datasetName(name).name, options: options.map(\.spec))
+        case .dropDataset(let name, let ifExists):
+            if ifExists, !datasets.datasetNames.contains(name.last.name) { return missing("dataset", name.last) }
+            try ShowHandler(context).checkDataset(name)
+            try await datasets.dropDataset(try datasetName(name).name)
+        case .refreshDataset(let name):
+            try ShowHandler(context).checkDataset(name)
+            try await datasets.refreshDataset(try datasetName(name).name)
+        default: break
+        }
+        return nil
+    }
+
+    /// A dataset is named alone, or in the schema public.
+    private func datasetName(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> Identifier {
+        var parts = name.parts
+        if parts.count == 3, parts[0].name == context.server.configuration.database { parts.removeFirst() }
+        guard parts.count == 1 || (parts.count == 2 && ["public", "main"].contains(parts[0].name)) else {
+            throw LeibrixError(
+                .undefinedSchema, "datasets live in the schema public, not in \"\(parts.dropLast().map(\.name).joined(separator: "."))\"",
+                hint: "Leave the schema out.", position: name.position)
+        }
+        return parts[parts.count - 1]
+    }
+
+    /// An error without a position gets that of the name it is about.
+    private func located(_ name: Identifier, _ body: () async throws(LeibrixError) -> Void) async throws(LeibrixError) {
+        do throws(LeibrixError) { try await body() } catch {
+            var error = error
+            error.position = error.position ?? name.position
+            throw error
+        }
+    }
+
+    func exists(_ kind: String, _ name: Identifier) -> LeibrixError {
+        LeibrixError(.duplicateObject, "\(kind) \"\(name.name)\" already exists, skipping")
+    }
+
+    private func missing(_ kind: String, _ name: Identifier) -> LeibrixError {
+        LeibrixError(.undefinedObject, "\(kind) \"\(name.name)\" does not exist, skipping")
+    }
+
+    private func applyPrincipals(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {
+        if case .alterUserSetting(let name, let setting, let value, _) = statement {
+            try await DatabaseHandler(context).alterSetting(of: name, setting, value)
+            return nil
+        }
+        try requireOwnTenant(statement)
+        let principals = context.server.principals
+        let keeper = context.server.tenantKeeper
+        switch statement {
+        case .createTenant(let name, let ifNotExists, let options):
+            if ifNotExists, principals.tenant(name.name) != nil { return exists("tenant", name) }
+            let tenant = try TenantRecord.make(name: name.name, options: options.map(\.spec))
+            try await blocking { () throws(LeibrixError) in
+                try keeper?.check(tenant)
+                try principals.createTenant(tenant)
+            }
+        case .alterTenant(let name, let options):
+            let options = options.map(\.spec)
+            try await blocking { () throws(LeibrixError) in
+                if name.name == TenantRecord.defaultName { try TenantRecord.checkDefault(options) }
+                if let altered = try principals.tenant(name.name)?.altered(by: options) { try keeper?.check(altered) }
+                try principals.alterTenant(name.name, options: options)
+                if let tenant = principals.tenant(name.name) { try keeper?.tenantAltered(tenant) }
+            }
+        case .dropTenant(let name, let ifExists):
+            if ifExists, principals.tenant(name.name) == nil { return missing("tenant", name) }
+            try await blocking { () throws(LeibrixError) in
+                try keeper?.tenantWillDrop(name.name)
+                try principals.dropTenant(name.name)
+                keeper?.tenantDropped(name.name)
+            }
+        case .createUser(let name, let ifNotExists, let attributes, _): return try await createUser(name, ifNotExists, attributes)
+        case .alterUser(let name, let attributes, _): try await alterUser(name, attributes)
+        case .dropUser(let names, let ifExists, _): return try await dropUsers(names, ifExists)
+        case .grant(let grant): try await change(grant, isMember: true)
+        case .revoke(let grant): try await change(grant, isMember: false)
+        default: break
+        }
+        return nil
+    }
+
+    private func dropUsers(_ names: [Identifier], _ ifExists: Bool) async throws(LeibrixError) -> LeibrixError? {
+        let principals = context.server.principals
+        var notice: LeibrixError?
+        for name in names {
+            if principals.user(name.name) == nil || context.work.droppedUsers.contains(name.name) {
+                guard ifExists else {
+                    throw LeibrixError(.undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.", position: name.position)
+                }
+                notice = missing("role", name)
+                continue
+            }
+            guard name.name != context.user.name else {
+                throw LeibrixError(.objectInUse, "current user cannot be dropped", hint: "Connect as another administrator.", position: name.position)
+            }
+            var object = context.tableCatalog.object(of: name.name)
+            // What the transaction has dropped is still there for others.
+            let gone = object == nil ? context.server.tables?.catalog.object(of: name.name) : nil
+            if object == nil, let keeper = context.server.tenantKeeper, let record = principals.user(name.name) {
+                object = try await context.server.engine.pool.run { () throws(LeibrixError) in try keeper.object(naming: record) }
+            }
+            if let object, object != gone {
+                throw LeibrixError(
+                    .objectInUse, "role \"\(name.name)\" cannot be dropped because some objects depend on it", detail: object,
+                    hint: "ALTER … OWNER TO another, and REVOKE what was granted.", position: name.position, sqlState: "2BP01")
+            }
+            if context.transaction.isBlock {
+                context.work.droppedUsers.append(name.name)
+            } else {
+                try await blocking { () throws(LeibrixError) in try principals.dropUser(name.name) }
+            }
+        }
+        return notice
+    }
+
+    /// Roles whose DROP was committed. Whoever has dropped one meanwhile has done the same.
+    func dropCommittedUsers() async {
+        guard !context.work.droppedUsers.isEmpty else { return }
+        let (names, principals) = (context.work.droppedUsers, context.server.principals)
+        context.work.droppedUsers = []
+        for name in names { try? await blocking { () throws(LeibrixError) in try principals.dropUser(name) } }
+    }
+
+    func checkRoles(_ roles: [Identifier], of name: Identifier) throws(LeibrixError) {
+        for role in roles {
+            _ = try context.privileges.existingUser(role)
+            guard role.name != name.name, !context.server.principals.roles(of: role.name).contains(name.name) else {
+                throw LeibrixError(
+                    .syntax, "role \"\(role.name)\" is a member of role \"\(name.name)\"", hint: "Memberships have no circles.", position: role.position,
+                    sqlState: "0LP01")
+            }
+        }
+    }
+
+    /// The role `admin` makes administrators; every other role gives its privileges.
+    private func change(_ grant: GrantStatement, isMember: Bool) async throws(LeibrixError) {
+        guard case .role(let role) = grant.privilege else { throw LeibrixError(.internal, "privileges are granted elsewhere") }
+        let principals = context.server.principals
+        let isAdmin = role.name == UserRecord.adminName
+        for name in grant.users {
+            _ = try context.privileges.existingUser(name)
+            if isMember, !isAdmin { try checkRoles([role], of: name) }
+            if !isMember { _ = try context.privileges.existingUser(role) }
+            try await blocking { () throws(LeibrixError) in
+                try principals.alterUser(name.name) { user in
+                    if isAdmin {
+                        user.isAdministrator = isMember
+                    } else if isMember {
+                        user.memberOf.insert(role.name)
+                    } else {
+                        user.memberOf.remove(role.name)
+                    }
+                }
+            }
+        }
+    }
+
+    /// The control store writes to disk, and hashing a password takes milliseconds: not on an event loop.
+    func blocking(_ body: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError) {
+        try await context.server.engine.pool.run(body)
+    }
+}
+
+extension StatementOption {
+    var spec: SpecOption { SpecOption(name.name, value.value, position: position) }
+}
+
+extension OptionValue {
+    var value: Value {
+        switch self {
+        case .string(let text), .word(let text): .string(text)
+        case .integer(let number): .integer(number)
+        case .decimal(let number): .double(number)
+        case .boolean(let flag): .boolean(flag)
+        case .list(let values): .list(values.map(\.value))
+        case .null: .null
+        }
+    }
+}

@@ -1,0 +1,328 @@
+internal import Analyzer
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import SQLSyntax
+
+extension ChangeHandler {
+    /// Plans INSERT, UPDATE, DELETE and MERGE.
+    func changePlan(
+        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement, viewChecks: [CheckConstraint] = []
+    ) async throws(LeibrixError) -> PreparedStatement {
+        let plan = try await makeChangePlan(parsed, text, types, change, viewChecks: viewChecks)
+        let isGeneral = plan.table.isSource || !plan.table.triggers.isEmpty || plan.steps.first?.constants != nil || !viewChecks.isEmpty
+        let point = isGeneral ? nil : PointPlanning(context).pointChange(parsed, text, types, plan)
+        return PreparedStatement(
+            text: text, parameterTypes: plan.parameterTypes, outcome: plan.returned.map { .rows($0) } ?? .command,
+            plan: point.map { StatementPlan.point($0) } ?? .change(plan), declaredParameters: plan.parsed.analysis?.declaredParameters(plan.parameterTypes) ?? [:])
+    }
+
+    func makeChangePlan(
+        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement, viewChecks: [CheckConstraint] = []
+    ) async throws(LeibrixError) -> ChangePlan {
+        try await context.planner.analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in try await planned(change, parsed, text, types, viewChecks) }
+    }
+
+    private func planned(
+        _ change: ChangeStatement, _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ viewChecks: [CheckConstraint]
+    ) async throws(LeibrixError) -> ChangePlan {
+        let version = context.planVersion
+        let source = try SourceInsertHandler(context).changedSource(change.target.name, change.command)
+        if source != nil { try SourceInsertHandler(context).checkSourceInsert(change) }
+        let view = try insteadOf(change)
+        var table = if let own = source ?? view { own } else { try PartitionHandler(context).writtenTable(change.target.name, change.command) }
+        table.checks += viewChecks
+        let isInstead = table.isInstead(change.command)
+        var writer = changeText(table, change.target, parsed)
+        writer.isOfView = isInstead
+        let planner = ChangePlanner(context: context, parsed: parsed, types: types, writer: writer)
+        var steps: [ChangeStep] = []
+        var conflict: ConflictPlan?
+        if case .insert(let insert) = change { conflict = try await planner.conflict(insert) }
+        // Of DO UPDATE and INSTEAD OF the rows are known only when they are applied.
+        let isLate = conflict?.update != nil || isInstead
+        switch change {
+        case .insert(let insert): steps = [try await planner.insert(insert, returning: isLate ? nil : insert.returning)]
+        case .update(var update):
+            if isLate { update.returning = nil }
+            steps = [try await planner.update(update)]
+        case .delete(var delete):
+            if isLate { delete.returning = nil }
+            steps = [try await planner.delete(delete)]
+        case .merge(let merge): steps = try await planner.merge(merge)
+        }
+        var returningPlan: ReturningPlan?
+        if let returning = change.returning, isLate { returningPlan = try await planner.returning(returning) }
+        var refits: [ChangeStep.Kind: RefitPlan] = [:]
+        if !table.triggers.isEmpty {
+            for kind in Set(steps.map(\.kind) + (conflict?.update == nil ? [] : [.update])) {
+                refits[kind] = try await planner.refit(kind, returning: conflict?.update == nil ? change.returning : nil)
+            }
+        }
+        let returned = change.returning.map { returning in
+            // The engine has seen rows, and no table.
+            let columns = returningPlan?.plan.columns ?? steps.first.map { Array($0.plan.columns.suffix($0.returning)) } ?? []
+            return ResultColumn.all(
+                columns.map { DataType.Field($0.name, $0.type) }, parsed.analysis?.columns ?? analyzed(returning, parsed, table, change), context.tableCatalog.types)
+        }
+        return ChangePlan(
+            parsed: parsed, text: text, clientTypes: types, statement: change, table: table, version: version, steps: steps, conflict: conflict,
+            returningPlan: returningPlan, refits: refits, returned: returned)
+    }
+
+    /// Of a change that could not be analyzed as a whole.
+    private func analyzed(_ returning: Returning, _ parsed: ParsedQuery, _ table: TableDefinition, _ change: ChangeStatement) -> [AnalyzedColumn]? {
+        let relation = "\(sqlIdentifier(table.schema)).\(sqlIdentifier(table.name)) AS \(sqlIdentifier(change.target.reference.name))"
+        return StatementSyntax("SELECT \(parsed.text.string(returning.range))\nFROM \(relation)").flatMap { QueryAnalyzer.analyze($0, in: context.planner.namespace).columns }
+    }
+
+    func changeText(_ table: TableDefinition, _ target: ChangeTarget, _ parsed: ParsedQuery) -> ChangeText {
+        ChangeText(table: table, target: target, text: parsed.text, narrowing: PartitionHandler(context).narrowing(target.name)) { (column) throws(LeibrixError) in
+            try Self.defaultSQL(column, \.mark)
+        }
+    }
+
+    /// A default for the engine: the session's own functions filled in, sequences by their number.
+    static func defaultSQL(_ column: TableColumn, _ facts: (SessionReference) -> String) throws(LeibrixError) -> String {
+        if let identity = column.identity { return facts(.sequence("nextval")) + "CAST(\(identity.sequence) AS BIGINT))" }
+        guard let sql = column.defaultSQL else { return "NULL" }
+        return try SQLText(sql).rewritten().assemble(session: facts).sql
+    }
+}
+
+/// Makes the queries of one change and lets the engine describe them.
+struct ChangePlanner {
+    let context: StatementContext
+    let parsed: ParsedQuery
+    let types: [DataType?]
+    let writer: ChangeText
+
+    private var table: TableDefinition { writer.table }
+
+    func described(_ parts: [TextPart], tag: String) async throws(LeibrixError) -> EnginePlan {
+        let composed = try parsed.text.composed(parts, database: context.server.configuration.database)
+        do throws(LeibrixError) {
+            return try await context.planner.enginePlan(parsed, types, composed: composed, tag: tag)
+        } catch {
+            throw error.inAssignment(table)
+        }
+    }
+
+    private func returned(_ plan: EnginePlan, before: Int) -> Int { plan.description.columns.count - before }
+
+    // MARK: INSERT
+
+    func insert(_ insert: InsertStatement, returning: Returning?) async throws(LeibrixError) -> ChangeStep {
+        var sourceColumns = 0
+        if case .query(let range) = insert.source {
+            let parts: [TextPart] = writer.withClause(insert.with) + [.source(range)]
+            sourceColumns = try await described(parts, tag: "INSERT").description.columns.count
+        }
+        var described = insert
+        let constants = ConstantRows(insert, table, parsed.text, context.tableCatalog)
+        if constants != nil, case .values(let rows, let range) = insert.source { described.source = .values([rows[0]], range) }
+        let rows = try writer.insert(described, sourceColumns: sourceColumns)
+        let plan = try await self.described(writer.withReturning(rows, returning), tag: "INSERT")
+        let width = table.storedTypes.count + table.checks.count
+        var step = ChangeStep(
+            kind: .insert, plan: plan, columns: Array(table.storedTypes.indices), checks: table.checks, returning: returned(plan, before: width))
+        step.constants = constants
+        return step
+    }
+
+    /// The indexes that ON CONFLICT names, and the query of DO UPDATE.
+    func conflict(_ insert: InsertStatement) async throws(LeibrixError) -> ConflictPlan? {
+        guard let conflict = insert.conflict else { return nil }
+        var plan = ConflictPlan(indexes: try arbiters(conflict))
+        guard case .update(let assignments, let condition) = conflict.action else { return plan }
+        let first = highestParameter + 1
+        let row = table.columns.map { DataType.Field($0.name, $0.type) }
+        plan.existingParameter = first
+        plan.excludedParameter = first + 1
+        plan.existingType = .list(.structure([DataType.Field("rowid", .bigInt)] + row))
+        plan.excludedType = .list(.structure(row))
+        let from: [TextPart] =
+            ChangeText.rows(first, plan.existingType) + [.text(" AS \(writer.alias) POSITIONAL JOIN ")]
+            + ChangeText.rows(first + 1, plan.excludedType) + [.text(" AS excluded")]
+        // The row as it will be is wanted whole, for RETURNING.
+        let (parts, columns) = try writer.update(
+            assignments, with: insert.with, from: from, condition: writer.filter(condition), returning: nil)
+        let described = try await described(parts, tag: "INSERT")
+        let checks = writer.needsWholeRow(nil) ? table.checks : []
+        plan.update = ChangeStep(kind: .update, plan: described, columns: columns, checks: checks, returning: 0)
+        return plan
+    }
+
+    private func arbiters(_ conflict: OnConflict) throws(LeibrixError) -> [TableID]? {
+        switch conflict.arbiter {
+        case .any: return nil
+        case .constraint(let name):
+            guard let key = table.keys.first(where: { $0.name == name.name }) else {
+                throw LeibrixError(
+                    .undefinedObject, "constraint \"\(name.name)\" for table \"\(table.name)\" does not exist",
+                    hint: suggestion(for: name.name, among: table.keys.map(\.name), what: "constraints") ?? "Name a PRIMARY KEY or UNIQUE constraint.",
+                    position: name.position)
+            }
+            return [key.index]
+        case .columns(let names):
+            var wanted: Set<Int16> = []
+            for name in names { wanted.insert(table.columns[try writer.place(name)].attributeNumber) }
+            return try found(table.indexes.filter { index in index.isWholeKey && index.columns.map(Set.init) == wanted }, conflict)
+        case .inferred(let names, let ranges, let condition):
+            var wanted: Set<Int16> = []
+            for name in names { wanted.insert(table.columns[try writer.place(name)].attributeNumber) }
+            let expressions = Set(ranges.map { parsed.text.canonical($0) })
+            let conjuncts = condition.map { parsed.text.conjuncts($0) } ?? []
+            return try found(table.indexes.filter { $0.isUnique && $0.isOver(wanted, expressions) && $0.holds(where: conjuncts) }, conflict)
+        }
+    }
+
+    private func found(_ indexes: [IndexDefinition], _ conflict: OnConflict) throws(LeibrixError) -> [TableID] {
+        guard !indexes.isEmpty else {
+            throw LeibrixError(
+                .syntax, "there is no unique or exclusion constraint matching the ON CONFLICT specification",
+                hint: "Name the columns of a PRIMARY KEY, UNIQUE constraint or unique index, and the WHERE of a partial one.",
+                position: conflict.position, sqlState: "42P10")
+        }
+        return indexes.map(\.id)
+    }
+
+    var highestParameter: Int { max(types.count, parsed.text.tokens.compactMap(parsed.text.parameterNumber).max() ?? 0) }
+
+    /// RETURNING over rows that the server gives as a parameter.
+    func returning(_ returning: Returning) async throws(LeibrixError) -> ReturningPlan {
+        let number = highestParameter + 1
+        let hasXmax = table.position(ofColumn: "xmax") == nil && parsed.text.tokens(in: returning.range).contains { parsed.text.isWord($0, "xmax") }
+        let fields = table.columns.map { DataType.Field($0.name, $0.type) } + (hasXmax ? [DataType.Field("xmax", .bigInt)] : [])
+        let type = DataType.list(.structure(fields))
+        let parts: [TextPart] =
+            [.text("SELECT ")] + (try writer.items(returning)) + [.text(" FROM ")] + ChangeText.rows(number, type) + [.text(" AS \(writer.alias)")]
+        return ReturningPlan(plan: try await described(parts, tag: "INSERT"), parameter: number, rowsType: type, hasXmax: hasXmax)
+    }
+
+    // MARK: UPDATE and DELETE
+
+    func update(_ update: UpdateStatement) async throws(LeibrixError) -> ChangeStep {
+        let writer = naming(update.from, in: update.returning)
+        let (parts, columns) = try writer.update(
+            update.assignments, with: update.with, from: writer.sources(update.from), condition: writer.filter(update.condition),
+            returning: update.returning)
+        let plan = try await described(parts, tag: "UPDATE")
+        let checks = writer.needsWholeRow(update.returning) ? table.checks : []
+        return ChangeStep(
+            kind: .update, plan: plan, columns: columns, checks: checks, returning: returned(plan, before: 1 + columns.count + checks.count))
+    }
+
+    func delete(_ delete: DeleteStatement) async throws(LeibrixError) -> ChangeStep {
+        let writer = naming(delete.using, in: delete.returning)
+        let parts = try writer.delete(
+            with: delete.with, from: writer.sources(delete.using), condition: writer.filter(delete.condition), returning: delete.returning)
+        let plan = try await described(parts, tag: "DELETE")
+        return ChangeStep(kind: .delete, plan: plan, columns: [], checks: [], returning: returned(plan, before: 1))
+    }
+
+    /// A writer that knows the relations beside the table that RETURNING names; * is the columns of all.
+    private func naming(_ others: Range<Int>?, in returning: Returning?) -> ChangeText {
+        guard let others, let returning, let names = parsed.text.fromNames(others) else { return writer }
+        let named = Set(parsed.text.tokens(in: returning.range).compactMap { parsed.text.name($0) })
+        var writer = writer
+        writer.others = names.filter { name in
+            (returning.items.contains(.all(of: nil)) || named.contains(name)) && table.position(ofColumn: name) == nil
+        }
+        return writer
+    }
+
+    // MARK: MERGE
+
+    /// One query a clause: the pairs that it is the first to take.
+    func merge(_ merge: MergeStatement) async throws(LeibrixError) -> [ChangeStep] {
+        if let returning = merge.returning {
+            throw LeibrixError(
+                .notSupported, "RETURNING of MERGE is not supported", hint: "Use INSERT … ON CONFLICT … RETURNING.",
+                position: parsed.text.characters(before: returning.range.lowerBound) + 1)
+        }
+        var steps: [ChangeStep] = []
+        for (index, clause) in merge.clauses.enumerated() {
+            let earlier = merge.clauses[..<index].filter { $0.match == clause.match }
+            let (from, condition) = rows(of: clause, earlier.map(\.condition), merge)
+            switch clause.action {
+            case .nothing: break
+            case .delete:
+                let plan = try await described(writer.delete(with: merge.with, from: from, condition: condition, returning: nil), tag: "MERGE")
+                steps.append(ChangeStep(kind: .delete, plan: plan, columns: [], checks: [], returning: 0, isOnce: true))
+            case .update(let assignments):
+                let (parts, columns) = try writer.update(assignments, with: merge.with, from: from, condition: condition, returning: nil)
+                let checks = writer.needsWholeRow(nil) ? table.checks : []
+                steps.append(
+                    ChangeStep(
+                        kind: .update, plan: try await described(parts, tag: "MERGE"), columns: columns, checks: checks, returning: 0, isOnce: true))
+            case .insert(let columns, let overriding, let values):
+                let insert = InsertStatement(
+                    target: merge.target, columns: columns, overriding: overriding, source: values.map { .values([$0], 0..<0) } ?? .defaults)
+                let parts = writer.withClause(merge.with) + (try writer.mergeInsert(insert, from: from, condition: condition))
+                steps.append(
+                    ChangeStep(
+                        kind: .insert, plan: try await described(parts, tag: "MERGE"), columns: Array(table.storedTypes.indices), checks: table.checks,
+                        returning: 0))
+            }
+        }
+        return steps
+    }
+
+    /// FROM and WHERE of the pairs of a clause: its condition holds, and none of an earlier one of its kind.
+    private func rows(
+        of clause: MergeStatement.Clause, _ earlier: [Range<Int>?], _ merge: MergeStatement
+    ) -> (from: [TextPart], condition: [TextPart]) {
+        let rowID = "\(writer.alias).rowid"
+        var from: [TextPart] = [.source(merge.source), .text(" LEFT JOIN \(writer.relation) ON ("), .source(merge.condition), .text(")")]
+        var condition: [TextPart]
+        switch clause.match {
+        case .matched: condition = [.text(" WHERE \(rowID) IS NOT NULL")]
+        case .notMatchedByTarget:
+            // The clause sees the source alone: its columns need no name in front.
+            from = [.source(merge.source)]
+            condition = [.text(" WHERE NOT EXISTS (SELECT 1 FROM \(writer.relation) WHERE "), .source(merge.condition), .text(")")]
+        case .notMatchedBySource:
+            from = [.text(writer.relation)]
+            condition = [.text(" WHERE NOT EXISTS (SELECT 1 FROM "), .source(merge.source), .text(" WHERE "), .source(merge.condition), .text(")")]
+        }
+        if let own = clause.condition { condition += [.text(" AND ("), .source(own), .text(")")] }
+        for other in earlier {
+            condition += other.map { [.text(" AND ("), .source($0), .text(") IS NOT TRUE")] } ?? [.text(" AND false")]
+        }
+        return (from, condition)
+    }
+}
+
+extension IndexDefinition {
+    /// Whether its keys are these columns and expressions, in any order.
+    fileprivate func isOver(_ columns: Set<Int16>, _ expressions: Set<[String]>) -> Bool {
+        var (own, texts): (Set<Int16>, Set<[String]>) = ([], [])
+        for key in keys {
+            switch key.part {
+            case .column(let number): own.insert(number)
+            case .expression(let sql): texts.insert((try? SQLText(sql))?.canonical() ?? [sql])
+            }
+        }
+        return own == columns && texts == expressions
+    }
+
+    /// Whether all rows for which the conjuncts are true are in it.
+    fileprivate func holds(where conjuncts: Set<[String]>) -> Bool {
+        guard let condition else { return true }
+        return (try? SQLText(condition))?.conjuncts().isSubset(of: conjuncts) ?? false
+    }
+}
+
+extension ChangeText {
+    /// Rows given as a parameter of structures, as a relation.
+    static func rows(_ parameter: Int, _ type: DataType) -> [TextPart] {
+        [.text("(SELECT unnest(CAST("), .parameter(parameter), .text(" AS \(type)), max_depth := 2))")]
+    }
+
+    /// The INSERT of a MERGE: one row a pair.
+    func mergeInsert(_ insert: InsertStatement, from: [TextPart], condition: [TextPart]) throws(LeibrixError) -> [TextPart] {
+        let row = try insertRow(insert)
+        return try withChecks(withGenerated(row + [.text(" FROM ")] + from + condition, hasRowID: false))
+    }
+}

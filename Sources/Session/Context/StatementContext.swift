@@ -1,0 +1,131 @@
+// All that a statement may know of its session, and ask of it. The session itself is out of reach: its cursors, portals, executor and status are
+// none of a statement's business, and what is not listed here a handler cannot touch.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import ControlStore
+internal import Platform
+internal import SQLSyntax
+internal import TableEngine
+
+/// A value that does the work of one kind of statement, or a part that several kinds share. It keeps nothing but its context, and is made where it is needed.
+protocol StatementWork: Sendable {
+    init(context: StatementContext)
+}
+
+extension StatementWork {
+    init(_ context: StatementContext) { self.init(context: context) }
+}
+
+struct StatementContext: Sendable {
+    private let session: SQLSession
+
+    init(_ session: SQLSession) { self.session = session }
+
+    var names: Names { Names(self) }
+    var privileges: Privileges { Privileges(self) }
+    var planner: QueryPlanner { QueryPlanner(self) }
+
+    // MARK: What it may read
+
+    var server: SQLServer { session.server }
+    var sessionNumber: Int32 { session.cancelKey.processID }
+    var user: UserRecord { session.user }
+    var tenant: TenantRecord? { session.tenant }
+    var settings: SessionSettings { session.settings }
+    var derived: DerivedSettings { session.derived }
+    var profile: ExecutionProfile { session.profile }
+    var searchSchemas: [String] { session.searchSchemas }
+    var transaction: TransactionState { session.transaction }
+    var isReadOnly: Bool { session.isReadOnly }
+    var tableCatalog: TableCatalog { session.tableCatalog }
+    var planVersion: PlanVersion { session.planVersion }
+    var readsFewRows: Bool { session.readsFewRows }
+
+    /// now(), in microseconds since 1970.
+    func moment() -> Int64 { session.transaction.moment(server.clock.wallMicros()) }
+
+    /// What stands for the session's values in a text that is only described.
+    func describing() -> @Sendable (SessionReference) -> String { session.describing() }
+
+    /// The values themselves. A set_config() among them changes nothing.
+    func resolveWithoutEffect(_ references: [SessionReference], _ parameters: [Value]) throws(LeibrixError) -> [SessionReference: String] {
+        let before = session.settings
+        defer { session.settings = before }
+        return try session.resolve(references, parameters)
+    }
+
+    // MARK: What it may write
+
+    var work: TransactionWork { session.work }
+    /// The transaction over tables, if one has begun.
+    var tables: TableTransaction? { session.tables }
+
+    func tableTransaction() throws(LeibrixError) -> TableTransaction { try session.tableTransaction() }
+    func tablesForStatement() throws(LeibrixError) -> TableTransaction { try session.tablesForStatement() }
+    func requireTables() throws(LeibrixError) -> TableEngine { try session.requireTables() }
+    func refuseReadOnly(_ command: String) throws(LeibrixError) { try session.refuseReadOnly(command) }
+
+    // MARK: What it may ask
+
+    func atomically<T: Sendable>(
+        _ control: StatementControl, after other: TransactionID? = nil, _ body: (TableTransaction) async throws(LeibrixError) -> Attempt<T>
+    ) async throws(LeibrixError) -> T {
+        try await session.atomically(control, after: other, body)
+    }
+
+    func recorded<T: Sendable>(
+        _ parsed: ParsedQuery, route: String, shown: String? = nil, _ body: (StatementControl) async throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
+        try await session.recorded(parsed, route: route, shown: shown, body)
+    }
+
+    func rows(of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl) async throws(LeibrixError) -> [Batch] {
+        try await session.rows(of: plan, parameters, control)
+    }
+
+    func tracked<T: Sendable>(_ body: (StatementControl) async throws(LeibrixError) -> T) async throws(LeibrixError) -> T { try await session.tracked(body) }
+
+    /// Runs a statement that nothing cancels half-way, with its record.
+    func administering(_ parsed: ParsedQuery, tag: String, _ body: () async throws(LeibrixError) -> [LeibrixError]) async throws(LeibrixError) -> SQLExecution {
+        let record = session.begin(parsed)
+        record.update { $0.route = "control" }
+        let finish = session.ending(record)
+        do throws(LeibrixError) {
+            let notices = try await body()
+            finish(SQLExecution.End(rows: 0, bytes: 0, error: nil, isPartial: false))
+            return SQLExecution(tag: .fixed(tag), notices: notices)
+        } catch {
+            finish(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: true))
+            throw error
+        }
+    }
+
+    // MARK: Statements and functions of its own
+
+    func plan(_ parsed: ParsedQuery, _ text: StatementText) async throws(LeibrixError) -> PreparedStatement { try await session.plan(parsed, text, []) }
+    func run(_ plan: StatementPlan, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution { try await session.run(plan, parameters) }
+
+    func query(_ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool) async throws(LeibrixError) -> SQLExecution {
+        try await session.query(plan, parameters, tag: tag, isInner: isInner)
+    }
+
+    /// Runs a text as if the client had sent it.
+    func answer(to sql: String) async throws(LeibrixError) -> ProcedureAnswer { try await session.answer(to: sql) }
+
+    /// The same for several, with a schema at the head of search_path meanwhile.
+    func run(_ statements: [String], inSchema schema: String) async throws(LeibrixError) {
+        let layers = settings.layers
+        defer { session.settings.restore(["search_path"], of: layers) }
+        try session.settings.set("search_path", [schema] + SessionSettings.listElements(settings.value("search_path") ?? ""), .local)
+        for sql in statements { _ = try await answer(to: sql) }
+    }
+
+    func run(
+        _ function: FunctionDefinition, _ control: StatementControl, _ prepare: (ProcedureRun) async throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> ProcedureResult {
+        try await session.run(function, control, prepare)
+    }
+
+    func takeFunctionNotices() -> [LeibrixError] { session.takeFunctionNotices() }
+}

@@ -1,0 +1,262 @@
+// ALTER TABLE. The actions change a copy of the definition one after the other; what that asks of the rows is done once, at
+// the end: nothing where only names and rules change, a copy where indexes change or columns go, and where values must be
+// computed a query over the table whose rows replace its own.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import Platform
+internal import ControlStore
+internal import SQLSyntax
+internal import TableEngine
+
+/// An ALTER TABLE on its way.
+struct Alteration {
+    var builder: TableBuilder
+    let original: TableDefinition
+    /// Where the engine must compute a column: by attribute number, SQL over the old table.
+    var computed: [Int16: [TextPart]] = [:]
+    /// Queries that must give no row, with the error if one does.
+    var checks: [(parts: [TextPart], error: LeibrixError)] = []
+    /// Foreign keys whose rows must be looked at.
+    var newForeignKeys: [ForeignKey] = []
+    var sequences: [SequenceDefinition] = []
+    /// Views as they are to be afterwards.
+    var views: [ViewDefinition] = []
+    var droppedSequences: [TableID] = []
+    var restarts: [(TableID, Int64)] = []
+    /// Whether what indexes derive from the rows must be computed.
+    var derives = false
+    var notices: [LeibrixError] = []
+
+    var table: TableDefinition {
+        get { builder.table }
+        set { builder.table = newValue }
+    }
+
+    func place(_ name: Identifier) throws(LeibrixError) -> Int {
+        if let place = table.position(ofColumn: name.name) { return place }
+        throw LeibrixError(
+            .undefinedColumn, "column \"\(name.name)\" of relation \"\(table.name)\" does not exist",
+            hint: suggestion(for: name.name, among: table.columns.map(\.name), what: "columns") ?? "Name a column of the table.",
+            position: name.position)
+    }
+
+    /// The rows as they will be: old columns, and those that the engine computes.
+    var rowParts: [TextPart] {
+        var parts: [TextPart] = [.text("SELECT ")]
+        for (index, column) in table.columns.enumerated() {
+            if index > 0 { parts.append(.text(", ")) }
+            if let computed = computed[column.attributeNumber] {
+                parts += computed
+            } else if let place = original.position(ofAttribute: column.attributeNumber) {
+                parts.append(.text(sqlIdentifier(original.columns[place].name)))
+            }
+            parts.append(.text(" AS \(sqlIdentifier(column.name))"))
+        }
+        return parts + [.text(" FROM \(sqlIdentifier(original.schema)).\(sqlIdentifier(original.name)) AS \(sqlIdentifier(original.name))")]
+    }
+
+    /// Whether rows must be copied: another shape or other indexes.
+    var needsCopy: Bool {
+        table.columns.map(\.attributeNumber) != original.columns.map(\.attributeNumber)
+            || table.derived.map(\.id) != original.derived.map(\.id) || table.indexes.map(\.id) != original.indexes.map(\.id) || table.columns.map(\.isNotNull) != original.columns.map(\.isNotNull)
+    }
+}
+
+/// ALTER of tables, views, sequences, indexes and schemas.
+struct AlterTableHandler: StatementWork {
+    let context: StatementContext
+
+    func alterRelation(_ alter: AlterTable, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        if alter.kind == .schema { return try await alterSchema(alter, control) }
+        guard let relation = try context.names.lookup(alter.name) else {
+            guard alter.ifExists else { throw try context.names.missing(alter.name, wanted: alter.kind.rawValue.lowercased()) }
+            return Defined(notices: [LeibrixError(.undefinedRelation, "relation \"\(alter.name.text)\" does not exist, skipping", sqlState: "00000")])
+        }
+        if case .table(let id) = relation, let table = context.tableCatalog.table(id) { return try await self.alterTable(table, alter, parsed, control) }
+        try await context.defining(control) { (tables) async throws(LeibrixError) in try alterNamed(relation, alter, tables) }
+        return Defined()
+    }
+
+    /// RENAME, SET SCHEMA and OWNER of what is no table.
+    private func alterNamed(_ relation: NamedRelation, _ alter: AlterTable, _ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
+        let catalog = tables.catalog
+        switch relation {
+        case .table: return .done
+        case .index(let id, let owner):
+            guard var table = catalog.table(owner), let place = table.indexes.firstIndex(where: { $0.id == id }) else { return .done }
+            try context.privileges.requireOwner(table.owner, "index", table.indexes[place].name)
+            guard case .rename(let name)? = alter.actions.first else { return .done }
+            try requireFree(name, table.schema)
+            table.indexes[place].name = name.name
+            for key in table.keys.indices where table.keys[key].index == id { table.keys[key].name = name.name }
+            return try tables.alterTable(table)
+        case .view(let id):
+            guard var view = catalog.view(id) else { return .done }
+            try context.privileges.requireOwner(view.owner, "view", view.name)
+            if case .renameColumn(let old, let new)? = alter.actions.first { return try renameColumn(old, new, of: view, tables) }
+            let old = (view.schema, view.name)
+            try change(&view.schema, &view.name, &view.owner, alter)
+            let outcome = try tables.put(view)
+            return outcome == .done && (view.schema, view.name) != old ? try renameInViews(id, old, (view.schema, view.name), tables) : outcome
+        case .sequence(let id):
+            guard var sequence = catalog.sequence(id) else { return .done }
+            try context.privileges.requireOwner(sequence.owner, "sequence", sequence.name)
+            if sequence.ownedBy != nil, case .setSchema? = alter.actions.first {
+                throw LeibrixError(
+                    .notSupported, "cannot move a sequence that a column owns", hint: "ALTER SEQUENCE … OWNED BY NONE first.", position: alter.name.position)
+            }
+            let old = sequence.nextValueSQL
+            try change(&sequence.schema, &sequence.name, &sequence.owner, alter)
+            for var table in catalog.tables where old != sequence.nextValueSQL && table.columns.contains(where: { $0.defaultSQL == old }) {
+                for place in table.columns.indices where table.columns[place].defaultSQL == old { table.columns[place].defaultSQL = sequence.nextValueSQL }
+                let outcome = try tables.alterTable(table)
+                if outcome != .done { return outcome }
+            }
+            return try tables.put(sequence)
+        }
+    }
+
+    private func change(_ schema: inout String, _ name: inout String, _ owner: inout String, _ alter: AlterTable) throws(LeibrixError) {
+        switch alter.actions.first {
+        case .rename(let new)?:
+            try requireFree(new, schema)
+            name = new.name
+        case .setSchema(let new)?:
+            try requireSchema(new)
+            try requireFree(Identifier(name, position: new.position), new.name)
+            schema = new.name
+        case .owner(let new)?: owner = try context.privileges.existingUser(new)
+        default: break
+        }
+    }
+
+    private func requireFree(_ name: Identifier, _ schema: String) throws(LeibrixError) {
+        if let error = StreamHandler(context).streamInTheWay(schema, name) { throw error }
+        let isDataset = schema == "public" && context.server.datasets?.datasetNames.contains(name.name) == true
+        guard isDataset || context.tableCatalog.lookup(schema: schema, exactly: name.name) != nil else { return }
+        throw LeibrixError(.duplicateRelation, "relation \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position)
+    }
+
+    private func requireSchema(_ name: Identifier) throws(LeibrixError) {
+        guard !context.tableCatalog.hasSchema(name.name) else { return }
+        throw LeibrixError(.undefinedSchema, "schema \"\(name.name)\" does not exist", hint: "CREATE SCHEMA makes one.", position: name.position)
+    }
+
+    private func alterSchema(_ alter: AlterTable, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        let name = alter.name.last.name
+        guard context.tableCatalog.hasSchema(name) else { throw try context.names.missing(alter.name, wanted: "schema") }
+        var schema = try GrantHandler(context).definition(ofSchema: name, context.tableCatalog)
+        try context.privileges.requireOwner(schema.owner, "schema", schema.name)
+        guard case .owner(let owner)? = alter.actions.first else {
+            throw LeibrixError(.notSupported, "a schema cannot be renamed", hint: "Make another, and SET SCHEMA of what is in this one.", position: alter.name.position)
+        }
+        schema.owner = try context.privileges.existingUser(owner)
+        let changed = schema
+        try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
+        return Defined()
+    }
+
+    // MARK: Tables
+
+    private func alterTable(
+        _ table: TableDefinition, _ alter: AlterTable, _ parsed: ParsedQuery, _ control: StatementControl
+    ) async throws(LeibrixError) -> Defined {
+        try context.privileges.requireOwner(table.owner, "table", table.name)
+        try StreamHandler(context).refuseStreams(on: table, alter)
+        let added = alter.actions.compactMap { action -> ColumnSyntax? in if case .addColumn(let column, _) = action { column } else { nil } }
+        var alteration = Alteration(builder: try await CreateTableHandler(context).builder(of: table, added, parsed), original: table)
+        for action in alter.actions { try await apply(action, &alteration, alter, parsed) }
+        if alteration.needsCopy || !alteration.computed.isEmpty { alteration.table.dropUnwanted() }
+        try await IndexHandler(context).retype(&alteration, parsed)
+        let ready = alteration
+        try await context.defining(control) { (tables) async throws(LeibrixError) in try await carryOut(ready, parsed, tables, control) }
+        try await FunctionHandler(context).renewFunctions(over: .structure(table.fields), control)
+        return Defined(notices: ready.notices)
+    }
+
+    func carryOut(
+        _ alteration: Alteration, _ parsed: ParsedQuery, _ tables: TableTransaction, _ control: StatementControl
+    ) async throws(LeibrixError) -> WriteOutcome {
+        let table = alteration.table
+        let original = alteration.original
+        let locked = try tables.lockTable(original.id)
+        if locked != .done { return locked }
+        let parents = try CreateTableHandler(context).lockReferenced(by: table, instead: original, tables)
+        if parents != .done { return parents }
+        // What was committed before the locks were taken is looked at, too.
+        tables.beginStatement()
+        for check in alteration.checks {
+            let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.composed(check.parts), tag: "SELECT")
+            if try await context.rows(of: plan, [], control).contains(where: { $0.rowCount > 0 }) { throw check.error }
+        }
+        for var sequence in alteration.sequences + alteration.builder.sequences {
+            if tables.catalog.sequence(sequence.id) == nil { sequence.privileges = tables.catalog.defaultGrants(.sequence, in: sequence.schema, of: sequence.owner) }
+            let outcome = try tables.put(sequence)
+            if outcome != .done { return outcome }
+        }
+        let outcome: WriteOutcome
+        if !alteration.computed.isEmpty || alteration.derives {
+            do throws(LeibrixError) {
+                outcome = try await recompute(alteration, parsed, tables, control)
+            } catch where error.sqlState == "23502" && error.subject?.column != nil {
+                var failed = error
+                failed.message = "column \"\(error.subject?.column ?? "")\" of relation \"\(table.name)\" contains null values"
+                failed.hint = "Give the column a default."
+                throw failed
+            }
+        } else if alteration.needsCopy {
+            let sources = original.sources(for: table)
+            outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in try tables.rewriteTable(table, columns: sources) }
+        } else {
+            outcome = try tables.alterTable(table)
+        }
+        if outcome != .done { return outcome }
+        for id in alteration.droppedSequences {
+            let outcome = try tables.drop(id)
+            if outcome != .done { return outcome }
+        }
+        for view in alteration.views {
+            let outcome = try tables.put(view)
+            if outcome != .done { return outcome }
+        }
+        for (id, value) in alteration.restarts { try tables.restart(id, at: value) }
+        if (original.schema, original.name) != (table.schema, table.name) {
+            let renamed = try renameInViews(table.id, (original.schema, original.name), (table.schema, table.name), tables)
+            if renamed != .done { return renamed }
+        }
+        return try PartitionHandler(context).renewPartitions(of: table.id, tables)
+    }
+
+    /// The rows as the engine computes them from the old ones take their place.
+    private func recompute(
+        _ alteration: Alteration, _ parsed: ParsedQuery, _ tables: TableTransaction, _ control: StatementControl
+    ) async throws(LeibrixError) -> WriteOutcome {
+        let table = alteration.table
+        let original = alteration.original
+        let writer = ChangeHandler(context).changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
+        let composed = try parsed.text.composed(try writer.withGenerated(alteration.rowParts, hasRowID: false))
+        let batches: [Batch]
+        do throws(LeibrixError) {
+            batches = try await context.rows(of: try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT"), [], control)
+        } catch {
+            throw error.inAssignment()
+        }
+        return try await IndexHandler(context).rewriting { () throws(LeibrixError) in
+            var outcome = try tables.truncate(original.id)
+            guard outcome == .done else { return outcome }
+            // Over no rows: the shape alone.
+            outcome = try tables.rewriteTable(table, columns: table.storedTypes.map { _ in .value(.null) })
+            guard outcome == .done else { return outcome }
+            for batch in batches where batch.rowCount > 0 {
+                switch try tables.insert(table.id, batch) {
+                case .done: continue
+                case .blocked(let other): return .blocked(by: other)
+                case .changed: return .changed
+                case .duplicate: throw LeibrixError(.internal, "a duplicate was reported that nobody asked for")
+                }
+            }
+            return .done
+        }
+    }
+}

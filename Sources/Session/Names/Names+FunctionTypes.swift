@@ -1,0 +1,61 @@
+// Types as functions write them, for parameters, results and variables.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import PostgresCatalog
+internal import SQLSyntax
+
+extension Names {
+    /// The names before %TYPE; nil for a type without it.
+    static func columnNames(ofType type: String) -> [String]? {
+        guard type.lowercased().hasSuffix("%type"), let text = try? SQLText(type) else { return nil }
+        return text.tokens.dropLast(3).compactMap { $0.kind == .parameter ? text.string($0) : text.name($0) }
+    }
+
+    /// What the engine calls a type, and the fields of one that is a table's row or composite. Parameters have no lengths and precisions.
+    /// `schema` is that of a function that is there already, whose types are looked for there first.
+    func functionType(_ written: String, keepsModifiers: Bool = true, schema: String? = nil) throws(LeibrixError) -> (sql: String, fields: [DataType.Field]) {
+        if let names = Self.columnNames(ofType: written) {
+            guard let column = try fields(of: names.dropLast())?.first(where: { $0.name == names.last }) else {
+                throw LeibrixError(.undefinedRelation, "column \"\(written)\" does not exist", hint: "%TYPE stands behind table.column, or behind a variable.")
+            }
+            return (column.type == .numeric ? "numeric" : "\(column.type)", [])
+        }
+        let bare = written.lowercased().hasSuffix("%rowtype") ? String(written.dropLast(8)) : written
+        guard let name = TypeName(parsing: bare) else { return (written, []) }
+        let dimensions = String(repeating: "[]", count: name.dimensions)
+        if let known = try ColumnType(name) {
+            if keepsModifiers, !name.modifiers.isEmpty { return (written, []) }
+            return (["numeric", "decimal", "dec"].contains(name.name) ? "numeric" + dimensions : "\(known.type)", [])
+        }
+        let text = try SQLText(bare)
+        let own = userType(name, in: (schema.map { [$0] } ?? []) + context.searchSchemas)
+        let ofRelation = try? fields(of: text.tokens.compactMap { text.name($0) })
+        if let fields = own.map({ $0.fields.map { DataType.Field($0.name, $0.type) } }) ?? ofRelation, !fields.isEmpty {
+            return ("\(DataType.structure(fields))" + dimensions, name.dimensions == 0 ? fields : [])
+        }
+        if let own { return (sqlIdentifier(own.isNamesake ? own.qualifiedName : own.name) + dimensions, []) }
+        return (text.tokens.contains { $0.kind == .leftParen } ? written : name.name + dimensions, [])
+    }
+
+    public func compositeOID(_ type: DataType) -> UInt32? {
+        let composites = context.tableCatalog.types.filter { !$0.fields.isEmpty }
+        return composites.first { $0.storedType == type }?.id.rawValue ?? composites.first { .list($0.storedType) == type }?.arrayOID
+    }
+
+    private func fields(of names: some Collection<String>) throws(LeibrixError) -> [DataType.Field]? {
+        guard (1...3).contains(names.count), let id = try lookup(SQLSyntax.ObjectName(names.map { Identifier($0, position: 1) }))?.id else { return nil }
+        return context.tableCatalog.table(id)?.fields ?? context.tableCatalog.view(id)?.columns.map { DataType.Field($0.name, $0.type) }
+    }
+
+    /// The rows of a table or view as a type.
+    func rowType(_ name: String) -> DataType? {
+        let catalog = context.tableCatalog
+        guard let id = context.searchSchemas.lazy.compactMap({ catalog.lookup(schema: $0, name: name)?.id }).first else { return nil }
+        return (catalog.table(id) ?? catalog.view(id).map { TriggerOwner($0).table }).map { .structure($0.fields) }
+    }
+}
+
+extension TableDefinition {
+    var fields: [DataType.Field] { columns.map { DataType.Field($0.name, $0.type) } }
+}

@@ -1,0 +1,31 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import Platform
+internal import SQLSyntax
+internal import StreamEngine
+internal import StreamHost
+internal import TableEngine
+
+extension Names {
+    /// Sources, streams and sinks live in the schema public.
+    func streamName(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> Identifier {
+        if let last = plainName(name) { return last }
+        throw LeibrixError(
+            .undefinedSchema, "streams live in the schema public, not in \"\(name.parts.dropLast().map(\.name).joined(separator: "."))\"",
+            hint: "Leave the schema out.", position: name.position)
+    }
+
+    /// nil for a name in another schema.
+    func plainName(_ name: SQLSyntax.ObjectName) -> Identifier? {
+        var parts = name.parts
+        if parts.count == 3, parts[0].name == context.server.configuration.database { parts.removeFirst() }
+        return parts.count == 1 || (parts.count == 2 && ["public", "main"].contains(parts[0].name)) ? parts[parts.count - 1] : nil
+    }
+
+    /// The source, stream or view of a name; nil where it is something else, or nothing.
+    func streamObject(_ name: SQLSyntax.ObjectName) -> StreamObject? {
+        guard let streams = context.server.streams, let last = plainName(name) else { return nil }
+        return streams.object(last.name)
+    }
+}

@@ -1,0 +1,81 @@
+internal import Analyzer
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import Platform
+internal import SQLSyntax
+internal import TableEngine
+
+/// Makes plans for the engine out of queries, and of the parts of other statements that are queries.
+struct QueryPlanner: StatementWork {
+    let context: StatementContext
+
+    /// Describes a query, or a part of a statement that is one. One hop, unless it was described before.
+    func enginePlan(
+        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String = "",
+        suffix: String = "", tag: String
+    ) async throws(LeibrixError) -> EnginePlan {
+        guard composed == nil else { return try await described(parsed, types, composed: composed, prefix: prefix, suffix: suffix, tag: tag, isClients: false) }
+        return try await analyzing(parsed, range, types) { (parsed) async throws(LeibrixError) in
+            let plan = try await described(parsed, types, range: range, prefix: prefix, suffix: suffix, tag: tag, isClients: prefix.isEmpty)
+            guard prefix.isEmpty, plan.sourceNames.isEmpty, let named = NamedNumbers(plan.description.columns) else { return plan }
+            return try await described(parsed, types, range: NamedNumbers.body(parsed.text, range), prefix: named.prefix, suffix: named.suffix, tag: tag, isClients: true)
+        }
+    }
+
+    /// `isClients` where the columns are those of the client's query.
+    private func described(
+        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String, suffix: String, tag: String, isClients: Bool
+    ) async throws(LeibrixError) -> EnginePlan {
+        let rewritten = if let composed { composed } else { try parsed.text.rewritten(range, database: context.server.configuration.database) }
+        let session = context.describing()
+        let names = context.server.datasets?.datasetNames ?? []
+        let describer = Describer(
+            rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
+            volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames, hasViews: !context.tableCatalog.views.isEmpty,
+            output: isClients ? outputQuestion(parsed, range) : nil)
+        let profile = context.profile
+        let key = DescriptionCache.Key(
+            sql: prefix + rewritten.assemble(session: session).sql + suffix, parameters: rewritten.parameters, profile: profile, version: context.server.relationVersion,
+            tables: context.planVersion, clientTypes: types, wantedTypes: describer.wantedTypes)
+        var description: Description
+        // A transaction that has changed definitions is described with them, for itself.
+        let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken
+        if let known = context.server.descriptions.lookup(key) {
+            description = known
+        } else {
+            do throws(LeibrixError) {
+                // The engine may compute now() when it plans.
+                let moment = context.transaction.isBlock ? context.moment() : 0
+                description = try await context.tracked { (control) async throws(LeibrixError) in
+                    try await context.server.engine.withExecutor(profile, scanToken: token, momentMicros: moment, control) { (executor) throws(LeibrixError) in try describer.describe(executor) }
+                }
+            } catch {
+                if let source = try await SourceRoute(context).sourceDescription(describer, error) {
+                    return EnginePlan(
+                        parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,
+                        sourceNames: source.names)
+                }
+                throw explained(error)
+            }
+            if context.work.definitions == 0 { context.server.descriptions.insert(key, description) }
+        }
+        if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
+        return EnginePlan(
+            parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag, types: context.tableCatalog.types)
+    }
+
+    /// Functions that may answer otherwise each time: the engine's, and all whose statements the session runs.
+    private var volatileNames: Set<String> {
+        let own = context.tableCatalog.functions.filter(\.runsStatements)
+        return own.isEmpty ? context.server.volatileNames : context.server.volatileNames.union(own.map { $0.name.lowercased() })
+    }
+
+    /// What an answer depends on; the definitions are among it, since a view that reads no table may be replaced.
+    func resultKey(_ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile) -> ResultKey {
+        let definitions = context.planVersion
+        return ResultKey(
+            sql: text.sql, parameters: parameters, settings: "\(profile.key)\u{1}\(definitions.catalog)\u{1}\(definitions.transaction)",
+            version: context.server.relationVersion)
+    }
+}

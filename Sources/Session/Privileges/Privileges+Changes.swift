@@ -1,0 +1,54 @@
+internal import Analyzer
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import ControlStore
+internal import DuckDBKit
+internal import SQLPlanning
+internal import SQLSyntax
+internal import StreamHost
+internal import TableEngine
+
+extension Privileges {
+    func requirePrivileges(_ plan: ChangePlan) throws(LeibrixError) {
+        let wanted: Set<TablePrivilege> =
+            switch plan.statement {
+            case .insert: plan.conflict?.update == nil ? [.insert] : [.insert, .update]
+            case .update: [.update]
+            case .delete: [.delete]
+            case .merge: Set(plan.steps.map { $0.kind == .insert ? .insert : $0.kind == .update ? .update : .delete })
+            }
+        for privilege in wanted { try require(privilege, on: plan.table) }
+        guard !context.user.isAdministrator else { return }
+        if reads(plan.statement) { try require(.select, on: plan.table) }
+        for step in plan.steps { try requireReadable(step.plan, except: plan.table.id) }
+    }
+
+    /// Whether a change looks at the columns of the rows it changes.
+    private func reads(_ statement: ChangeStatement) -> Bool {
+        if statement.returning != nil { return true }
+        switch statement {
+        case .insert(let insert):
+            if case .update? = insert.conflict?.action { return true }
+            return false
+        case .update(let update): return update.condition != nil || update.from != nil
+        case .delete(let delete): return delete.condition != nil || delete.using != nil
+        case .merge: return true
+        }
+    }
+
+    func requirePrivileges(_ plan: LockingPlan) throws(LeibrixError) {
+        try requireReadable(plan.plan)
+        for target in plan.targets { if let table = context.tableCatalog.table(target.table) { try require(.update, on: table) } }
+    }
+
+    /// What a point statement needs: its general form's, and the sequences that it asks for numbers.
+    func requirePrivileges(_ statement: PointStatement) throws(LeibrixError) {
+        if let table = statement.plan.table { for privilege in statement.privileges { try require(privilege, on: table) } }
+        if case .change(let plan) = statement.general { try requirePrivileges(plan) }
+        guard case .insert(let insert) = statement.plan, let row = insert.rows.first else { return }
+        for case .next(let id) in row where !insert.table.columns.contains(where: { $0.identity?.sequence == id }) {
+            if let sequence = context.tableCatalog.sequence(id) { try require(oneOf: [.usage, .update], on: sequence) }
+        }
+    }
+}

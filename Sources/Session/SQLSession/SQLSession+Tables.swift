@@ -1,0 +1,121 @@
+// The session's part in transactions over tables: one TableTransaction, begun when first wanted, ended with the block or
+// with the implicit transaction around a statement.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import SQLSyntax
+internal import StreamHost
+internal import TableEngine
+
+extension SQLSession {
+    func requireTables() throws(LeibrixError) -> TableEngine {
+        if let tables = server.tables { return tables }
+        throw LeibrixError(.notSupported, "this server has no tables", hint: "Start it with a data directory.")
+    }
+
+    /// Definitions as the session's transaction sees them.
+    var tableCatalog: TableCatalog { tables?.catalog ?? server.tables?.catalog ?? TableCatalog() }
+
+    var planVersion: PlanVersion {
+        PlanVersion(catalog: tables?.catalogVersion ?? server.tables?.catalogVersion ?? 0, transaction: work.definitions)
+    }
+
+    /// The running transaction over tables, begun if there is none.
+    func tableTransaction() throws(LeibrixError) -> TableTransaction {
+        if let tables { return tables }
+        let level: TransactionIsolation =
+            switch transaction.isBlock ? transaction.isolation : derived.isolation {
+            case .repeatableRead: .repeatableRead
+            case .serializable: .serializable
+            default: .readCommitted
+            }
+        let isReadOnly = isReadOnly
+        if let spare = spareTables, try spare.beginAgain(level, readOnly: isReadOnly) {
+            tables = spare
+            return spare
+        }
+        let made = try requireTables().begin(level, readOnly: isReadOnly)
+        made.owner = cancelKey.processID
+        tables = made
+        return made
+    }
+
+    /// The running transaction at the beginning of a statement. One that is begun for it has the newest snapshot already.
+    func tablesForStatement() throws(LeibrixError) -> TableTransaction {
+        if let tables {
+            tables.beginStatement()
+            return tables
+        }
+        let begun = try tableTransaction()
+        begun.beginFirstStatement()
+        return begun
+    }
+
+    var isReadOnly: Bool { transaction.isBlock ? transaction.isReadOnly : derived.isReadOnly }
+
+    func refuseReadOnly(_ command: String) throws(LeibrixError) {
+        guard isReadOnly else { return }
+        throw LeibrixError(
+            .readOnlyTransaction, "cannot execute \(command) in a read-only transaction", hint: "SET TRANSACTION READ WRITE, or begin another.")
+    }
+
+    /// Makes what was written last, and visible.
+    func commitTables() async throws(LeibrixError) {
+        do throws(LeibrixError) {
+            if !work.deferred.values.isEmpty, tables != nil { try await ConstraintChecks(context).checkDeferred() }
+            if !work.onCommit.isEmpty, tables != nil { try await TemporaryRelations(context).applyOnCommit() }
+            if !work.notifications.sent.isEmpty { try server.notifications.requireRoom(work.notifications.sent) }
+        } catch {
+            work.pendingRows = []
+            rollBackTables()
+            throw error
+        }
+        if let running = tables {
+            let (waits, isLocal) = (derived.isSynchronous, derived.commitsLocally)
+            tables = nil
+            work.definitions = 0
+            work.deferred = DeferredKeys()
+            do throws(LeibrixError) {
+                try await running.commit(waits: waits, isLocal: isLocal)
+            } catch {
+                rollBackTables()
+                throw error
+            }
+        }
+        endTransactionLocks()
+        await AdministrationHandler(context).dropCommittedUsers()
+        try await SourceInsertHandler(context).pushPending()
+        announceNotifications()
+    }
+
+    func rollBackTables() {
+        work.pendingRows = []
+        work.droppedUsers = []
+        work.notifications = PendingNotifications()
+        endTransactionLocks()
+        tables?.rollback()
+        tables = nil
+        work.definitions = 0
+        work.deferred = DeferredKeys()
+    }
+
+    // MARK: Names
+
+    /// Schemas in which names without one are looked up.
+    var searchSchemas: [String] { derived.searchSchemas }
+
+    /// The session ends, or DISCARD TEMP.
+    func dropTemporary() async {
+        guard work.hasTemporary, tables == nil else { return }
+        work.onCommit = [:]
+        do throws(LeibrixError) {
+            if tableCatalog.hasSchema(context.names.temporarySchema) {
+                try await context.defining(StatementControl()) { (tables) async throws(LeibrixError) in try TemporaryRelations(self.context).dropAll(in: self.context.names.temporarySchema, tables) }
+                try await commitTables()
+            }
+            work.hasTemporary = false
+        } catch {
+            rollBackTables()
+        }
+    }
+}

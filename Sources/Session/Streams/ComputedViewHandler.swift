@@ -1,0 +1,96 @@
+// Materialized views that no stream can keep: all rows of a window function, joins by LATERAL, whatever else a SELECT may say. They stand among the
+// tables' views and are computed when they are read, so they too are always what their SELECT says.
+internal import Base
+internal import Catalog
+internal import Platform
+internal import SQLSyntax
+internal import StreamHost
+internal import TableEngine
+
+struct ComputedViewHandler: StatementWork {
+    let context: StatementContext
+
+    func computedView(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> ViewDefinition? {
+        guard case .view(let id)? = try context.names.lookup(name), let view = context.tableCatalog.view(id), view.isMaterialized else { return nil }
+        return view
+    }
+
+    /// CREATE, REFRESH and DROP of a materialized view where there are no streams to ask: in other databases and schemas, and in transactions, which streams
+    /// take no part in. nil leaves the statement to them.
+    func performComputed(_ statement: StreamStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> [LeibrixError]? {
+        let isInTransaction = context.transaction.isBlock || context.tables?.hasDefined == true
+        func hasNoStream(_ name: SQLSyntax.ObjectName) -> Bool { (context.server.streams == nil || isInTransaction || context.names.plainName(name) == nil) && context.names.streamObject(name) == nil }
+        switch statement {
+        case .createStream(let create)
+        where create.isView && create.emission == EmissionClauses() && (hasNoStream(create.name) || !create.columns.isEmpty && context.names.streamObject(create.name) == nil):
+            // Rows that only pass are no query's.
+            let names = parsed.text.tokens(in: create.query).compactMap { parsed.text.name($0) }
+            guard !names.contains(where: { context.server.streams?.object($0).map { $0.kind != .view } ?? false }) else { return nil }
+            if let notice = try await replacedComputed(create, parsed) { return [notice] }
+            try await defineComputed(create, parsed)
+            return [
+                LeibrixError(
+                    .streamNotSupported, "materialized view \"\(create.name.last.name)\" is computed whenever it is read",
+                    hint: "Streams keep views of the schema public in the first database that are made outside a transaction.", sqlState: "00000")
+            ]
+        case .refreshView(let name) where hasNoStream(name):
+            guard let view = try computedView(name) else { throw try context.names.missing(name, wanted: "materialized view") }
+            try context.privileges.requireOwner(view.owner, "materialized view", view.name)
+            return []
+        case .drop(let drop) where drop.kind == .view && drop.names.allSatisfy(hasNoStream):
+            for name in drop.names where try context.names.lookup(name) != nil {
+                guard try computedView(name) != nil else { throw try context.names.missing(name, wanted: "materialized view") }
+            }
+            return try await DefinitionHandler(context).defined(.drop(DropRelations(kind: .view, names: drop.names, ifExists: drop.ifExists, cascade: drop.cascade)), parsed).notices
+        default: return nil
+        }
+    }
+
+    /// Makes such a view of what streams refused; throws their refusal where the rows are only passing, or where it is not about the query.
+    func computed(
+        _ create: CreateStream, _ object: StreamObject, _ parsed: ParsedQuery, _ host: StreamHost, instead refusal: LeibrixError
+    ) async throws(LeibrixError) -> LeibrixError {
+        guard create.isView, create.emission == EmissionClauses(), Self.concernsQuery(refusal.code), host.object(object.name) == nil else { throw refusal }
+        let inputs = try? await host.pool.run { () throws(LeibrixError) in try host.relations(in: object) }
+        guard !(inputs ?? []).contains(where: { host.object($0).map { $0.kind != .view } ?? false }) else { throw refusal }
+        do throws(LeibrixError) { try await defineComputed(create, parsed) } catch {
+            // What the SELECT itself has wrong is said as a SELECT says it.
+            throw error.code == .notSupported ? refusal : error
+        }
+        return LeibrixError(
+            .streamNotSupported, "materialized view \"\(create.name.last.name)\" is computed whenever it is read", detail: "No stream can keep it: \(refusal.message).",
+            hint: refusal.hint, sqlState: "00000")
+    }
+
+    private static func concernsQuery(_ code: ErrorCode) -> Bool {
+        [
+            .streamNotSupported, .streamUnbounded, .streamUnboundedJoin, .streamJoin, .streamOverChanges, .streamName, .streamSyntax, .undefinedColumn,
+            .syntax, .notSupported, .typeMismatch, .undefinedFunction,
+        ].contains(code)
+    }
+
+    private func defineComputed(_ create: CreateStream, _ parsed: ParsedQuery) async throws(LeibrixError) {
+        var view = CreateView(name: create.name, orReplace: create.orReplace, query: create.query)
+        (view.isMaterialized, view.columns) = (true, create.columns)
+        _ = try await DefinitionHandler(context).defined(.createView(view), parsed)
+    }
+
+    /// CREATE OR REPLACE and IF NOT EXISTS where the name is such a view's: it stays one. nil where it is not.
+    func replacedComputed(_ create: CreateStream, _ parsed: ParsedQuery) async throws(LeibrixError) -> LeibrixError? {
+        guard create.isView, create.ifNotExists || create.orReplace, let view = try computedView(create.name) else { return nil }
+        if create.ifNotExists { return LeibrixError(.duplicateObject, "materialized view \"\(view.name)\" already exists, skipping") }
+        try await defineComputed(create, parsed)
+        return LeibrixError(.streamNotSupported, "materialized view \"\(view.name)\" is computed whenever it is read", sqlState: "00000")
+    }
+
+    /// Drops those that DROP MATERIALIZED VIEW names, and leaves the others to the streams.
+    func dropComputed(_ drop: DropStreams, _ parsed: ParsedQuery) async throws(LeibrixError) -> (rest: [SQLSyntax.ObjectName], notices: [LeibrixError]) {
+        guard drop.kind == .view else { return (drop.names, []) }
+        var rest: [SQLSyntax.ObjectName] = []
+        var mine: [SQLSyntax.ObjectName] = []
+        for name in drop.names { if try computedView(name) != nil { mine.append(name) } else { rest.append(name) } }
+        guard !mine.isEmpty else { return (rest, []) }
+        let dropped = DropRelations(kind: .view, names: mine, ifExists: drop.ifExists, cascade: drop.cascade)
+        return (rest, try await DefinitionHandler(context).defined(.drop(dropped), parsed).notices)
+    }
+}

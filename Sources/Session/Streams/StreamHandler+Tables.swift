@@ -1,0 +1,91 @@
+internal import Base
+internal import Catalog
+internal import Platform
+internal import SQLSyntax
+internal import StreamHost
+
+/// Where streams and tables meet: names that both have, tables that streams read or write.
+extension StreamHandler {
+    /// The stream, source or view that a table's name would hide.
+    func streamInTheWay(_ schema: String, _ name: Identifier) -> LeibrixError? {
+        guard schema == "public", let object = context.server.streams?.object(name.name) else { return nil }
+        return LeibrixError(
+            .duplicateRelation, "relation \"\(name.name)\" already exists", detail: "It is a \(object.kind.rawValue.lowercased()).", hint: "Choose another name.",
+            position: name.position)
+    }
+
+    /// Names are shared with tables and datasets: a query must know which is meant.
+    func checkFree(_ name: Identifier) throws(LeibrixError) {
+        let isTaken = context.tableCatalog.lookup(schema: "public", name: name.name) != nil
+        guard isTaken || (context.server.datasets?.datasetNames.contains(name.name) ?? false) else { return }
+        throw LeibrixError(
+            .streamDuplicate, "relation \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position)
+    }
+
+    func checkLateName(_ create: CreateStream) throws(LeibrixError) {
+        guard let late = create.emission.lateTarget else { return }
+        try checkFree(late.last)
+        // That of a stream which is replaced goes with it.
+        guard let object = context.server.streams?.object(late.last.name), !(create.orReplace && object.kind == .late && object.input == create.name.last.name) else { return }
+        throw LeibrixError(
+            .streamDuplicate, "\(object.kind.rawValue.lowercased()) \"\(late.last.name)\" already exists",
+            hint: "LATE DATA TO names a stream that is made along: choose another name, and CREATE SINK … FROM that one.", position: late.last.position)
+    }
+
+    /// What streams make of a table: those that read it, and sinks that write into it.
+    private func streams(on table: TableDefinition) -> [StreamObject] { context.server.streams?.dependents(on: table) ?? [] }
+
+    /// Before tables are dropped: streams on them stop it, or go first. What streams do cannot be rolled back, so CASCADE over them is
+    /// not for transaction blocks.
+    func dropStreams(on tables: [TableDefinition], cascade: Bool, _ position: Int?) async throws(LeibrixError) {
+        guard let host = context.server.streams else { return }
+        for table in tables {
+            let dependents = streams(on: table)
+            if dependents.isEmpty { continue }
+            guard cascade else { throw Self.depended("table \(table.name)", dependents) }
+            guard !context.transaction.isBlock else {
+                throw LeibrixError(
+                    .failedTransaction, "DROP of a table that streams read or write, with CASCADE, cannot run inside a transaction block",
+                    detail: dependents.map { "\($0.kind.rawValue.lowercased()) \($0.name) depends on table \(table.name)" }.joined(separator: "\n"),
+                    hint: "Streams cannot be rolled back: COMMIT first, or drop them before.", position: position, sqlState: "25001")
+            }
+            for object in dependents { try context.privileges.requireOwner(object.owner, object.kind.rawValue.lowercased(), object.name) }
+            for object in dependents where host.object(object.name) != nil {
+                try await host.pool.run { () throws(LeibrixError) in try host.drop(object.name, object.kind, cascade: true) }
+            }
+        }
+    }
+
+    /// While a definition is carried out: a stream that came in between.
+    func refuseStreams(on table: TableDefinition) throws(LeibrixError) {
+        let dependents = streams(on: table)
+        if !dependents.isEmpty { throw Self.depended("table \(table.name)", dependents) }
+    }
+
+    private static func depended(_ what: String, _ by: [StreamObject]) -> LeibrixError {
+        LeibrixError(
+            .objectInUse, "cannot drop \(what) because other objects depend on it",
+            detail: by.map { "\($0.kind.rawValue.lowercased()) \($0.name) depends on \(what)" }.joined(separator: "\n"),
+            hint: "Use DROP ... CASCADE to drop the dependent objects too.", sqlState: "2BP01")
+    }
+
+    /// Before a table is altered: what streams know of it stays as it is.
+    func refuseStreams(on table: TableDefinition, _ alter: AlterTable) throws(LeibrixError) {
+        let dependents = streams(on: table)
+        if dependents.isEmpty { return }
+        for action in alter.actions {
+            let isRefused =
+                switch action {
+                // Behind the columns stand values of expression indexes, which would move.
+                case .addColumn: !table.derived.isEmpty && dependents.contains { $0.table == nil }
+                case .dropColumn, .setType, .renameColumn, .rename, .setSchema: true
+                default: false
+                }
+            guard isRefused else { continue }
+            throw LeibrixError(
+                .objectInUse, "cannot alter table \"\(table.name)\" because streams depend on its columns",
+                detail: dependents.map { "\($0.kind.rawValue.lowercased()) \($0.name) depends on table \(table.name)" }.joined(separator: "\n"),
+                hint: "Drop them, alter the table, and create them again.", position: alter.name.position, sqlState: "2BP01")
+        }
+    }
+}

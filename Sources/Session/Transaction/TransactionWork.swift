@@ -1,0 +1,25 @@
+internal import Catalog
+
+/// What statements leave for the end of their transaction, beside rows and definitions of tables. One statement runs at a time, so it needs no lock.
+final class TransactionWork: @unchecked Sendable {
+    /// Rows for sources, pushed when the transaction commits.
+    var pendingRows: [PendingRows] = []
+    /// Not 0 once the transaction has changed definitions: plans made since are its own.
+    var definitions: UInt64 = 0
+    /// What a statement that defines something was made of has changed: it is made again.
+    var definesAnew: DefinesAnew?
+    /// Names of types that the transaction has made known to the engine, in lower case.
+    var announcedTypes: Set<String> = []
+    /// The same of functions.
+    var announcedFunctions: Set<String> = []
+    /// Once the session has made a temporary relation.
+    var hasTemporary = false
+    /// What a commit does to temporary tables.
+    var onCommit: [TableID: OnCommit] = [:]
+    /// Foreign keys that are checked when the transaction ends.
+    var deferred = DeferredKeys()
+    /// Roles that go when the transaction is committed.
+    var droppedUsers: [String] = []
+    /// What the transaction says with NOTIFY and LISTEN.
+    var notifications = PendingNotifications()
+}
