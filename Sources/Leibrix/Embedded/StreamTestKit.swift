@@ -225,12 +225,20 @@ final class FaultPlan: Sendable {
         }
     }
 
+    /// Of a database that runs: where it renames a file meanwhile, as its log does with the next segment, the copy begins again.
     static func copy(_ from: String, to: String) throws(LeibrixError) {
+        for _ in 1..<copiesMax where (try? copyOnce(from, to: to)) != nil { return }
+        try copyOnce(from, to: to)
+    }
+
+    private static let copiesMax = 20
+
+    private static func copyOnce(_ from: String, to: String) throws(LeibrixError) {
         try Files.removeTree(to)
         try Files.createDirectory(to)
         for entry in try Files.list(from) {
             if entry.isDirectory {
-                try copy(from + "/" + entry.name, to: to + "/" + entry.name)
+                try copyOnce(from + "/" + entry.name, to: to + "/" + entry.name)
             } else {
                 let bytes = try Files.read(from + "/" + entry.name)
                 let file = try File(to + "/" + entry.name, .create)

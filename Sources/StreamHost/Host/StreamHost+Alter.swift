@@ -57,6 +57,8 @@ extension StreamHost {
             try store.commit([.put(.setting(name: key(object), value: object.json.text()))])
             let made = object
             state.withLock { $0.objects[made.name] = made }
+            // pg_catalog is made anew after a publication, also an empty one.
+            try relations.withLock { $0 }?.publish([])
         }
     }
 
