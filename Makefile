@@ -58,7 +58,7 @@ soak:
 	@scripts/setup --tests
 	$(BUILD_TESTS)
 	LEIBRIX_SOAK=1 LEIBRIX_SOAK_SECONDS=$(or $(SECONDS),3600) LEIBRIX_QUERIES=$(or $(QUERIES),5000) \
-	  scripts/test --width $(WIDTH) --silence 10800 --filter 'SoakTests|CrashTests|CrashHistoryTests|KillTests|KilledTablesTests|KilledTableViewsTests|BackPressureTests|RefreshTests|DifferentialTests|AgreementTests|IcebergTests|SimulationTests|ShardTests'
+	  scripts/test --width $(WIDTH) --silence 10800 --filter 'SoakTests|CrashTests|CrashHistoryTests|KillTests|KilledTablesTests|KilledTableViewsTests|BackPressureTests|RefreshTests|DifferentialTests|AgreementTests|IcebergTests|SimulationTests|ShardTests|MutationTests'
 
 # The programs of Examples/, from a package of their own that has this one as a dependency.
 examples:

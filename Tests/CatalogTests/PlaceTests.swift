@@ -8,6 +8,9 @@ import Testing
         ("/a/b", .file("/a/b")), ("a/../b", .file("a/../b")), ("file:///a/b", .file("/a/b")), ("FILE:/a", .file("/a")), ("file://localhost/a", .file("/a")),
         ("s3://bucket/x", .bucket("s3://bucket/x")), ("S3://bucket", .bucket("s3://bucket")), ("https://Cat.example:8181/v1", .host("cat.example", port: "8181")),
         ("http://u:p@h/x@y", .host("h", port: nil)), ("http://[::1]:80/", .host("::1", port: "80")),
+        // An accent behind a mark, or a number sign in front of it, makes one Character of both.
+        ("http://other/\u{301}@allowed", .host("other", port: nil)), ("http://other?\u{301}@allowed", .host("other", port: nil)),
+        ("http://\u{600}@other", .host("other", port: nil)), ("s3://\u{301}b", .bucket("s3://\u{301}b")),
     ]
 
     @Test(arguments: places.indices) func textsNamePlaces(_ index: Int) { #expect(Place(Self.places[index].0) == Self.places[index].1) }
@@ -19,6 +22,8 @@ import Testing
         ("postgres://a/db?service=x", nil), ("postgres:///db", nil), ("host=a port=5 user=u", [.host("a", port: "5")]),
         ("user = 'x host=y' host = 'B'", [.host("b", port: nil)]), ("hostaddr=10.0.0.1 host=a", [.host("10.0.0.1", port: nil), .host("a", port: nil)]),
         ("host=/run/x", [.file("/run/x")]), ("user=u", nil), ("service=s host=a", nil), ("host='a", nil), ("nothing", nil),
+        ("host=a user='\u{600}' host=b password='", nil), ("postgres://a/db?x=\u{600}&host=b", [.host("a", port: nil), .host("b", port: nil)]),
+        ("host=a user=\u{600} host=b", [.host("a", port: nil), .host("b", port: nil)]),
     ]
 
     @Test(arguments: connections.indices) func connectionsNameServers(_ index: Int) {
@@ -34,6 +39,7 @@ import Testing
         #expect(places.allows(folder: "/srv/acme") && places.allows(folder: "/srv/acme/x") && places.allows(folder: "/data/y"))
         #expect(!places.allows(folder: "/srv") && !places.allows(folder: "/srv/acmes") && !places.allows(folder: "/"))
         #expect(places.allows(bucket: "s3://lake/acme/t") && !places.allows(bucket: "s3://lake/acme2") && !places.allows(bucket: "s3://lake/acme/../b"))
+        #expect(!places.allows(bucket: "s3://lake/acme/\u{600}/../\u{301}b") && places.allows(folder: "/srv/acme/\u{301}"))
         #expect(places.allows(host: "db.example", port: "5432") && !places.allows(host: "db.example", port: nil) && !places.allows(host: "db.example", port: "1"))
         #expect(places.allows(host: "::1", port: "80") && places.allows(host: "other", port: "1") && !places.allows(host: "another", port: nil))
         #expect(try TenantRecord.make(name: "t", options: []).places == TenantPlaces())

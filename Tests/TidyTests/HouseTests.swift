@@ -26,6 +26,8 @@ import Testing
     }
     @Test func fileLength() { expectNone(tree.code.flatMap(Rules.length)) }
     @Test func functionLength() { expectNone(tree.code.flatMap(Rules.functions)) }
+    @Test func typeSize() { expectNone(Rules.types(tree.swift)) }
+    @Test func oneWayToQuote() { expectNone(tree.swift.flatMap(Rules.ownQuoting)) }
     @Test func medianFile() { #expect(Rules.median(tree.files) <= Rules.medianFileLines) }
     @Test func bannedCalls() { expectNone(tree.swift.flatMap(Rules.bannedCalls)) }
     @Test func nothingLeftOpen() { expectNone(tree.files.flatMap(Rules.unfinishedWords)) }

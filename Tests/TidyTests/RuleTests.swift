@@ -68,6 +68,21 @@ import Testing
         #expect(Rules.functions(wrapped(60)).isEmpty)
     }
 
+    @Test func largeTypesAreFound() {
+        func part(_ head: String, _ line: String, _ count: Int) -> SourceFile { swift("\(head) {\n" + String(repeating: "    \(line)\n", count: count) + "}\n") }
+        let half = part("extension S", "func f() {}", 1_600)
+        #expect(Rules.types([half, part("public struct S<T>: P", "func g() {}", 1_600)]).count == 1)
+        #expect(Rules.types([half, part("struct Other", "func g() {}", 1_600)]).isEmpty)
+        #expect(Rules.types([part("final class C", "private var a = Lock { 1 }", 36)]).count == 1)
+        for line in ["var a: Int { 1 }", "static let a = 1", "    let local = 1"] { #expect(Rules.types([part("final class C", line, 36)]).isEmpty) }
+    }
+
+    @Test func quotesThatAreDoubledByHandAreFound() {
+        #expect(Rules.ownQuoting(swift(#"text.replacing("'", with: "''")"#)).count == 1)
+        #expect(Rules.ownQuoting(swift(#"parts.joined(separator: "\"\"")"#)).count == 1)
+        #expect(Rules.ownQuoting(swift("sqlString(text)")).isEmpty)
+    }
+
     @Test func longCFunctionsAreFound() {
         let body = String(repeating: "  if (a == '}') { b(); }\n", count: 80)
         let file = SourceFile(path: "Sources/CThing/a.cpp", text: "namespace x {\nclass A {\n public:\n  int f(int a) const {\n\(body)}\n};\n}\n")

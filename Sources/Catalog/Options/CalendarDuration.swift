@@ -78,12 +78,3 @@ extension CivilDate {
         return next.daysSinceEpoch - CivilDate(year: year, month: month, day: 1).daysSinceEpoch
     }
 }
-
-extension FixedWidthInteger {
-    /// Quotient rounded towards minus infinity, and a remainder that is never negative. `divisor` is positive.
-    @inlinable
-    public func flooredDivision(by divisor: Self) -> (quotient: Self, remainder: Self) {
-        let (quotient, remainder) = quotientAndRemainder(dividingBy: divisor)
-        return remainder < 0 ? (quotient - 1, remainder + divisor) : (quotient, remainder)
-    }
-}

@@ -42,17 +42,17 @@ public struct TwinNames: Sendable, Hashable {
     public func applied(to sql: String) -> String {
         guard !isEmpty else { return sql }
         var result = ""
-        var rest = sql[...]
+        var rest = sql.unicodeScalars[...]
         while let start = rest.firstIndex(where: { $0 == "\"" || $0 == "'" }) {
             let quote = rest[start]
-            result += rest[..<start]
+            result += String(rest[..<start])
             rest = rest[rest.index(after: start)...]
             let end = rest.firstIndex(of: quote) ?? rest.endIndex
             let inside = String(rest[..<end])
             result += quote == "\"" ? "\"\(engineName(inside))\"" : "'\(inside)'"
-            rest = end < rest.endIndex ? rest[rest.index(after: end)...] : ""
+            rest = rest[end...].dropFirst()
         }
-        return result + rest
+        return result + String(rest)
     }
 }
 

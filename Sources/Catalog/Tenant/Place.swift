@@ -1,4 +1,6 @@
 // A place outside of the server that an option names: a file or folder, a bucket, or a host.
+//
+// Texts are read scalar by scalar, as whoever opens the place does. As a Character, a slash or @ with an accent behind it would be none.
 public import Base
 
 public enum Place: Sendable, Hashable {
@@ -13,43 +15,59 @@ public enum Place: Sendable, Hashable {
 
     /// What a path or URL names. Text without a scheme is a path.
     public init(_ text: String) {
-        guard let end = text.firstRange(of: "://") else {
-            self = .file(text.lowercased().hasPrefix("file:") ? String(text.dropFirst(5)) : text)
+        guard let (scheme, rest) = Self.scheme(of: text) else {
+            self = .file(text.lowercased().utf8.starts(with: "file:".utf8) ? String(text.unicodeScalars.dropFirst(5)) : text)
             return
         }
-        let scheme = text[..<end.lowerBound].lowercased()
         if scheme == "file" {
-            let path = text[end.upperBound...]
             // file://localhost/path is /path
-            self = .file(String(path[(path.firstIndex(of: "/") ?? path.startIndex)...]))
+            self = .file(String(rest[(rest.firstIndex(of: "/") ?? rest.startIndex)...]))
         } else if Self.stores.contains(scheme) {
-            self = .bucket(scheme + String(text[end.lowerBound...]))
+            self = .bucket(scheme + "://" + String(rest))
         } else {
-            self = Self.server(String(Self.authority(text[end.upperBound...])))
+            self = Self.server(Self.authority(rest))
         }
     }
 
     /// HOST, HOST:PORT or [ADDRESS]:PORT, with or without USER:PASSWORD@ in front.
     public static func server(_ text: String) -> Place {
-        let address = text.lastIndex(of: "@").map { text[text.index(after: $0)...] } ?? text[...]
-        if address.hasPrefix("["), let close = address.firstIndex(of: "]") {
-            let rest = address[address.index(after: close)...]
-            return .host(address[address.index(after: address.startIndex)..<close].lowercased(), port: rest.hasPrefix(":") ? String(rest.dropFirst()) : nil)
+        let scalars = text.unicodeScalars[...]
+        let address = scalars.lastIndex(of: "@").map { scalars[$0...].dropFirst() } ?? scalars
+        if address.first == "[", let close = address.firstIndex(of: "]") {
+            let rest = address[close...].dropFirst()
+            return .host(String(address[..<close].dropFirst()).lowercased(), port: rest.first == ":" ? String(rest.dropFirst()) : nil)
         }
-        guard let colon = address.lastIndex(of: ":"), address.firstIndex(of: ":") == colon else { return .host(address.lowercased(), port: nil) }
-        return .host(address[..<colon].lowercased(), port: String(address[address.index(after: colon)...]))
+        guard let colon = address.lastIndex(of: ":"), address.firstIndex(of: ":") == colon else { return .host(String(address).lowercased(), port: nil) }
+        return .host(String(address[..<colon]).lowercased(), port: String(address[colon...].dropFirst()))
     }
 
-    private static func authority(_ rest: Substring) -> Substring { rest.prefix { !"/?#".contains($0) } }
+    public static func isURL(_ text: String) -> Bool { scheme(of: text) != nil }
+
+    /// Whether a text names a place without a folder to begin at: a URL, or an absolute path.
+    public static func isWhole(_ text: String) -> Bool { isURL(text) || text.utf8.starts(with: "/".utf8) || text.utf8.starts(with: "file:".utf8) }
+
+    private typealias Scalars = Substring.UnicodeScalarView
+
+    /// In lower case, and what stands behind its ://.
+    private static func scheme(of text: String) -> (String, Scalars)? {
+        let scalars = text.unicodeScalars[...]
+        return scalars.firstRange(of: "://".unicodeScalars).map { (String(scalars[..<$0.lowerBound]).lowercased(), scalars[$0.upperBound...]) }
+    }
+
+    private static func authority(_ rest: Scalars) -> String { String(rest.prefix { !"/?#".unicodeScalars.contains($0) }) }
+
+    /// Hosts between commas; a path is a socket's folder.
+    fileprivate static func hosts(_ list: String, port: String?) -> [Place] {
+        list.parts(between: ",").map { $0.unicodeScalars.first == "/" ? .file($0) : .host($0.lowercased(), port: port) }
+    }
 }
 
 extension Place {
     /// The servers that a connection text of PostgreSQL or MySQL names: a URL, or words such as host=… port=…. nil where it leaves the choice to the
     /// machine's own settings, or to a file of them.
     public static func servers(in connection: String) -> [Place]? {
-        if let end = connection.firstRange(of: "://") {
-            let rest = connection[end.upperBound...]
-            let hosts = authority(rest).split(separator: ",").map { server(String($0)) }
+        if let (_, rest) = scheme(of: connection) {
+            let hosts = authority(rest).parts(between: ",").map(server)
             var found = hosts.filter { $0 != .host("", port: nil) }
             guard let question = rest.firstIndex(of: "?") else { return found.isEmpty ? nil : found }
             for pair in rest[rest.index(after: question)...].split(separator: "&") {
@@ -72,7 +90,7 @@ extension Place {
     /// Hosts that a parameter names; nil for one that names a file with more of them.
     private static func redirected(_ name: String, _ value: String) -> [Place]? {
         switch name.lowercased() {
-        case "host", "hostaddr", "server": value.split(separator: ",").map { $0.hasPrefix("/") ? .file(String($0)) : .host($0.lowercased(), port: nil) }
+        case "host", "hostaddr", "server": hosts(value, port: nil)
         case "socket", "unix_socket": [.file(value)]
         case "service", "servicefile": nil
         default: []
@@ -81,7 +99,7 @@ extension Place {
 
     /// %XX as the bytes they stand for in URLs.
     public static func unescaped(_ text: String) -> String {
-        guard text.contains("%") else { return text }
+        guard text.unicodeScalars.contains("%") else { return text }
         var bytes: [UInt8] = []
         var rest = Array(text.utf8)[...]
         while let byte = rest.popFirst() {
@@ -98,21 +116,22 @@ extension Place {
     /// name = value, values in single or double quotes with a backslash before what is meant as it is. nil where it is not that.
     private static func words(_ text: String) -> [(name: String, value: String)]? {
         var found: [(name: String, value: String)] = []
-        var rest = text[...]
-        func skip() { rest = rest.drop { $0.isWhitespace } }
+        var rest = text.unicodeScalars[...]
+        func isBlank(_ scalar: Unicode.Scalar) -> Bool { scalar.isASCII && scalar.properties.isWhitespace }
+        func skip() { rest = rest.drop(while: isBlank) }
         while true {
             skip()
             guard !rest.isEmpty else { return found }
             guard let sign = rest.firstIndex(of: "=") else { return nil }
-            let name = rest[..<sign].filter { !$0.isWhitespace }
+            let name = String(rest[..<sign].filter { !isBlank($0) })
             rest = rest[rest.index(after: sign)...]
             skip()
-            var quote = rest.first.flatMap { "'\"".contains($0) ? $0 : nil }
+            var quote = rest.first.flatMap { "'\"".unicodeScalars.contains($0) ? $0 : nil }
             if quote != nil { rest = rest.dropFirst() }
             var value = ""
-            while let next = rest.first, quote == nil ? !next.isWhitespace : next != quote {
+            while let next = rest.first, quote == nil ? !isBlank(next) : next != quote {
                 rest = rest.dropFirst()
-                if next == "\\", let meant = rest.popFirst() { value.append(meant) } else { value.append(next) }
+                value.unicodeScalars.append(next == "\\" ? rest.popFirst() ?? next : next)
             }
             if quote != nil {
                 guard rest.popFirst() != nil else { return nil }
@@ -130,15 +149,15 @@ extension CatalogSpec {
         case .iceberg, .delta, .parquet:
             var found = ["uri", "oauth2_server_uri"].compactMap { self[$0].map { Place($0) } }
             // A REST catalog's warehouse is a name of its own.
-            if let warehouse = self["warehouse"], warehouse.contains("://") || warehouse.hasPrefix("/") { found.append(Place(warehouse)) }
-            if let endpoint = self["endpoint"] { found.append(endpoint.contains("://") ? Place(endpoint) : .server(endpoint)) }
+            if let warehouse = self["warehouse"], Place.isWhole(warehouse) { found.append(Place(warehouse)) }
+            if let endpoint = self["endpoint"] { found.append(Place.isURL(endpoint) ? Place(endpoint) : .server(endpoint)) }
             return found
         case .flightsql, .trino: return self["uri"].map { [Place($0)] } ?? []
         case .postgres, .mysql, .starrocks:
             if let uri = self["uri"] {
                 if let servers = Place.servers(in: uri) { return servers }
             } else if let host = self["host"], !host.isEmpty {
-                return host.split(separator: ",").map { $0.hasPrefix("/") ? .file(String($0)) : .host($0.lowercased(), port: self["port"]) }
+                return Place.hosts(host, port: self["port"])
             }
             throw LeibrixError(.invalidOption, "catalog \"\(name)\" does not say which server it reads", hint: "Give host, or a uri with one.")
         }

@@ -24,7 +24,7 @@ public struct TenantPlaces: Sendable, Hashable {
     public func allows(folder path: String) -> Bool { folders.contains { Self.isBelow(path, $0) } }
 
     public func allows(bucket uri: String) -> Bool {
-        !uri.split(separator: "/").contains("..") && buckets.contains { Self.isBelow(uri, $0) }
+        !uri.parts(between: "/").contains("..") && buckets.contains { Self.isBelow(uri, $0) }
     }
 
     public func allows(host: String, port: String?) -> Bool {
@@ -35,7 +35,7 @@ public struct TenantPlaces: Sendable, Hashable {
     }
 
     public static func isBelow(_ path: String, _ folder: String) -> Bool {
-        path == folder || path.hasPrefix(folder.hasSuffix("/") ? folder : folder + "/")
+        path.utf8.elementsEqual(folder.utf8) || path.utf8.starts(with: (folder.unicodeScalars.last == "/" ? folder : folder + "/").utf8)
     }
 
     /// Takes the options that a CREATE or ALTER TENANT has of these; a NULL takes all of its kind away.
@@ -67,11 +67,11 @@ public struct TenantPlaces: Sendable, Hashable {
         func trimmed(_ text: String) -> String { text.count > 1 && text.hasSuffix("/") ? String(text.dropLast()) : text }
         switch name {
         case "folders":
-            let isPlain = !text.contains { "*?[{".contains($0) } && !text.split(separator: "/").contains("..")
+            let isPlain = !text.contains { "*?[{".contains($0) } && !text.parts(between: "/").contains("..")
             if case .file(let path) = Place(text), path.hasPrefix("/"), isPlain { return trimmed(path) }
             throw OptionReader.invalid(option, takes: "absolute paths without patterns, such as ['/srv/acme']")
         case "buckets":
-            if case .bucket(let uri) = Place(text), !uri.hasSuffix("://"), !uri.split(separator: "/").contains("..") { return trimmed(uri) }
+            if case .bucket(let uri) = Place(text), !uri.hasSuffix("://"), !uri.parts(between: "/").contains("..") { return trimmed(uri) }
             throw OptionReader.invalid(option, takes: "buckets or folders in them, such as ['s3://acme-lake']")
         case "hosts":
             if case .host(let host, let port) = Place.server(text), !host.isEmpty, !text.contains("/"), port.map({ UInt16($0) != nil }) ?? true {

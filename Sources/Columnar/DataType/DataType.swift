@@ -1,3 +1,5 @@
+internal import Base
+
 /// A column's SQL type, in DuckDB's terms: what every engine, door and catalog of the product speaks.
 public indirect enum DataType: Hashable, Sendable {
     case null
@@ -93,7 +95,7 @@ extension DataType: CustomStringConvertible {
         case .timestampTZ: "TIMESTAMP WITH TIME ZONE"
         case .interval: "INTERVAL"
         case .uuid: "UUID"
-        case .enumeration(let labels): "ENUM(\(labels.map(Self.quoted).joined(separator: ", ")))"
+        case .enumeration(let labels): "ENUM(\(labels.map(sqlString).joined(separator: ", ")))"
         case .list(let element): "\(element)[]"
         case .array(let element, let size): "\(element)[\(size)]"
         case .structure(let fields): "STRUCT(\(Self.list(fields)))"
@@ -104,14 +106,7 @@ extension DataType: CustomStringConvertible {
         }
     }
 
-    private static func quoted(_ label: String) -> String {
-        "'" + label.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'"
-    }
-
     private static func list(_ fields: [Field]) -> String {
-        fields.map { field in
-            let name = field.name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"")
-            return "\"\(name)\" \(field.type)"
-        }.joined(separator: ", ")
+        fields.map { "\(sqlIdentifier($0.name)) \($0.type)" }.joined(separator: ", ")
     }
 }

@@ -1,3 +1,5 @@
+internal import Base
+
 /// One SQL value, for the few places that work a value at a time: parameters, settings, system tables, bounds.
 public indirect enum Value: Hashable, Sendable {
     case null
@@ -49,7 +51,32 @@ public indirect enum Value: Hashable, Sendable {
         }
     }
 
-    public var isNull: Bool { self == .null }
+    public var isNull: Bool { if case .null = self { true } else { false } }
+
+    /// Texts are equal where their bytes are.
+    public static func == (left: Value, right: Value) -> Bool {
+        switch (left, right) {
+        case (.null, .null): true
+        case (.string(let a), .string(let b)): a.hasSameBytes(as: b)
+        case (.boolean(let a), .boolean(let b)): a == b
+        case (.integer(let a), .integer(let b)), (.time(let a), .time(let b)), (.timestamp(let a), .timestamp(let b)): a == b
+        case (.timestampTZ(let a), .timestampTZ(let b)), (.timestampNanos(let a), .timestampNanos(let b)): a == b
+        case (.unsigned(let a), .unsigned(let b)): a == b
+        case (.hugeInt(let a), .hugeInt(let b)): a == b
+        case (.unsignedHugeInt(let a), .unsignedHugeInt(let b)), (.uuid(let a), .uuid(let b)): a == b
+        case (.real(let a), .real(let b)): a == b
+        case (.double(let a), .double(let b)): a == b
+        case (.decimal(let a, let width, let scale), .decimal(let b, let otherWidth, let otherScale)): (a, width, scale) == (b, otherWidth, otherScale)
+        case (.blob(let a), .blob(let b)): a == b
+        case (.date(let a), .date(let b)): a == b
+        case (.timeTZ(let a, let offset), .timeTZ(let b, let otherOffset)): (a, offset) == (b, otherOffset)
+        case (.interval(let months, let days, let a), .interval(let otherMonths, let otherDays, let b)): (months, days, a) == (otherMonths, otherDays, b)
+        case (.list(let a), .list(let b)): a == b
+        case (.structure(let a), .structure(let b)): a == b
+        case (.map(let a), .map(let b)): a == b
+        default: false
+        }
+    }
 }
 
 extension Value: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, ExpressibleByBooleanLiteral, ExpressibleByNilLiteral {

@@ -58,9 +58,9 @@ extension ConnectorSpec {
         let name = option.name.lowercased()
         if Self.files.contains(name) || name.hasSuffix(".location") || name.hasSuffix(".file") { return [Place(text)] }
         if Self.servers.contains(name) {
-            return text.split(separator: ",").map { part in
-                if part.hasPrefix("/") || part.contains("://") { return Place(String(part)) }
-                let server = Place.server(String(part.filter { $0 != " " }))
+            return text.parts(between: ",").map { part in
+                if Place.isWhole(part) { return Place(part) }
+                let server = Place.server(part.parts(between: " ").joined())
                 if case .host(let host, nil) = server { return .host(host, port: port) }
                 return server
             }
@@ -69,7 +69,7 @@ extension ConnectorSpec {
             guard let servers = Place.servers(in: text) else { throw unnamed(option) }
             return servers
         }
-        return text.contains("://") || (text.hasPrefix("/") && text.count > 1) || text.hasPrefix("file:") ? [Place(text)] : []
+        return Place.isWhole(text) && text != "/" ? [Place(text)] : []
     }
 
     private func unnamed(_ option: SpecOption?) -> LeibrixError {

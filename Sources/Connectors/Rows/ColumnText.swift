@@ -48,7 +48,7 @@ extension Column {
         case .varchar:
             let text = bytes(at: row)
             for index in text.indices { out.append(text[index]) }
-        case .decimal(_, let scale): out.append(contentsOf: FileText.decimal(digits(row), Int(scale)).utf8)
+        case .decimal(_, let scale): out.append(contentsOf: Value.decimalText(digits(row), scale: scale).utf8)
         default: out.append(contentsOf: plain(row).utf8)
         }
     }
@@ -67,10 +67,10 @@ extension Column {
         case .hugeInt: "\(load(row, as: Int128.self))"
         case .real: "\(load(row, as: Float.self))"
         case .double: "\(load(row, as: Double.self))"
-        case .date: CivilDate(daysSinceEpoch: Int(load(row, as: Int32.self))).iso
-        case .time: FileText.clock(load(row, as: Int64.self))
-        case .timestamp, .timestampTZ: FileText.timestamp(load(row, as: Int64.self))
-        case .uuid: FileText.uuid(UInt128(bitPattern: load(row, as: Int128.self)) ^ 1 << 127)
+        case .date: MomentText.date(Int64(load(row, as: Int32.self)), .signed)
+        case .time: MomentText.time(load(row, as: Int64.self))
+        case .timestamp, .timestampTZ: MomentText.timestamp(load(row, as: Int64.self), .signed)
+        case .uuid: Value.uuidText(UInt128(bitPattern: load(row, as: Int128.self)) ^ 1 << 127)
         case .blob: hexadecimal(row)
         default: ""
         }
@@ -78,9 +78,7 @@ extension Column {
 
     private func hexadecimal(_ row: Int) -> String {
         let bytes = bytes(at: row)
-        var text = "\\x"
-        for index in bytes.indices { text += (bytes[index] < 16 ? "0" : "") + String(bytes[index], radix: 16) }
-        return text
+        return "\\x" + Value.hexadecimal(bytes.indices.map { bytes[$0] })
     }
 
     private func digits(_ row: Int) -> Int128 {

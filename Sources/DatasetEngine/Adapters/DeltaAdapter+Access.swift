@@ -10,7 +10,7 @@ extension DeltaAdapter {
         for file in files {
             // As in a URL.
             let path = Place.unescaped(file.uri)
-            var isOwn = !path.hasPrefix("/") && !path.contains("://") && !path.split(separator: "/").contains("..")
+            var isOwn = !Place.isWhole(path) && !path.parts(between: "/").contains("..")
             if isOwn, let root, let real = Files.resolved(folder + "/" + path) { isOwn = TenantPlaces.isBelow(real, root) }
             guard isOwn else {
                 throw LeibrixError(.permissionDenied, "the table's log names \(file.uri), which is not in its folder", hint: "Copy the table whole: CLONE without SHALLOW.")

@@ -19,7 +19,7 @@ struct DeltaAdapter: SourceAdapter {
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         guard SourceAdapters.isLocal(root) else {
-            let rows = try connection.rows("SELECT DISTINCT file FROM glob(\(SQLText.literal(root + "/**/_delta_log/*.json")))")
+            let rows = try connection.rows("SELECT DISTINCT file FROM glob(\(sqlString(root + "/**/_delta_log/*.json")))")
             let paths = rows.compactMap { $0[0].text?.dropFirst(root.count + 1).split(separator: "/").dropLast(2).map(String.init) }
             return Set(paths).sorted { $0.joined() < $1.joined() }
         }
@@ -84,7 +84,7 @@ struct DeltaAdapter: SourceAdapter {
         let version = Int64(poll.snapshotID ?? "0") ?? 0
         var log = DeltaLog(folder: poll.location + "/_delta_log")
         try log.replay(to: version, connection)
-        let scan = "delta_scan(\(SQLText.literal(poll.location)), version := \(version)"
+        let scan = "delta_scan(\(sqlString(poll.location)), version := \(version)"
         let reader = DeltaReader(folder: poll.location, log, connection)
         let hasVoid = log.schema.type?.hasVoid == true
         let relation = (hasVoid ? reader?.empty : nil) ?? scan + ")"

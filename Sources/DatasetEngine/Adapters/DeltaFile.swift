@@ -36,7 +36,7 @@ struct DeltaFile: Sendable {
     /// The path as files are named: whole, and without escapes.
     func location(in folder: String) -> String {
         let name = Self.unescaped(path)
-        return name.hasPrefix("/") || name.hasPrefix("file:/") || name.contains("://") ? name : "\(folder)/\(name)"
+        return Place.isWhole(name) ? name : "\(folder)/\(name)"
     }
 
     /// An empty text is NULL, by the protocol.

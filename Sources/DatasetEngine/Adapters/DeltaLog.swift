@@ -76,7 +76,7 @@ struct DeltaLog {
         let relation = "read_parquet(\(SQLText.files(paths)), union_by_name = true)"
         let kinds = try SourceAdapters.columns(of: relation, connection).map(\.name).filter { ["add", "metaData", "protocol", "sidecar"].contains($0) }
         for kind in kinds {
-            let name = SQLText.name(kind)
+            let name = sqlIdentifier(kind)
             for row in try connection.rows("SELECT to_json(\(name))::VARCHAR FROM \(relation) WHERE \(name) IS NOT NULL") {
                 guard let text = row[0].text else { continue }
                 try apply(JSON.object([JSON.Member(kind, JSON.parse(text))]))

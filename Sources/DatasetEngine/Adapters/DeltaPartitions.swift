@@ -41,7 +41,7 @@ struct DeltaPartitions {
     /// The table with its partition columns from the log. `scan` is the call that reads its files, without the last parenthesis.
     func relation(_ scan: String) -> String {
         let values = columns.map { column in
-            let name = SQLText.name(column.name)
+            let name = sqlIdentifier(column.name)
             guard let place = partitions.firstIndex(of: column) else { return "f.\(name)" }
             return "CAST(l.p\(place) AS \(column.type)) AS \(name)"
         }

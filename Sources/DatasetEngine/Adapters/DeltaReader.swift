@@ -28,7 +28,7 @@ struct DeltaReader: Sendable {
     }
 
     /// The table's columns without a row.
-    var empty: String { "(SELECT \(fields.map { "NULL::\($0.type.sql(by: \.name)) AS \(SQLText.name($0.name))" }.joined(separator: ", ")) WHERE false)" }
+    var empty: String { "(SELECT \(fields.map { "NULL::\($0.type.sql(by: \.name)) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")) WHERE false)" }
 
     /// A FROM item for these files. `scan` is another one for the same, which is preferred where it is right.
     func relation(_ files: [DeltaFile], scan: String?) throws(LeibrixError) -> String {
@@ -41,12 +41,12 @@ struct DeltaReader: Sendable {
         for (file, path) in zip(files, paths) { if let place = try file.vectorPlace(in: folder) { vectors.append((path, place)) } }
         var (values, absent, log): ([String], [String], [String]) = ([], ["NULL AS __lbx_path"], [SQLText.unnested(paths, "__lbx_path")])
         for field in fields {
-            let (name, type) = (SQLText.name(field.stored), field.type.sql(by: \.stored))
+            let (name, type) = (sqlIdentifier(field.stored), field.type.sql(by: \.stored))
             let isPartition = schema.isPartition(field.name)
             if isPartition { log.append(SQLText.unnested(files.map { $0.partitionValue(field.stored) }, "VARCHAR", field.stored)) }
             // Columns and fields that came after all of these files.
             absent.append("NULL\(field.type.isNested ? "::" + type : "") AS \(name)")
-            values.append("\(field.type.renamed("CAST(\(isPartition ? "l" : "f").\(name) AS \(type))")) AS \(SQLText.name(field.name))")
+            values.append("\(field.type.renamed("CAST(\(isPartition ? "l" : "f").\(name) AS \(type))")) AS \(sqlIdentifier(field.name))")
         }
         let options = "union_by_name = true, hive_partitioning = false, filename = '__lbx_path', file_row_number = \(!vectors.isEmpty)"
         return """

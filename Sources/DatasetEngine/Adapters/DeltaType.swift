@@ -64,7 +64,7 @@ indirect enum DeltaType: Sendable {
         case .plain(let sql): sql
         case .list(let element): element.sql(by: name) + "[]"
         case .map(let key, let value): "MAP(\(key.sql(by: name)), \(value.sql(by: name)))"
-        case .structure(let fields): "STRUCT(\(fields.map { "\(SQLText.name(name($0))) \($0.type.sql(by: name))" }.joined(separator: ", ")))"
+        case .structure(let fields): "STRUCT(\(fields.map { "\(sqlIdentifier(name($0))) \($0.type.sql(by: name))" }.joined(separator: ", ")))"
         }
     }
 
@@ -79,7 +79,7 @@ indirect enum DeltaType: Sendable {
             let entry = DeltaType.structure([Field(name: "key", stored: "key", type: key), Field(name: "value", stored: "value", type: mapped)])
             return "map_from_entries(\(DeltaType.list(entry).renamed("map_entries(\(value))", depth: depth)))"
         case .structure(let fields):
-            let members = fields.map { "\(SQLText.name($0.name)) := \($0.type.renamed(SQLText.field([$0.stored], of: value), depth: depth))" }
+            let members = fields.map { "\(sqlIdentifier($0.name)) := \($0.type.renamed(SQLText.field([$0.stored], of: value), depth: depth))" }
             return "CASE WHEN \(value) IS NOT NULL THEN struct_pack(\(members.joined(separator: ", "))) END"
         }
     }

@@ -37,7 +37,7 @@ struct FlightAdapter: SourceAdapter {
     private static func name(_ name: String) -> String {
         let isPlain =
             name.utf8.allSatisfy { $0 == 95 || $0 >= 97 && $0 <= 122 || $0 >= 65 && $0 <= 90 || $0 >= 48 && $0 <= 57 } && name.utf8.first.map { $0 > 57 } == true
-        return isPlain ? name : SQLText.name(name)
+        return isPlain ? name : sqlIdentifier(name)
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {

@@ -35,7 +35,7 @@ struct IcebergAdapter: SourceAdapter {
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
         error.namingFile(connection) { () throws(LeibrixError) in
             let location = try poll(table, pinned: nil, connection).location
-            let files = "SELECT file_path FROM iceberg_metadata(\(SQLText.literal(location))) WHERE status <> 'DELETED' AND file_format = 'PARQUET'"
+            let files = "SELECT file_path FROM iceberg_metadata(\(sqlString(location))) WHERE status <> 'DELETED' AND file_format = 'PARQUET'"
             return try connection.rows(files).compactMap { $0[0].text.map(SourceAdapters.path) }
         }
     }
@@ -77,7 +77,7 @@ struct IcebergManifests {
     private var statistics: String { footprints?.statistics ?? "iceberg_column_stats(\(arguments))" }
 
     private var arguments: String {
-        SQLText.literal(location) + (isPinned ? ", snapshot_from_id = \(snapshot ?? "0")" : "")
+        sqlString(location) + (isPinned ? ", snapshot_from_id = \(snapshot ?? "0")" : "")
     }
 
     func table(mark: String, timeColumn: String?, _ connection: Connection) throws(LeibrixError) -> SourceTable {
@@ -144,7 +144,7 @@ struct IcebergManifests {
             """
             SELECT file_path, epoch_ms(TRY_CAST(lower_bound AS TIMESTAMP)), epoch_ms(TRY_CAST(upper_bound AS TIMESTAMP)),
               coalesce(null_value_count, 1) > 0
-            FROM \(statistics) WHERE status <> 'DELETED' AND column_name = \(SQLText.literal(column))
+            FROM \(statistics) WHERE status <> 'DELETED' AND column_name = \(sqlString(column))
             QUALIFY count(*) OVER (PARTITION BY file_path) = 1
             """)
         var bounds: [String: (TimeBounds, Bool)] = [:]

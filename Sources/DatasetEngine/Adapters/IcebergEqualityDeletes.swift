@@ -123,7 +123,7 @@ struct IcebergEqualityDeletes {
             joins.append(Self.join("e\(number)", kind.value, keys, compared, isGlobal: kind.key.isGlobal))
         }
         joins.append(try DeletionVector.filter(deletes.compactMap(\.vector), file: "f.filename", row: "f.file_row_number", connection))
-        return "(SELECT \(columns.map { "f." + SQLText.name($0.name) }.joined(separator: ", ")) FROM \(joins.joined(separator: " ")))"
+        return "(SELECT \(columns.map { "f." + sqlIdentifier($0.name) }.joined(separator: ", ")) FROM \(joins.joined(separator: " ")))"
     }
 
     /// Rows whose values an equality delete of a later number has.
@@ -146,7 +146,7 @@ struct IcebergEqualityDeletes {
         return "SELECT " + columns.joined(separator: ", ")
     }
 
-    private static func value(_ path: [String], of relation: String) -> String { SQLText.field(path.dropFirst(), of: "\(relation).\(SQLText.name(path[0]))") }
+    private static func value(_ path: [String], of relation: String) -> String { SQLText.field(path.dropFirst(), of: "\(relation).\(sqlIdentifier(path[0]))") }
 
     /// A query of `path`, and the fields as k0, k1 and so on; nil where a file lacks one. Files have them under the names of their own day.
     private func keys(_ ids: [Int64], _ files: [Entry]) throws(LeibrixError) -> String? {

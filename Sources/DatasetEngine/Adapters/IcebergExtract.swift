@@ -31,7 +31,7 @@ struct IcebergExtract: Sendable {
     /// Calls a function of the extension's over the manifests of which `condition` holds, an SQL expression over the list's columns.
     func call(_ function: String, where condition: String) throws(LeibrixError) -> String {
         let path = try write(where: condition)
-        return "\(function)(\(SQLText.literal(path))\(arguments))"
+        return "\(function)(\(sqlString(path))\(arguments))"
     }
 
     /// Returns the metadata file's path.
@@ -46,7 +46,7 @@ struct IcebergExtract: Sendable {
         ]
         try connection.execute(
             """
-            COPY (SELECT \(fields.map { $0.key }.joined(separator: ", ")) FROM \(list) WHERE \(condition)) TO \(SQLText.literal(path + ".avro"))
+            COPY (SELECT \(fields.map { $0.key }.joined(separator: ", ")) FROM \(list) WHERE \(condition)) TO \(sqlString(path + ".avro"))
             (FORMAT avro, FIELD_IDS {\(fields.map { "\($0.key): \($0.value)" }.joined(separator: ", "))})
             """)
         let history = ["snapshots", "snapshot-log", "metadata-log", "refs", "statistics", "partition-statistics", "current-snapshot-id"]
@@ -87,7 +87,7 @@ struct IcebergFootprints {
         // A manifest without files is read each time: there is nothing in it.
         let missing = try connection.rows("SELECT manifest FROM \(Self.wanted) ANTI JOIN \(Self.files) USING (manifest)").compactMap { $0[0].text }
         if !missing.isEmpty {
-            let condition = "manifest_path IN (\(missing.map(SQLText.literal).joined(separator: ", ")))"
+            let condition = "manifest_path IN (\(missing.map(sqlString).joined(separator: ", ")))"
             try connection.execute(
                 """
                 INSERT INTO \(Self.files) SELECT manifest_path, status, manifest_content, content, file_path, file_format, record_count, manifest_sequence_number
@@ -110,7 +110,7 @@ struct IcebergFootprints {
             """
         ).compactMap { $0[0].text }
         guard !missing.isEmpty else { return }
-        let condition = "manifest_path IN (\(missing.map(SQLText.literal).joined(separator: ", ")))"
+        let condition = "manifest_path IN (\(missing.map(sqlString).joined(separator: ", ")))"
         try connection.execute(
             """
             INSERT INTO \(values) SELECT \(schema), status, file_path, column_name, lower_bound, upper_bound, column_size, value_count, null_value_count
@@ -120,8 +120,8 @@ struct IcebergFootprints {
 
     /// The part of the table that some files are in. Deletes count wherever they stand.
     func part(_ paths: [String], _ connection: Connection) throws(LeibrixError) -> String {
-        let wanted = "SELECT DISTINCT manifest FROM \(Self.files) WHERE status <> 'DELETED' AND file_path IN (\(paths.map(SQLText.literal).joined(separator: ", ")))"
-        let manifests = try connection.rows(wanted).compactMap { $0[0].text.map(SQLText.literal) }
+        let wanted = "SELECT DISTINCT manifest FROM \(Self.files) WHERE status <> 'DELETED' AND file_path IN (\(paths.map(sqlString).joined(separator: ", ")))"
+        let manifests = try connection.rows(wanted).compactMap { $0[0].text.map(sqlString) }
         return try extract.call("iceberg_scan", where: "content = 1 OR manifest_path IN (\((["''"] + manifests).joined(separator: ", ")))")
     }
 }

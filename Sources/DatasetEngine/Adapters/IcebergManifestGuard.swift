@@ -20,7 +20,7 @@ enum IcebergManifestGuard {
         var paths = (found["manifests"]?.array ?? []).compactMap(\.string)
         if let list = found["manifest-list"]?.string {
             // A list that cannot be read is for the extension to complain of.
-            let relation = "read_avro(\(SQLText.literal(SQLText.pattern(SourceAdapters.path(list)))))"
+            let relation = "read_avro(\(sqlString(SQLText.pattern(SourceAdapters.path(list)))))"
             guard let rows = try? connection.rows("SELECT manifest_path FROM \(relation)") else { return }
             paths = rows.compactMap { $0[0].text }
         }

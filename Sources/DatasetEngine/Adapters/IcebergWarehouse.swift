@@ -46,7 +46,7 @@ struct IcebergWarehouse {
             guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
             names.formUnion(try Self.tableFolders(root, [], depth: 0))
         } else {
-            let found = try connection.rows("SELECT file FROM glob(\(SQLText.literal(root + "/**/metadata/*.metadata.json")))")
+            let found = try connection.rows("SELECT file FROM glob(\(sqlString(root + "/**/metadata/*.metadata.json")))")
             for row in found {
                 guard let path = row[0].text?.dropFirst(root.count + 1) else { continue }
                 names.insert(path.split(separator: "/").dropLast(2).map { Self.namespace(String($0)) })

@@ -35,7 +35,7 @@ struct ParquetAdapter: SourceAdapter {
     }
 
     private func remoteTables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
-        let rows = try connection.rows("SELECT file FROM glob(\(SQLText.literal(root + "/**/*.parquet"))) ORDER BY file")
+        let rows = try connection.rows("SELECT file FROM glob(\(sqlString(root + "/**/*.parquet"))) ORDER BY file")
         var names: Set<String> = []
         for row in rows {
             guard let path = row[0].text?.dropFirst(root.count + 1) else { continue }
@@ -72,7 +72,7 @@ struct ParquetAdapter: SourceAdapter {
         let base = ([root] + table).joined(separator: "/")
         // A set of one character makes DuckDB list; a plain path it takes for there.
         for pattern in [SQLText.pattern(base) + ".parque[t]", SQLText.pattern(base) + "/**/*.parquet"] {
-            let listed = try connection.rows("SELECT file FROM glob(\(SQLText.literal(pattern))) ORDER BY file").compactMap { $0[0].text }
+            let listed = try connection.rows("SELECT file FROM glob(\(sqlString(pattern))) ORDER BY file").compactMap { $0[0].text }
             // NAME.parquet itself goes on after the name with a dot, the files of a folder with a slash.
             let found = listed.filter { path in
                 let rest = path.dropFirst(base.count)
@@ -138,7 +138,7 @@ private struct ParquetReader: Sendable {
     let folders: Set<String>
     let isUniform: Bool
 
-    var empty: String { "(SELECT \(columns.map { "NULL::\($0.type) AS \(SQLText.name($0.name))" }.joined(separator: ", ")) WHERE false)" }
+    var empty: String { "(SELECT \(columns.map { "NULL::\($0.type) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")) WHERE false)" }
 
     func relation(_ paths: [String]) throws(LeibrixError) -> String {
         guard !isUniform, paths.count < footers.forms.count else { return try scan(paths, isUniform: isUniform) }
@@ -149,7 +149,7 @@ private struct ParquetReader: Sendable {
     }
 
     private func scan(_ paths: [String], isUniform: Bool) throws(LeibrixError) -> String {
-        let types = columns.filter { folders.contains($0.foldedName) }.map { "\(SQLText.name($0.name)): \(SQLText.literal("\($0.type)"))" }
+        let types = columns.filter { folders.contains($0.foldedName) }.map { "\(sqlIdentifier($0.name)): \(sqlString("\($0.type)"))" }
         let hive = types.isEmpty || paths.count == footers.forms.count ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
         return "read_parquet(\(SQLText.files(try footers.readable(paths))), union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty)\(hive))"
     }

@@ -62,7 +62,7 @@ struct ParquetFooters {
 
     /// Nested columns go by a path with commas; the first column of a row group stands for its rows. `original`: of the one file, which is a copy.
     private func read(_ paths: [String], original: String?) throws(LeibrixError) {
-        let joined = "m JOIN \(Self.wanted) w ON w.file_name = \(original.map(SQLText.literal) ?? "m.file_name")"
+        let joined = "m JOIN \(Self.wanted) w ON w.file_name = \(original.map(sqlString) ?? "m.file_name")"
         try connection.execute("CREATE OR REPLACE TEMPORARY TABLE __lbx_schemas AS FROM parquet_schema(\(SQLText.files(paths)))")
         try refuseWideDecimals()
         try connection.execute(
@@ -131,7 +131,7 @@ struct ParquetFooters {
             SELECT file_name, min(epoch_ms(TRY_CAST(low AS TIMESTAMP))), max(epoch_ms(TRY_CAST(high AS TIMESTAMP))),
               count(*) = count(TRY_CAST(low AS TIMESTAMP)) AND count(*) = count(TRY_CAST(high AS TIMESTAMP)),
               coalesce(sum(coalesce(nulls, 1)), 1) > 0, epoch_us(min(TRY_CAST(low AS TIMESTAMP))), epoch_us(max(TRY_CAST(high AS TIMESTAMP)))
-            FROM \(Self.table) WHERE "column" = \(SQLText.literal(column)) GROUP BY file_name
+            FROM \(Self.table) WHERE "column" = \(sqlString(column)) GROUP BY file_name
             """
         var found: [String: Bounds] = [:]
         for row in try connection.rows(sql) {

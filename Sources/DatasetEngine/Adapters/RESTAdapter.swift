@@ -15,26 +15,26 @@ struct RESTAdapter: SourceAdapter {
     private var attached: String { "lbx_src_\(catalog.name)" }
 
     func setup(table: [String]) -> [String] {
-        var options = ["TYPE iceberg", "ENDPOINT \(SQLText.literal(catalog["uri"] ?? ""))", "READ_ONLY"]
+        var options = ["TYPE iceberg", "ENDPOINT \(sqlString(catalog["uri"] ?? ""))", "READ_ONLY"]
         var statements = ObjectStore.setup(catalog)
         if let id = catalog["client_id"], let secret = catalog["client_secret"] {
-            let server = catalog["oauth2_server_uri"].map { ", OAUTH2_SERVER_URI \(SQLText.literal($0))" } ?? ""
-            let name = SQLText.name(attached)
+            let server = catalog["oauth2_server_uri"].map { ", OAUTH2_SERVER_URI \(sqlString($0))" } ?? ""
+            let name = sqlIdentifier(attached)
             statements.append(
-                "CREATE OR REPLACE TEMPORARY SECRET \(name) (TYPE iceberg, CLIENT_ID \(SQLText.literal(id)), CLIENT_SECRET \(SQLText.literal(secret))\(server))")
+                "CREATE OR REPLACE TEMPORARY SECRET \(name) (TYPE iceberg, CLIENT_ID \(sqlString(id)), CLIENT_SECRET \(sqlString(secret))\(server))")
             options.append("SECRET \(name)")
         } else if let token = catalog["token"] {
-            options.append("TOKEN \(SQLText.literal(token))")
+            options.append("TOKEN \(sqlString(token))")
         } else {
             options.append("AUTHORIZATION_TYPE 'none'")
         }
-        let warehouse = SQLText.literal(catalog["warehouse"] ?? "")
-        return statements + ["ATTACH IF NOT EXISTS \(warehouse) AS \(SQLText.name(attached)) (\(options.joined(separator: ", ")))"]
+        let warehouse = sqlString(catalog["warehouse"] ?? "")
+        return statements + ["ATTACH IF NOT EXISTS \(warehouse) AS \(sqlIdentifier(attached)) (\(options.joined(separator: ", ")))"]
     }
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         let rows = try connection.rows(
-            "SELECT schema_name, table_name FROM duckdb_tables() WHERE database_name = \(SQLText.literal(attached)) ORDER BY 1, 2")
+            "SELECT schema_name, table_name FROM duckdb_tables() WHERE database_name = \(sqlString(attached)) ORDER BY 1, 2")
         return rows.compactMap { row in
             guard let schema = row[0].text, let name = row[1].text else { return nil }
             return schema.split(separator: ".").map(String.init) + [name]
@@ -73,7 +73,7 @@ struct RESTAdapter: SourceAdapter {
     /// The table's metadata as the catalog's server gives it now.
     private func metadata(_ location: String, _ connection: Connection) throws(LeibrixError) -> JSON {
         let rows = try connection.rows(
-            "SELECT metadata::JSON::VARCHAR FROM iceberg_load_table_response(\(SQLText.literal(location)))")
+            "SELECT metadata::JSON::VARCHAR FROM iceberg_load_table_response(\(sqlString(location)))")
         guard let text = rows.first?.first?.text else { throw SourceAdapters.unavailable(catalog, "it has no metadata for \(location)") }
         return try JSON.parse(text)
     }

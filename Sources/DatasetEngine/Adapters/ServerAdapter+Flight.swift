@@ -64,7 +64,7 @@ extension ServerAdapter {
         }
         let rows = try flight.read(query(cells), connection)
         var table = table
-        let casts = table.columns.map { "CAST(\(SQLText.name($0.name)) AS \($0.type)) AS \(SQLText.name($0.name))" }
+        let casts = table.columns.map { "CAST(\(sqlIdentifier($0.name)) AS \($0.type)) AS \(sqlIdentifier($0.name))" }
         table.relation = "(SELECT \(casts.joined(separator: ", ")) FROM \(rows))"
         // One statement is one snapshot. The count was another statement, and holds only if nothing was written since.
         table.looseIsolation = nil

@@ -32,7 +32,7 @@ extension ServerAdapter {
             SELECT concat_ws('/', t.TABLE_TYPE, t.UPDATE_TIME, t.CREATE_TIME) AS mark,
               t.TABLE_TYPE = 'VIEW' OR (t.UPDATE_TIME IS NULL AND (coalesce(t.ENGINE, '') <> 'InnoDB' OR t.CREATE_OPTIONS LIKE '%partitioned%')) AS is_blind,
               coalesce(t.UPDATE_TIME >= NOW() - INTERVAL 2 SECOND, 0) AS is_fresh, concat(NOW(6)) AS now, \(place) AS place
-            FROM information_schema.TABLES t WHERE t.TABLE_SCHEMA = \(SQLText.literal(table.schema)) AND t.TABLE_NAME = \(SQLText.literal(table.name))
+            FROM information_schema.TABLES t WHERE t.TABLE_SCHEMA = \(sqlString(table.schema)) AND t.TABLE_NAME = \(sqlString(table.name))
             """
         }
         let expiry = try serverSettings(connection)["information_schema_stats_expiry"] ?? "0"
@@ -65,7 +65,7 @@ extension ServerAdapter {
 
     private func serverSettings(_ connection: Connection) throws(LeibrixError) -> [String: String] {
         let names = ["tx_isolation", "transaction_isolation", "information_schema_stats_expiry"]
-        let sql = "SHOW VARIABLES WHERE Variable_name IN (\(names.map(SQLText.literal).joined(separator: ", ")))"
+        let sql = "SHOW VARIABLES WHERE Variable_name IN (\(names.map(sqlString).joined(separator: ", ")))"
         let rows = try remote(sql, connection).compactMap { row in row[0].text.flatMap { name in row[1].text.map { (name, $0) } } }
         return Dictionary(rows, uniquingKeysWith: { first, _ in first })
     }
@@ -114,21 +114,21 @@ extension ServerAdapter {
         ) { sql, types, _ in
             // A sum may be declared with more than 38 digits, which the scanner would read as a float.
             let asked = types.enumerated().map { $1 == "HUGEINT" || $1.hasPrefix("DECIMAL") ? "concat(c\($0)) AS c\($0)" : "c\($0)" }
-            let query = SQLText.literal("SELECT \(asked.joined(separator: ", ")) FROM (\(sql)) t")
-            return "SELECT \(types.enumerated().map { "CAST(c\($0) AS \($1))" }.joined(separator: ", ")) FROM mysql_query(\(SQLText.literal(attached)), \(query))"
+            let query = sqlString("SELECT \(asked.joined(separator: ", ")) FROM (\(sql)) t")
+            return "SELECT \(types.enumerated().map { "CAST(c\($0) AS \($1))" }.joined(separator: ", ")) FROM mysql_query(\(sqlString(attached)), \(query))"
         }
     }
 
     /// A value that came since the column was looked at ends the load: nothing but 0 and 1 has a truth.
     private static func flag(_ column: String) -> String {
-        let name = SQLText.name(column)
-        return "CASE WHEN \(name) IN (0, 1) OR \(name) IS NULL THEN \(name) = 1 ELSE error('column ' || \(SQLText.literal(column)) || ' has the value ' || \(name)) END"
+        let name = sqlIdentifier(column)
+        return "CASE WHEN \(name) IN (0, 1) OR \(name) IS NULL THEN \(name) = 1 ELSE error('column ' || \(sqlString(column)) || ' has the value ' || \(name)) END"
     }
 
     private func mysqlColumns(_ schema: String, _ name: String, _ connection: Connection) throws(LeibrixError) -> [MySQLColumn] {
         let sql = """
             SELECT COLUMN_NAME AS c, lower(DATA_TYPE) AS t, lower(COLUMN_TYPE) AS f, CAST(coalesce(NUMERIC_PRECISION, 0) AS SIGNED) AS p
-            FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = \(SQLText.literal(schema)) AND TABLE_NAME = \(SQLText.literal(name))
+            FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = \(sqlString(schema)) AND TABLE_NAME = \(sqlString(name))
             ORDER BY ORDINAL_POSITION
             """
         return try remote(sql, connection).compactMap { row in

@@ -57,7 +57,7 @@ extension ServerAdapter {
     /// Files, sizes, columns and counters of each table and all its partitions and children, by its place. A view, a replica, or a server that does not count has
     /// none that tell: then the position of the write-ahead log, which moves with any change. What is unlogged or lies on another server has nothing at all.
     func postgresPolls(_ tables: [(schema: String, name: String)], _ connection: Connection) throws(LeibrixError) -> [Int64: SourcePoll] {
-        let asked = tables.enumerated().map { "(\($0), \(SQLText.literal($1.schema))::name, \(SQLText.literal($1.name))::name)" }
+        let asked = tables.enumerated().map { "(\($0), \(sqlString($1.schema))::name, \(sqlString($1.name))::name)" }
         let rows = try remote(
             """
             WITH RECURSIVE t(place, oid, kind) AS (
@@ -93,16 +93,16 @@ extension ServerAdapter {
         for column in columns {
             let known = served[ColumnDefinition.folded(column.name)]
             if let facts = numbers[column.name], let scale = try Self.scale(column, facts, known) {
-                casts[column.name] = "\(SQLText.name(column.name))::numeric(38, \(scale)) AS \(SQLText.name(column.name))"
+                casts[column.name] = "\(sqlIdentifier(column.name))::numeric(38, \(scale)) AS \(sqlIdentifier(column.name))"
             } else if let sql = Self.expression(column, known) {
                 expressions.append((column.name, sql))
             }
         }
         if !casts.isEmpty {
             // Only the server itself has all digits. Its query is read by one thread, and filters are not sent to it.
-            let names = columns.map { casts[$0.name] ?? SQLText.name($0.name) }
+            let names = columns.map { casts[$0.name] ?? sqlIdentifier($0.name) }
             let query = "SELECT \(names.joined(separator: ", ")) FROM \(SQLText.names([schema, name]))"
-            table.relation = "postgres_query(\(SQLText.literal(attached)), \(SQLText.literal(query)))"
+            table.relation = "postgres_query(\(sqlString(attached)), \(sqlString(query)))"
             let known = Set(expressions.map(\.column))
             expressions += try restored(table, connection).filter { !known.contains($0.column) }
         }
@@ -120,7 +120,7 @@ extension ServerAdapter {
         var expressions: [(column: String, sql: String)] = []
         for (old, new) in zip(table.columns, try SourceAdapters.columns(of: table.relation, connection)) where old.type != new.type {
             switch (old.type, new.type) {
-            case (.enumeration, .varchar): expressions.append((old.name, "CAST(\(SQLText.name(old.name)) AS \(old.type))"))
+            case (.enumeration, .varchar): expressions.append((old.name, "CAST(\(sqlIdentifier(old.name)) AS \(old.type))"))
             case (_, .varchar):
                 throw Self.unfit(
                     old.name, "of type \(old.type) cannot be read beside a numeric column that has more digits than DOUBLE keeps",
@@ -137,7 +137,7 @@ extension ServerAdapter {
             WITH RECURSIVE c(num, name, type, mod, is_array, depth) AS (
               SELECT a.attnum, a.attname, a.atttypid, a.atttypmod, false, 0
               FROM pg_attribute a JOIN pg_class r ON r.oid = a.attrelid JOIN pg_namespace n ON n.oid = r.relnamespace
-              WHERE n.nspname = \(SQLText.literal(schema)) AND r.relname = \(SQLText.literal(name)) AND a.attnum > 0 AND NOT a.attisdropped
+              WHERE n.nspname = \(sqlString(schema)) AND r.relname = \(sqlString(name)) AND a.attnum > 0 AND NOT a.attisdropped
               UNION ALL
               SELECT c.num, c.name, CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.typelem END,
                 CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE c.mod END, c.is_array OR t.typtype <> 'd', c.depth + 1
@@ -161,9 +161,9 @@ extension ServerAdapter {
     ) throws(LeibrixError) -> (numbers: [String: NumberFacts], stated: Stated) {
         let numeric = columns.filter { $0.type == "numeric" }
         let ranged = columns.filter { !$0.isArray && $0.base.map { ColumnBound.isStated(for: $0) } == true }.prefix(DatasetLimits.statedColumnsMax)
-        var cells = ["count(*)"] + numeric.flatMap { Self.numberCells($0, SQLText.name($0.name)) }
+        var cells = ["count(*)"] + numeric.flatMap { Self.numberCells($0, sqlIdentifier($0.name)) }
         for column in ranged {
-            let place = SQLText.name(column.name)
+            let place = sqlIdentifier(column.name)
             let (low, high) = column.type == "boolean" ? ("bool_and", "bool_or") : ("min", "max")
             cells += ["count(\(place))", "\(low)(\(place))::text", "\(high)(\(place))::text"]
         }
@@ -222,7 +222,7 @@ extension ServerAdapter {
 
     /// What stands in a column's place; nil for the column itself. A dataset keeps the type that it has.
     private static func expression(_ column: PostgresColumn, _ served: DataType?) -> String? {
-        let name = SQLText.name(column.name)
+        let name = sqlIdentifier(column.name)
         if column.type == "inet" {
             func bare(_ text: String) -> String {
                 "CASE WHEN contains(\(text), ':') THEN regexp_replace(\(text), '/128$', '') ELSE regexp_replace(\(text), '/32$', '') END"

@@ -34,7 +34,7 @@ struct ServerAdapter: SourceAdapter {
         // DuckDB's defaults: tinyint(1) is a BOOLEAN whatever it holds, and timestamps are in the server's zone.
         let settings = dialect == .postgres ? [] : ["SET GLOBAL mysql_tinyint1_as_boolean = false", "SET GLOBAL mysql_session_time_zone = '+00:00'"]
         return settings + [
-            "ATTACH IF NOT EXISTS \(SQLText.literal(connectionText)) AS \(SQLText.name(attached)) (TYPE \(type), READ_ONLY)",
+            "ATTACH IF NOT EXISTS \(sqlString(connectionText)) AS \(sqlIdentifier(attached)) (TYPE \(type), READ_ONLY)",
             // Columns that were added at the server are seen only after this.
             dialect == .postgres ? "CALL pg_clear_cache()" : "CALL mysql_clear_cache()",
         ]
@@ -61,8 +61,7 @@ struct ServerAdapter: SourceAdapter {
 
     /// libpq reads single quotes, the MySQL scanner double ones; both escape by a backslash.
     private func quoted(_ text: String) -> String {
-        let mark: Character = dialect == .postgres ? "'" : "\""
-        return "\(mark)" + text.map { $0 == mark || $0 == "\\" ? "\\\($0)" : String($0) }.joined() + "\(mark)"
+        text.enclosedWithBackslashes(in: dialect == .postgres ? "'" : "\"")
     }
 
     func parts(_ table: [String]) -> (schema: String, name: String) {
@@ -72,7 +71,7 @@ struct ServerAdapter: SourceAdapter {
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         let rows = try connection.rows(
             """
-            SELECT schema_name, table_name FROM duckdb_tables() WHERE database_name = \(SQLText.literal(attached))
+            SELECT schema_name, table_name FROM duckdb_tables() WHERE database_name = \(sqlString(attached))
               AND schema_name NOT IN ('pg_catalog', 'information_schema', 'mysql', 'performance_schema', 'sys') ORDER BY 1, 2
             """)
         return rows.compactMap { row in
@@ -119,18 +118,18 @@ struct ServerAdapter: SourceAdapter {
     /// Runs SQL at the server itself: of PostgreSQL inside the connection's transaction, of MySQL beside it.
     func remote(_ sql: String, _ connection: Connection) throws(LeibrixError) -> [[Value]] {
         let function = dialect == .postgres ? "postgres_query" : "mysql_query"
-        return try connection.rows("SELECT * FROM \(function)(\(SQLText.literal(attached)), \(SQLText.literal(sql)))")
+        return try connection.rows("SELECT * FROM \(function)(\(sqlString(attached)), \(sqlString(sql)))")
     }
 
     /// A name as the server reads it.
     func spelled(_ name: String) -> String {
-        dialect == .postgres ? SQLText.name(name) : "`" + name.map { $0 == "`" ? "``" : String($0) }.joined() + "`"
+        dialect == .postgres ? sqlIdentifier(name) : "`" + name.map { $0 == "`" ? "``" : String($0) }.joined() + "`"
     }
 
     /// The relation with other expressions in the place of some columns.
     static func replacing(_ expressions: [(column: String, sql: String)], in relation: String) -> String {
         guard !expressions.isEmpty else { return relation }
-        let parts = expressions.map { "\($0.sql) AS \(SQLText.name($0.column))" }
+        let parts = expressions.map { "\($0.sql) AS \(sqlIdentifier($0.column))" }
         return "(SELECT * REPLACE (\(parts.joined(separator: ", "))) FROM \(relation))"
     }
 

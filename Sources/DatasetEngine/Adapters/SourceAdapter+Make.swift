@@ -93,15 +93,15 @@ enum ObjectStore {
         for (name, option) in parameters {
             guard var text = catalog[option] else { continue }
             if option == "endpoint", let scheme = text.firstRange(of: "://") { text = String(text[scheme.upperBound...]) }
-            parts.append("\(name) \(option == "use_ssl" ? text : SQLText.literal(text))")
+            parts.append("\(name) \(option == "use_ssl" ? text : sqlString(text))")
         }
         if catalog["use_ssl"] == nil, catalog["endpoint"]?.hasPrefix("http://") == true { parts.append("USE_SSL false") }
         // The longest scope wins: two catalogs of one bucket each have their own keys below their own folders.
         return zip(["lbx_folder_\(catalog.name)", "lbx_place_\(catalog.name)"], [folder(place), "s3://" + bucket]).map { name, scope in
             // Hadoop's writers spell the same places s3a and s3n inside a table's metadata.
-            let scopes = ["s3", "s3a", "s3n"].map { SQLText.literal($0 + scope.dropFirst(2)) }
+            let scopes = ["s3", "s3a", "s3n"].map { sqlString($0 + scope.dropFirst(2)) }
             let options = (parts + ["SCOPE (\(scopes.joined(separator: ", ")))"]).joined(separator: ", ")
-            return "CREATE OR REPLACE TEMPORARY SECRET \(SQLText.name(name)) (\(options))"
+            return "CREATE OR REPLACE TEMPORARY SECRET \(sqlIdentifier(name)) (\(options))"
         }
     }
 

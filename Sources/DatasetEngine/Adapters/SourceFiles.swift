@@ -10,7 +10,7 @@ enum SourceFiles {
     static func read(_ path: String, _ connection: Connection) throws(LeibrixError) -> String {
         if path.hasSuffix(".gz") || path.hasSuffix(".gz.metadata.json") {
             let options = "format = 'unstructured', compression = 'gzip', maximum_object_size = \(DatasetLimits.packedMetadataBytesMax)"
-            let rows = try connection.rows("SELECT json::VARCHAR FROM read_json_objects(\(SQLText.literal(SQLText.pattern(path))), \(options))")
+            let rows = try connection.rows("SELECT json::VARCHAR FROM read_json_objects(\(sqlString(SQLText.pattern(path))), \(options))")
             guard let text = rows.first?.first?.text else { throw missing(path) }
             return text
         }
@@ -21,7 +21,7 @@ enum SourceFiles {
             }
             return String(decoding: try Files.read(path), as: UTF8.self)
         }
-        let rows = try connection.rows("SELECT content FROM read_text(\(SQLText.literal(SQLText.pattern(path))))")
+        let rows = try connection.rows("SELECT content FROM read_text(\(sqlString(SQLText.pattern(path))))")
         guard case .string(let text)? = rows.first?.first else { throw missing(path) }
         return text
     }
@@ -52,7 +52,7 @@ enum SourceFiles {
         if SourceAdapters.isLocal(path) { return Files.exists(path) }
         // A pattern makes DuckDB list; a plain path is taken for there. The last character as a set matches itself alone.
         let pattern = SQLText.pattern(String(path.dropLast())) + "[" + path.suffix(1) + "]"
-        return try !connection.rows("SELECT 1 FROM glob(\(SQLText.literal(pattern))) LIMIT 1").isEmpty
+        return try !connection.rows("SELECT 1 FROM glob(\(sqlString(pattern))) LIMIT 1").isEmpty
     }
 
     /// Names directly below a folder that match the suffix.
@@ -61,7 +61,7 @@ enum SourceFiles {
             guard Files.status(folder)?.isDirectory == true else { return [] }
             return try Files.list(folder).filter { !$0.isDirectory && $0.name.hasSuffix(suffix) }.map(\.name)
         }
-        let rows = try connection.rows("SELECT file FROM glob(\(SQLText.literal("\(SQLText.pattern(folder))/*\(suffix)"))) ORDER BY file")
+        let rows = try connection.rows("SELECT file FROM glob(\(sqlString("\(SQLText.pattern(folder))/*\(suffix)"))) ORDER BY file")
         return rows.compactMap { row in
             if case .string(let path) = row[0] { return path.split(separator: "/").last.map(String.init) }
             return nil

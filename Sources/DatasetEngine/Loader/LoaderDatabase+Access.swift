@@ -23,7 +23,7 @@ extension LoaderDatabase {
         if isForServers {
             try connection.execute("SET disabled_filesystems = 'LocalFileSystem'")
         } else {
-            let list = directories.map { SQLText.literal($0.hasSuffix("/") ? $0 : $0 + "/") }.joined(separator: ", ")
+            let list = directories.map { sqlString($0.hasSuffix("/") ? $0 : $0 + "/") }.joined(separator: ", ")
             try connection.execute("SET allowed_directories = [\(list)]; SET enable_external_access = false")
         }
     }

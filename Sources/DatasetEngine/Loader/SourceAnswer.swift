@@ -70,7 +70,7 @@ struct SourceAnswer {
 
     private func run(delegates: Bool) throws(LeibrixError) -> JSON {
         guard let sql = request["sql"]?.string, let folder = request["folder"]?.string else { throw LoaderService.unknown(request) }
-        let database = SQLText.name("lbx_answer_\(String(Random.integer(UInt64.self), radix: 16))")
+        let database = sqlIdentifier("lbx_answer_\(String(Random.integer(UInt64.self), radix: 16))")
         defer {
             try? connection.execute("USE memory")
             try? connection.execute("DETACH DATABASE IF EXISTS \(database)")
@@ -79,7 +79,7 @@ struct SourceAnswer {
         try connection.execute("CREATE SCHEMA \(database).public")
         let tables = try reads.map { (read) throws(LeibrixError) in try asking(read) { () throws(LeibrixError) in try makeView(read, database, delegates) } }
         try connection.execute("USE \(database).public")
-        try connection.execute("SET TimeZone = \(SQLText.literal(request["time_zone"]?.string ?? "UTC"))")
+        try connection.execute("SET TimeZone = \(sqlString(request["time_zone"]?.string ?? "UTC"))")
         connection.setDialect(.duckDB)
         let answer = try write(sql, over: tables.compactMap(\.remote), folder)
         for (read, mark) in zip(reads, tables.map(\.mark)) where read.adapter.mayChangeWhileReading { try check(read, mark) }
@@ -102,7 +102,7 @@ struct SourceAnswer {
             if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
                 "SELECT \(LoadPlan.selection(try planner.columns(found).columns, of: found)) FROM \(rows)"
             } else { try planner.plan(read.adapter.fetched(found, read.table, poll, connection), connection).wholeQuery() }
-        let name = SQLText.name(read.record.spec.name)
+        let name = sqlIdentifier(read.record.spec.name)
         try connection.execute("CREATE VIEW \(database).public.\(name) AS \(query)")
         try connection.execute("CREATE VIEW \(database).main.\(name) AS SELECT * FROM \(database).public.\(name)")
         return (poll.mark, found.remote)

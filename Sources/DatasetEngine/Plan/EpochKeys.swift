@@ -88,7 +88,7 @@ struct EpochKeys: Sendable {
     /// The time as a timestamp without zone in UTC; NULL when it is not finite.
     var time: String? {
         timeColumn.map { column in
-            let cast = "TRY_CAST(\(SQLText.name(column)) AS TIMESTAMP)"
+            let cast = "TRY_CAST(\(sqlIdentifier(column)) AS TIMESTAMP)"
             return "CASE WHEN isfinite(\(cast)) THEN \(cast) END"
         }
     }
@@ -111,8 +111,8 @@ struct EpochKeys: Sendable {
         var weight = combinations.count
         for dimension in dimensions {
             weight /= dimension.values.count
-            let column = SQLText.name(dimension.column)
-            let cases = dimension.values.enumerated().map { "WHEN CAST(\(column) AS VARCHAR) = \(SQLText.literal($1)) THEN \($0)" }
+            let column = sqlIdentifier(dimension.column)
+            let cases = dimension.values.enumerated().map { "WHEN CAST(\(column) AS VARCHAR) = \(sqlString($1)) THEN \($0)" }
             terms.append("(CASE \(cases.joined(separator: " ")) END) * \(weight)")
         }
         return "CAST(" + terms.joined(separator: " + ") + " AS BIGINT)"
@@ -135,8 +135,8 @@ struct EpochKeys: Sendable {
     func predicate(from startMS: Int64?, to endMS: Int64?) -> String {
         guard let timeColumn, let kind else { return "true" }
         var parts: [String] = []
-        if let startMS { parts.append("\(SQLText.name(timeColumn)) >= \(kind.literal(startMS))") }
-        if let endMS { parts.append("\(SQLText.name(timeColumn)) < \(kind.literal(endMS))") }
+        if let startMS { parts.append("\(sqlIdentifier(timeColumn)) >= \(kind.literal(startMS))") }
+        if let endMS { parts.append("\(sqlIdentifier(timeColumn)) < \(kind.literal(endMS))") }
         return parts.isEmpty ? "true" : parts.joined(separator: " AND ")
     }
 

@@ -98,9 +98,9 @@ extension LoadPlan {
     static func selection(_ columns: [ColumnDefinition], of table: SourceTable) -> String {
         let names = Dictionary(table.columns.map { ($0.foldedName, $0) }, uniquingKeysWith: { first, _ in first })
         let picked = columns.map { column in
-            guard let source = names[column.foldedName] else { return "NULL::\(column.type) AS \(SQLText.name(column.name))" }
-            let name = SQLText.name(source.name)
-            return source.type == column.type ? name : "CAST(\(name) AS \(column.type)) AS \(SQLText.name(column.name))"
+            guard let source = names[column.foldedName] else { return "NULL::\(column.type) AS \(sqlIdentifier(column.name))" }
+            let name = sqlIdentifier(source.name)
+            return source.type == column.type ? name : "CAST(\(name) AS \(column.type)) AS \(sqlIdentifier(column.name))"
         }
         return picked.joined(separator: ", ")
     }

@@ -11,7 +11,7 @@ enum ShardKey {
 
     /// An SQL expression from 0 to `count` - 1. Throws `typeMismatch`.
     static func index(_ column: ColumnDefinition, count: Int) throws(LeibrixError) -> String {
-        let name = SQLText.name(column.name)
+        let name = sqlIdentifier(column.name)
         let number =
             switch column.type.base {
             case .tinyInt, .smallInt, .integer, .bigInt: name

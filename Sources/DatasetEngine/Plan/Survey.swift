@@ -36,7 +36,7 @@ struct Survey: Sendable {
         survey.isPartial = !known.isEmpty
         guard let relation = try survey.rest(of: table, keys, known) else { return survey }
         let time = keys.time ?? "NULL::TIMESTAMP"
-        let partitions = (table.partitions?.columns ?? []).enumerated().map { "CAST(\(SQLText.name($1)) AS VARCHAR) AS p\($0)" }
+        let partitions = (table.partitions?.columns ?? []).enumerated().map { "CAST(\(sqlIdentifier($1)) AS VARCHAR) AS p\($0)" }
         let more = partitions.indices.map { ", p\($0)" }.joined()
         let rows = try connection.rows(
             """

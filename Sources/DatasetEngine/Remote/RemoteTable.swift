@@ -16,8 +16,8 @@ struct RemoteTable: Sendable {
     /// `cells`, one a column, and `name` are in the engine's own SQL.
     init(_ catalog: CatalogSpec, dialect: String, name: String, cells: [String], columns: [ColumnDefinition], read: @escaping Read) {
         let sql = "SELECT \(cells.enumerated().map { "\($1) AS c\($0)" }.joined(separator: ", ")) FROM \(name)"
-        let arguments = [catalog.name, dialect, sql].map(SQLText.literal) + [SQLText.list(columns.map { "\($0.type)" })]
-        relation = "lbx_remote(\(arguments.joined(separator: ", "))) AS remote(\(columns.map { SQLText.name($0.name) }.joined(separator: ", ")))"
+        let arguments = [catalog.name, dialect, sql].map(sqlString) + [SQLText.list(columns.map { "\($0.type)" })]
+        relation = "lbx_remote(\(arguments.joined(separator: ", "))) AS remote(\(columns.map { sqlIdentifier($0.name) }.joined(separator: ", ")))"
         (self.catalog, self.columns, self.read) = (catalog.name, columns, read)
     }
 
@@ -38,10 +38,10 @@ struct RemoteTable: Sendable {
     /// A FROM item with the rows that a dataset has of it: by its filter, dimensions and retention.
     func rows(of spec: DatasetSpec, nowMS: Int64, _ connection: Connection) throws(LeibrixError) -> String {
         let keys = try EpochKeys(spec: spec, filter: spec.filter, columns: columns)
-        let chosen = keys.dimensions.map { " AND CAST(\(SQLText.name($0.column)) AS VARCHAR) IN (\($0.values.map(SQLText.literal).joined(separator: ", ")))" }
+        let chosen = keys.dimensions.map { " AND CAST(\(sqlIdentifier($0.column)) AS VARCHAR) IN (\($0.values.map(sqlString).joined(separator: ", ")))" }
         let from = "FROM \(relation) WHERE \(keys.predicate(from: spec.filter.startMS, to: spec.filter.endMS))\(chosen.joined())"
         guard let retain = spec.retain, let granularity = spec.granularity, let time = keys.timeColumn,
-            let newest = try number("SELECT epoch_us(max(\(SQLText.name(time)))) \(from)", connection)
+            let newest = try number("SELECT epoch_us(max(\(sqlIdentifier(time)))) \(from)", connection)
         else { return "(\(from))" }
         let endMS = granularity.range(ofPeriod: granularity.period(holding: newest.flooredDivision(by: 1_000).quotient)).endMS
         return "(\(from) AND \(keys.predicate(from: LoadPlanner.cutoff(retain, granularity: granularity, newestEndMS: endMS, nowMS: nowMS), to: nil)))"

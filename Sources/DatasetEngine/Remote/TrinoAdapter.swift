@@ -33,8 +33,8 @@ struct TrinoAdapter: SourceAdapter {
             let known = try tables(connection)
             throw known.contains(table) ? error : SourceAdapters.noTable(table, catalog, known)
         }
-        let cells = described.map { Self.cell(SQLText.name($0[0]), $0[1]) }
-        let empty = zip(described, cells).map { "NULL::\($1.type) AS \(SQLText.name($0[0]))" }
+        let cells = described.map { Self.cell(sqlIdentifier($0[0]), $0[1]) }
+        let empty = zip(described, cells).map { "NULL::\($1.type) AS \(sqlIdentifier($0[0]))" }
         let columns = try SourceAdapters.columns(of: "(SELECT \(empty.joined(separator: ", ")))", connection)
         let remote = RemoteTable(catalog, dialect: "trino", name: poll.location, cells: cells.map(\.sql), columns: columns, read: read)
         return SourceTable(snapshotID: poll.snapshotID, mark: poll.mark, relation: remote.relation, columns: columns, sharedMark: poll.mark, remote: remote)

@@ -52,7 +52,7 @@ public final class SourceLease: Sendable {
                 try loader.answers.answer(tenant + "\u{1}" + JSON.object(question).text(), seat) { () throws(LeibrixError) in try ask(question) }
             } else { try ask(question) }
         try relations.publish([.put(schema: "answer", name: "rows", RelationSnapshot(columns: rows.places, rowGroups: rows.groups))])
-        let list = zip(rows.places, rows.names).map { "\($0.name) AS \(SQLText.name($1))" }
+        let list = zip(rows.places, rows.names).map { "\($0.name) AS \(sqlIdentifier($1))" }
         return "SELECT \(list.joined(separator: ", ")) FROM leibrix.answer.rows"
     }
 

@@ -4,25 +4,20 @@ internal import DuckDBKit
 
 /// Pieces of the SQL that the engine writes.
 enum SQLText {
-    static func name(_ name: String) -> String {
-        "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
-    }
 
-    static func names(_ parts: [String]) -> String { parts.map(name).joined(separator: ".") }
+    static func names(_ parts: [String]) -> String { parts.map(sqlIdentifier).joined(separator: ".") }
 
-    static func literal(_ text: String) -> String { Value.string(text).duckDBLiteral }
-
-    static func list(_ texts: [String]) -> String { "[" + texts.map(literal).joined(separator: ", ") + "]" }
+    static func list(_ texts: [String]) -> String { "[" + texts.map(sqlString).joined(separator: ", ") + "]" }
 
     /// A column of a SELECT that has these rows. One text is read much faster than as many literals.
     static func unnested(_ values: [JSON], _ type: String, _ name: String) -> String {
-        "unnest(from_json(\(literal(JSON.array(values).text())), '[\"\(type)\"]')) AS \(self.name(name))"
+        "unnest(from_json(\(sqlString(JSON.array(values).text())), '[\"\(type)\"]')) AS \(sqlIdentifier(name))"
     }
 
     static func unnested(_ texts: [String], _ name: String) -> String { unnested(texts.map { .string($0) }, "VARCHAR", name) }
 
     /// A field of a structure, or of one inside it.
-    static func field(_ path: some Sequence<String>, of value: String) -> String { path.reduce(value) { "struct_extract(\($0), \(literal($1)))" } }
+    static func field(_ path: some Sequence<String>, of value: String) -> String { path.reduce(value) { "struct_extract(\($0), \(sqlString($1)))" } }
 
     /// Files by their very names: DuckDB takes `*`, `?` and `[` for patterns, and a set of one character for that character.
     static func files(_ paths: [String]) -> String { list(paths.map(pattern)) }

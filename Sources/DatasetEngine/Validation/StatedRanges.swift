@@ -41,7 +41,7 @@ struct StatedRanges {
               min(TRY_CAST(low AS \(type)))::VARCHAR, max(TRY_CAST(high AS \(type)))::VARCHAR,
               bool_and((TRY_CAST(low AS \(type)) IS NOT NULL AND TRY_CAST(high AS \(type)) IS NOT NULL) OR nulls IS NOT DISTINCT FROM "rows"),
               \(isText ? "bool_or(coalesce(is_cut, false))" : "false"), sum(size)::BIGINT
-            FROM s WHERE lower("column") IN (\(names.map(SQLText.literal).joined(separator: ", "))) GROUP BY 1
+            FROM s WHERE lower("column") IN (\(names.map(sqlString).joined(separator: ", "))) GROUP BY 1
             """
     }
 }

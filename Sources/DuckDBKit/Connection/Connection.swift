@@ -107,9 +107,10 @@ public final class Connection: @unchecked Sendable {
     /// DuckDB spells a relation as in a FROM clause: `name AS alias` where it has one. Quoted names may hold spaces.
     private static func withoutAlias(_ relation: String) -> String {
         var isQuoted = false
-        for index in relation.indices {
-            if relation[index] == "\"" { isQuoted.toggle() }
-            if relation[index] == " ", !isQuoted { return String(relation[..<index]) }
+        let scalars = relation.unicodeScalars
+        for index in scalars.indices {
+            if scalars[index] == "\"" { isQuoted.toggle() }
+            if scalars[index] == " ", !isQuoted { return String(scalars[..<index]) }
         }
         return relation
     }

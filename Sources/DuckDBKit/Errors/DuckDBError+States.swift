@@ -65,11 +65,10 @@ extension LeibrixError {
     /// Could not convert string 'x' to INT32 […]
     private static func unconverted(_ text: String) -> (code: ErrorCode, state: String?, message: String)? {
         let head = "Could not convert string '"
-        guard text.hasPrefix(head), let mark = text.ranges(of: "' to ").last else { return nil }
-        let value = text[text.index(text.startIndex, offsetBy: head.count)..<mark.lowerBound]
-        let type = text[mark.upperBound...].prefix { $0.isLetter || $0.isNumber }
+        guard text.utf8.starts(with: head.utf8), let (value, rest) = text.enclosed(by: head, andLast: "' to ") else { return nil }
+        let type = rest.prefix { $0.isLetter || $0.isNumber }
         guard let name = typeNames[String(type)] else { return nil }
-        let digits = value.hasPrefix("-") || value.hasPrefix("+") ? value.dropFirst() : value
+        let digits = value.hasPrefix("-") || value.hasPrefix("+") ? value.dropFirst() : value[...]
         if type.contains("INT"), type != "INTERVAL", !digits.isEmpty, digits.utf8.allSatisfy({ $0 >= 0x30 && $0 <= 0x39 }) {
             return (.outOfRange, nil, "value \"\(value)\" is out of range for type \(name)")
         }

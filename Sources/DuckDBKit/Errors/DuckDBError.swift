@@ -48,7 +48,7 @@ extension LeibrixError {
         } else {
             error = LeibrixError(code(type: type, subtype: fields["error_subtype"], text: text), text, hint: hint)
         }
-        if let offset = fields["position"].flatMap({ Int($0) }), offset <= sql.utf8.count, !sql.isEmpty {
+        if let offset = fields["position"].flatMap({ Int($0) }), (0...sql.utf8.count).contains(offset), !sql.isEmpty {
             let index = sql.utf8.index(sql.startIndex, offsetBy: offset)
             error.position = sql.unicodeScalars.distance(from: sql.startIndex, to: index) + 1
         }
@@ -72,7 +72,7 @@ extension LeibrixError {
         guard let mark = message.firstRange(of: " Error: ") else { return LeibrixError(.internal, message) }
         let type = String(message[..<mark.lowerBound])
         let parts = message[mark.upperBound...].split(separator: "\n\nLINE ", maxSplits: 1).map(String.init)
-        let (text, hint) = splitHint(parts[0])
+        let (text, hint) = splitHint(parts.first ?? "")
         let code = code(type: type, subtype: nil, text: text)
         return LeibrixError(code, text, hint: hint, position: parts.count > 1 ? caretPosition(parts[1], sql) : nil)
     }

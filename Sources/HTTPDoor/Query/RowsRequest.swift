@@ -82,8 +82,7 @@ struct RowsRequest {
 
     /// Pushes the rows; they are durable when it returns their number, and the names that are no column.
     func push<Session: DoorSession>(into session: Session) async throws(LeibrixError) -> (rows: Int, ignored: [String]) {
-        let quoted = "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
-        let statement = try await session.prepare(StatementText(sql: "COPY \(quoted) FROM STDIN"), parameterTypes: [])
+        let statement = try await session.prepare(StatementText(sql: "COPY \(sqlIdentifier(name)) FROM STDIN"), parameterTypes: [])
         guard case .copyIn(_, let columns) = statement.outcome else { throw LeibrixError(.notSupported, "\"\(name)\" takes no rows") }
         let (batches, ignored) = try rows(columns.map { DataType.Field($0.name, $0.type) })
         let execution = try await session.execute(statement, parameters: [])

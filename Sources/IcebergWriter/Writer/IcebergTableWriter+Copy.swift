@@ -6,12 +6,12 @@ internal import Platform
 extension IcebergTableWriter {
     /// Writes the Parquet files and returns what COPY says of each.
     func copy(_ connection: Connection, _ schema: TableSchema, _ spec: PartitionSpec) throws(LeibrixError) -> [DataFile] {
-        let ids = schema.fields.map { "\(quotedName($0.name)): \($0.id)" }.joined(separator: ", ")
+        let ids = schema.fields.map { "\(sqlIdentifier($0.name)): \($0.id)" }.joined(separator: ", ")
         var options = "FORMAT parquet, FIELD_IDS {\(ids)}, RETURN_STATS, FILENAME_PATTERN 'part-{uuid}', ROW_GROUP_SIZE 122880"
         var rows = query
         if let source = spec.source, let name = spec.name {
-            rows = "SELECT *, strftime(\(quotedName(source.name)), '%Y-%m') AS \(quotedName(name)) FROM (\(query)) AS rows"
-            options += ", PARTITION_BY (\(quotedName(name)))"
+            rows = "SELECT *, strftime(\(sqlIdentifier(source.name)), '%Y-%m') AS \(sqlIdentifier(name)) FROM (\(query)) AS rows"
+            options += ", PARTITION_BY (\(sqlIdentifier(name)))"
         } else {
             options += ", FILE_SIZE_BYTES \(fileBytesMax)"
         }
@@ -33,7 +33,7 @@ extension IcebergTableWriter {
             month = PartitionSpec.month(ofFolderValue: value)
         }
         let byName = [String: Value](statistics.map { (name($0.key), $0.value) }) { $1 }
-        let columns = schema.fields.map { field in metrics(field, byName[quotedName(field.name)] ?? byName[field.name]) }
+        let columns = schema.fields.map { field in metrics(field, byName[sqlIdentifier(field.name)] ?? byName[field.name]) }
         return DataFile(path: path, month: month, records: Int(count), bytes: Int(size), columns: columns)
     }
 
@@ -52,9 +52,5 @@ extension IcebergTableWriter {
     private func name(_ value: Value) -> String {
         if case .string(let text) = value { return text }
         return ""
-    }
-
-    private func quotedName(_ name: String) -> String {
-        "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
     }
 }

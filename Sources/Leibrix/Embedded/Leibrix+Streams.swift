@@ -20,13 +20,13 @@ extension Leibrix {
     public func createSource<Record: Codable>(
         _ name: String, of type: Record.Type, eventTime: String? = nil, delay: Duration = .zero
     ) async throws(LeibrixError) -> SourceWriter<Record> {
-        var parts = try DataType.Field.columns(of: type).map { "\(Self.quoted($0.name)) \($0.type)" }
+        var parts = try DataType.Field.columns(of: type).map { "\(sqlIdentifier($0.name)) \($0.type)" }
         if let eventTime {
             let (seconds, attoseconds) = delay.components
-            let column = Self.quoted(eventTime)
+            let column = sqlIdentifier(eventTime)
             parts.append("WATERMARK FOR \(column) AS \(column) - INTERVAL '\(seconds * 1_000_000 + attoseconds / 1_000_000_000_000) microseconds'")
         }
-        try await execute("CREATE SOURCE \(Self.quoted(Self.folded(name))) (\(parts.joined(separator: ", ")))")
+        try await execute("CREATE SOURCE \(sqlIdentifier(Self.folded(name))) (\(parts.joined(separator: ", ")))")
         return try source(name, of: type)
     }
 
@@ -63,9 +63,5 @@ extension Leibrix {
     /// Names outside quotes mean their lower case, as in SQL.
     static func folded(_ name: String) -> String {
         name.hasPrefix("\"") && name.hasSuffix("\"") && name.count > 1 ? String(name.dropFirst().dropLast()) : name.lowercased()
-    }
-
-    private static func quoted(_ name: String) -> String {
-        "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
     }
 }

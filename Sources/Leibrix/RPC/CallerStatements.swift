@@ -113,17 +113,15 @@ final class CallerStatements {
     /// Catalogs and datasets are made in the caller's own tenant: another one is refused.
     func expect(tenant: String) throws(LeibrixError) {
         guard !tenant.isEmpty else { return }
-        let own = try run("SELECT tenant FROM leibrix.users WHERE name = \(Self.literal(user))").first?.first ?? nil
+        let own = try run("SELECT tenant FROM leibrix.users WHERE name = \(sqlString(user))").first?.first ?? nil
         guard own == tenant else {
             throw LeibrixError(.permissionDenied, "user \"\(user)\" is not of tenant \"\(tenant)\"", hint: "Call as an administrator of that tenant.")
         }
     }
 
-    static func literal(_ text: String) -> String { Value.string(text).duckDBLiteral }
-
     /// ` WITH (…)` of names and values; nothing for none. Names are the server's to check.
     static func options(_ options: [(name: String, value: String)], _ word: String = "WITH") -> String {
-        options.isEmpty ? "" : " \(word) (\(options.map { "\(quotedIdentifier($0.name)) = \($0.value)" }.joined(separator: ", ")))"
+        options.isEmpty ? "" : " \(word) (\(options.map { "\(sqlIdentifier($0.name)) = \($0.value)" }.joined(separator: ", ")))"
     }
 }
 

@@ -23,7 +23,7 @@ struct DatasetAdmission {
         var table = [try ManagementService.name(source, "catalog")]
         if source["database"]?.string?.isEmpty == false { table.append(try ManagementService.name(source, "database")) }
         table.append(try ManagementService.name(source, "table"))
-        let given = try options(source).map { (name: $0.name, value: CallerStatements.literal($0.value)) }
+        let given = try options(source).map { (name: $0.name, value: sqlString($0.value)) }
         return "CREATE DATASET \(name) FROM \(table.joined(separator: "."))\(CallerStatements.options(given))"
     }
 

@@ -20,7 +20,7 @@ struct EpochToken {
     func pin(_ statements: CallerStatements) throws(LeibrixError) {
         // What is served before and after the transaction has taken its snapshot is what it has taken. One text, so that a gateway sends it all to one worker.
         let served = "SELECT dataset, snapshot_id FROM leibrix.datasets WHERE state = 'READY' AND tenant = (SELECT tenant FROM leibrix.users WHERE name = current_user)"
-        let reads = snapshots.map { "SELECT 1 FROM \(quotedIdentifier($0.dataset)) LIMIT 0" }
+        let reads = snapshots.map { "SELECT 1 FROM \(sqlIdentifier($0.dataset)) LIMIT 0" }
         let results = try statements.results(of: (["BEGIN", served, "COMMIT", "BEGIN ISOLATION LEVEL REPEATABLE READ"] + reads + [served]).joined(separator: "; "))
         for rows in [results[1], results[results.count - 1]] { try check(rows) }
     }

@@ -41,7 +41,7 @@ final class FlightService: RPCService {
 
     private static func query(_ descriptor: JSON) throws(LeibrixError) -> String {
         if let path = descriptor["path"]?.array?.compactMap(\.string), !path.isEmpty {
-            return "SELECT * FROM " + path.map { quotedIdentifier($0) }.joined(separator: ".")
+            return "SELECT * FROM " + path.map { sqlIdentifier($0) }.joined(separator: ".")
         }
         let command = bytes(descriptor["cmd"])
         guard let packed = PackedMessage(command) else { return String(decoding: command, as: UTF8.self) }

@@ -34,7 +34,7 @@ struct ManagementService: RPCService {
         switch method {
         case "CreateCatalog":
             let catalog = try name(request, "catalog_id")
-            let options = (request["options"]?.members ?? []).map { (name: $0.name, value: CallerStatements.literal($0.value.string ?? "")) }
+            let options = (request["options"]?.members ?? []).map { (name: $0.name, value: sqlString($0.value.string ?? "")) }
             return "CREATE CATALOG " + catalog + CallerStatements.options(options)
         case "DropCatalog": return try "DROP CATALOG " + name(request, "catalog_id")
         case "RefreshDataset": return try "REFRESH DATASET " + name(request, "dataset_id")
@@ -45,7 +45,7 @@ struct ManagementService: RPCService {
 
     static func name(_ request: JSON, _ field: String) throws(LeibrixError) -> String {
         guard let name = request[field]?.string, !name.isEmpty else { throw LeibrixError(.invalidValue, "\(field) is not given") }
-        return quotedIdentifier(name)
+        return sqlIdentifier(name)
     }
 
     private static func datasets(_ request: JSON, _ statements: CallerStatements) throws(LeibrixError) -> [JSON] {
@@ -62,7 +62,7 @@ struct ManagementService: RPCService {
     static func of(_ request: JSON) -> String {
         let conditions = [("tenant", "tenant_id"), ("dataset", "dataset_id")].compactMap { column, field -> String? in
             guard let name = request[field]?.string, !name.isEmpty else { return nil }
-            return "\(column) = \(CallerStatements.literal(name))"
+            return "\(column) = \(sqlString(name))"
         }
         return conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
     }

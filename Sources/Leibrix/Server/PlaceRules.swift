@@ -84,14 +84,14 @@ final class PlaceRules: Sendable {
     /// The path without links and `..`, up to its first part with a wildcard; nil where it cannot be told. Parts that are not there yet stand for themselves.
     static func resolved(_ path: String) -> String? {
         var at = ""
-        var parts = Files.absolute(path).split(separator: "/")[...]
+        var parts = Files.absolute(path).parts(between: "/")[...]
         while let part = parts.popFirst() {
             if part == "." { continue }
             if part == ".." {
-                at = at.lastIndex(of: "/").map { String(at[..<$0]) } ?? ""
+                at = at.unicodeScalars.lastIndex(of: "/").map { String(at.unicodeScalars[..<$0]) } ?? ""
                 continue
             }
-            if part.contains(where: { "*?[{".contains($0) }) {
+            if part.utf8.contains(where: "*?[{".utf8.contains) {
                 guard !parts.contains("..") else { return nil }
                 break
             }

@@ -1,4 +1,5 @@
 // Tables, their indexes, constraints and sequences as pg_catalog describes them. Columns are numbered by their place, from 1.
+internal import Base
 internal import Catalog
 internal import Columnar
 internal import Doorway
@@ -46,7 +47,7 @@ struct TableDescription {
     }
 
     private func division(_ partitioning: Partitioning, _ table: TableDefinition) -> CatalogSnapshot.Division {
-        let keys = partitioning.keys(of: table, quoted: SQLIdentifier.shown).map(\.sql).joined(separator: ", ")
+        let keys = partitioning.keys(of: table, quoted: sqlIdentifierIfNeeded).map(\.sql).joined(separator: ", ")
         return CatalogSnapshot.Division(
             strategy: String(partitioning.strategy.rawValue.prefix(1)), columns: partitioning.columns.map { places([$0], table).first ?? 0 },
             definition: "\(partitioning.strategy.rawValue.uppercased()) (\(keys))")
@@ -122,7 +123,7 @@ struct TableDescription {
     }
 
     private func list(_ numbers: [Int16], _ table: TableDefinition) -> String {
-        table.columnNames(numbers).map(SQLIdentifier.shown).joined(separator: ", ")
+        table.columnNames(numbers).map(sqlIdentifierIfNeeded).joined(separator: ", ")
     }
 
     private func index(_ index: IndexDefinition, _ table: TableDefinition) -> CatalogSnapshot.Index {
@@ -136,8 +137,8 @@ struct TableDescription {
         let key = table.keys.first { $0.index == index.id }
         let isUnique = index.isUnique || key != nil
         let definition =
-            "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(SQLIdentifier.shown(index.name)) ON \(SQLIdentifier.shown(table.schema))."
-            + "\(SQLIdentifier.shown(table.name)) USING \(index.method) (\(keys.joined(separator: ", ")))"
+            "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(sqlIdentifierIfNeeded(index.name)) ON \(sqlIdentifierIfNeeded(table.schema))."
+            + "\(sqlIdentifierIfNeeded(table.name)) USING \(index.method) (\(keys.joined(separator: ", ")))"
             + (index.included.isEmpty ? "" : " INCLUDE (\(list(index.included, table)))") + (index.nullsNotDistinct ? " NULLS NOT DISTINCT" : "")
             + (index.condition.map { " WHERE (\(ConditionText.bare($0)))" } ?? "")
         var described = CatalogSnapshot.Index(
@@ -157,7 +158,7 @@ struct TableDescription {
             return .init(column: places([number], table).first ?? 0, sql: list([number], table), options: options)
         case .expression(let sql):
             if let inner = IndexDefinition.expression(ofTerms: sql) {
-                let column = table.columns.first { [quotedIdentifier($0.name), SQLIdentifier.shown($0.name)].contains(inner) }
+                let column = table.columns.first { [sqlIdentifier($0.name), sqlIdentifierIfNeeded($0.name)].contains(inner) }
                 return part(.init(column.map { .column($0.attributeNumber) } ?? .expression(inner)), table)
             }
             let type = table.derived.first { $0.sql == sql }?.type
@@ -206,7 +207,7 @@ struct TableDescription {
             .noAction: ("a", ""), .restrict: ("r", "RESTRICT"), .cascade: ("c", "CASCADE"), .setNull: ("n", "SET NULL"), .setDefault: ("d", "SET DEFAULT"),
         ]
         let (onUpdate, onDelete) = (actions[key.onUpdate]!, actions[key.onDelete]!)
-        let parentName = parent.schema == "public" ? SQLIdentifier.shown(parent.name) : SQLIdentifier.shown(parent.schema) + "." + SQLIdentifier.shown(parent.name)
+        let parentName = parent.schema == "public" ? sqlIdentifierIfNeeded(parent.name) : sqlIdentifierIfNeeded(parent.schema) + "." + sqlIdentifierIfNeeded(parent.name)
         let set = key.setColumns.isEmpty ? "" : " (\(list(key.setColumns, table)))"
         let definition =
             "FOREIGN KEY (\(list(key.columns, table))) REFERENCES \(parentName)(\(list(key.referencedColumns, parent)))"
@@ -241,11 +242,5 @@ enum SQLIdentifier {
             if depth == 0 { return sql.index(after: place) == sql.endIndex }
         }
         return false
-    }
-
-    static func shown(_ name: String) -> String {
-        let isPlain = !name.isEmpty && name.utf8.allSatisfy { (0x61...0x7A).contains($0) || $0 == 0x5F || (0x30...0x39).contains($0) }
-        if isPlain, !(0x30...0x39).contains(name.utf8.first!) { return name }
-        return "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
     }
 }

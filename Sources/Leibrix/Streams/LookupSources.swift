@@ -31,7 +31,7 @@ enum LookupSources {
     static func refusal(_ message: String, _ hint: String) -> LeibrixError { LeibrixError(.streamConnector, message, hint: hint) }
 
     static func list(_ columns: [DataType.Field]) -> String {
-        columns.map { "CAST(t.\(quotedIdentifier($0.name)) AS \($0.type.base)) AS \(quotedIdentifier($0.name))" }.joined(separator: ", ")
+        columns.map { "CAST(t.\(sqlIdentifier($0.name)) AS \($0.type.base)) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")
     }
 
     /// What a source says is wrong, without the statement that we wrote.
@@ -79,7 +79,7 @@ final class FileLookup: LookupConnector {
     func rows(columns wanted: [Int], keys: [[Value]]?) throws(LeibrixError) -> [[Value]] {
         var sql = "SELECT * FROM (SELECT \(LookupSources.list(columns)) FROM \(relation) t) t"
         if let keys {
-            let names = wanted.map { "t.\(quotedIdentifier(columns[$0].name))" }
+            let names = wanted.map { "t.\(sqlIdentifier(columns[$0].name))" }
             let rows = keys.map { "(\($0.map(\.duckDBLiteral).joined(separator: ", ")))" }
             sql += keys.isEmpty ? " WHERE false" : " WHERE (\(names.joined(separator: ", "))) IN (\(rows.joined(separator: ", ")))"
         }
@@ -110,7 +110,7 @@ final class PostgresLookup: LookupConnector {
         attached = "lookup_" + String(Random.integer(UInt64.self), radix: 16)
         var parts = (try options.text("table") ?? spec.name).split(separator: ".", maxSplits: 1).map(String.init)
         if let schema = try options.text("schema") { parts = [schema, parts[parts.count - 1]] }
-        table = (parts.count == 1 ? ["public"] + parts : parts).map(quotedIdentifier).joined(separator: ".")
+        table = (parts.count == 1 ? ["public"] + parts : parts).map(sqlIdentifier).joined(separator: ".")
         var words: [String] = []
         for (names, word) in [
             (["host"], "host"), (["port"], "port"), (["user", "username"], "user"), (["password"], "password"), (["database", "dbname"], "dbname"), (["sslmode"], "sslmode"),
@@ -133,7 +133,7 @@ final class PostgresLookup: LookupConnector {
     }
 
     /// libpq reads single quotes and a backslash before one.
-    private static func quoted(_ text: String) -> String { "'" + text.map { $0 == "'" || $0 == "\\" ? "\\\($0)" : String($0) }.joined() + "'" }
+    private static func quoted(_ text: String) -> String { text.enclosedWithBackslashes(in: "'") }
 
     private func attach(_ connection: Connection) throws(LeibrixError) {
         let result = isAttached.withLock { isAttached -> Result<Void, LeibrixError> in
@@ -156,10 +156,10 @@ final class PostgresLookup: LookupConnector {
     }
 
     func rows(columns wanted: [Int], keys: [[Value]]?) throws(LeibrixError) -> [[Value]] {
-        var asked = "SELECT \(columns.map { quotedIdentifier($0.name) }.joined(separator: ", ")) FROM \(table)"
+        var asked = "SELECT \(columns.map { sqlIdentifier($0.name) }.joined(separator: ", ")) FROM \(table)"
         if let keys {
             // Literals without a type take the column's.
-            let names = wanted.map { quotedIdentifier(columns[$0].name) }.joined(separator: ", ")
+            let names = wanted.map { sqlIdentifier(columns[$0].name) }.joined(separator: ", ")
             let rows = keys.map { key in "(" + key.map { ($0.plainText.map { Value.string($0).duckDBLiteral }) ?? "NULL" }.joined(separator: ", ") + ")" }
             asked += keys.isEmpty ? " WHERE false" : " WHERE (\(names)) IN (\(rows.joined(separator: ", ")))"
         }

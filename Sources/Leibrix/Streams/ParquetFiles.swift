@@ -23,14 +23,11 @@ final class ParquetFiles: TableFileFormat {
         return try made.get().connect()
     }
 
-    private static func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
-    private static func literal(_ text: String) -> String { "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'" }
-
     func open(_ path: String, columns: [DataType.Field], skip: Int) throws(LeibrixError) -> any TableFileReader {
         let connection = try connect()
-        let list = columns.map { "CAST(file.\(Self.quoted($0.name)) AS \($0.type.base)) AS \(Self.quoted($0.name))" }.joined(separator: ", ")
+        let list = columns.map { "CAST(file.\(sqlIdentifier($0.name)) AS \($0.type.base)) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")
         // A pattern's characters in a file's name stand for themselves: the file is there under exactly this name.
-        let names = "[\(Self.literal(Self.escaped(path)))]"
+        let names = "[\(sqlString(Self.escaped(path)))]"
         do throws(LeibrixError) {
             let result = try connection.query("SELECT \(list) FROM read_parquet(\(names)) file OFFSET \(skip)", streaming: true)
             return Reader(connection, result)
@@ -55,7 +52,7 @@ final class ParquetFiles: TableFileFormat {
         let rows = batches.flatMap { batch in (0..<batch.rowCount).map { batch.row($0) } }
         let relation = columns.map { RelationColumn($0.name, $0.type.base) }
         try relations.publish([.virtual(schema: "public", name: "rows", columns: relation, rows: { () throws(LeibrixError) in rows })])
-        try connection.execute("COPY (SELECT * FROM \(name).public.rows) TO \(Self.literal(path)) (FORMAT parquet)")
+        try connection.execute("COPY (SELECT * FROM \(name).public.rows) TO \(sqlString(path)) (FORMAT parquet)")
         let file = try File(path, .write)
         try file.sync()
     }

@@ -14,7 +14,7 @@ extension Files {
 
     /// `path` from the root, whether or not it is there.
     public static func absolute(_ path: String) -> String {
-        if path.hasPrefix("/") { return path }
+        if path.unicodeScalars.first == "/" { return path }
         return (resolved(".") ?? "") + "/" + path
     }
 }

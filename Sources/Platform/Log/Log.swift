@@ -62,27 +62,9 @@ public enum Log {
     }
 
     static func jsonLine(_ level: LogLevel, _ event: String, _ fields: [LogField], _ micros: Int64) -> String {
-        var line = "{\"time\":\"\(timestamp(micros))\",\"level\":\"\(level.name)\",\"event\":\(quoted(event))"
-        for field in fields { line += ",\(quoted(field.name)):\(field.isNumber ? field.value : quoted(field.value))" }
+        var line = "{\"time\":\"\(timestamp(micros))\",\"level\":\"\(level.name)\",\"event\":\(JSON.string(event).text())"
+        for field in fields { line += ",\(JSON.string(field.name).text()):\(field.isNumber ? field.value : JSON.string(field.value).text())" }
         return line + "}\n"
-    }
-
-    static func quoted(_ text: String) -> String {
-        var out = "\""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\"": out += "\\\""
-            case "\\": out += "\\\\"
-            case "\n": out += "\\n"
-            case "\r": out += "\\r"
-            case "\t": out += "\\t"
-            case _ where scalar.value < 0x20:
-                let hex = String(scalar.value, radix: 16)
-                out += "\\u" + String(repeating: "0", count: 4 - hex.count) + hex
-            default: out.unicodeScalars.append(scalar)
-            }
-        }
-        return out + "\""
     }
 
     private static func timestamp(_ micros: Int64) -> String {

@@ -21,9 +21,7 @@ extension CatalogFunctions {
     }
 
     private static func literal(_ text: String) -> String {
-        let quoted = text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''")
-        guard quoted.contains("\\") else { return "'\(quoted)'" }
-        return "E'\(quoted.split(separator: "\\", omittingEmptySubsequences: false).joined(separator: "\\\\"))'"
+        (text.unicodeScalars.contains("\\") ? "E" : "") + sqlString(text.preceding(["\\"], with: "\\"))
     }
 
     /// v[i] of int2vector and oidvector.

@@ -1,4 +1,5 @@
 // Users' functions and procedures: their rows, and the statements that would make them again.
+internal import Base
 internal import Catalog
 internal import Columnar
 
@@ -112,9 +113,7 @@ extension PostgresModel {
         let lines =
             ["CREATE OR REPLACE \(word.uppercased()) \(SQLName.quoted(function.schema)).\(SQLName.quoted(function.name))(\(argumentsSQL(function, withDefaults: true)))"]
             + [resultSQL(function).map { " RETURNS " + $0 }, " LANGUAGE " + function.language, options.isEmpty ? nil : options].compactMap { $0 }
-        let settings = function.settings.sorted { $0.key < $1.key }.map { " SET \($0.key) TO \($0.value.map(Self.constantSQL).joined(separator: ", "))" }
+        let settings = function.settings.sorted { $0.key < $1.key }.map { " SET \($0.key) TO \($0.value.map(sqlString).joined(separator: ", "))" }
         return (lines + settings + ["AS \(quote)\(function.body)\(quote)\n"]).joined(separator: "\n")
     }
-
-    static func constantSQL(_ text: String) -> String { "'\(text.replacing("'", with: "''"))'" }
 }

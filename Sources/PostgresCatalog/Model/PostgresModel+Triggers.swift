@@ -1,4 +1,5 @@
 // pg_trigger, information_schema.triggers and pg_get_triggerdef.
+internal import Base
 internal import Catalog
 internal import Columnar
 
@@ -50,7 +51,7 @@ extension PostgresModel {
     /// A function's name needs no schema: it is one function in all of them.
     private func actionSQL(_ trigger: TriggerDefinition, in schemas: [String] = ["public"]) -> String {
         let name = ownFunction(trigger.function.rawValue).map { (schemas.contains($0.schema) ? [$0.name] : [$0.schema, $0.name]).map(SQLName.quoted) } ?? []
-        return "EXECUTE FUNCTION \(name.joined(separator: "."))(\(trigger.arguments.map(Self.constantSQL).joined(separator: ", ")))"
+        return "EXECUTE FUNCTION \(name.joined(separator: "."))(\(trigger.arguments.map(sqlString).joined(separator: ", ")))"
     }
 
     func definitionSQL(_ described: DescribedTrigger, isPretty: Bool, in schemas: [String]) -> String {

@@ -16,17 +16,17 @@ struct SQLName: Hashable {
         var current = ""
         var quoted = false
         var wasQuoted = false
-        for character in text {
+        for character in text.unicodeScalars {
             switch character {
             case "\"":
-                if !quoted, wasQuoted { current.append(character) }
+                if !quoted, wasQuoted { current += "\"" }
                 quoted.toggle()
                 wasQuoted = true
             case "." where !quoted:
                 parts.append(current)
                 current = ""
                 wasQuoted = false
-            default: current.append(contentsOf: quoted ? String(character) : character.lowercased())
+            default: current.append(contentsOf: quoted ? String(character) : String(character).lowercased())
             }
         }
         parts.append(current)
@@ -40,13 +40,7 @@ struct SQLName: Hashable {
 
     /// The name with quotes where it needs them.
     static func quoted(_ name: String) -> String {
-        let plain = !name.isEmpty && name.utf8.allSatisfy { isPlain($0) } && !(0x30...0x39).contains(name.utf8.first!)
-        if plain && !reserved.contains(name) { return name }
-        return "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
-    }
-
-    private static func isPlain(_ byte: UInt8) -> Bool {
-        (0x61...0x7A).contains(byte) || (0x30...0x39).contains(byte) || byte == 0x5F
+        reserved.contains(name) ? sqlIdentifier(name) : sqlIdentifierIfNeeded(name)
     }
 
     private static let reserved = Set(SystemFacts.keywords.filter { !$0[1].hasPrefix("U") }.map { String($0[0]) })

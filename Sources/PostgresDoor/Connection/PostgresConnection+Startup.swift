@@ -206,17 +206,17 @@ struct StartupRequest {
         var words: [String] = []
         var word = ""
         var isEscaped = false
-        for character in text {
+        for character in text.unicodeScalars {
             if isEscaped {
-                word.append(character)
+                word.unicodeScalars.append(character)
                 isEscaped = false
             } else if character == "\\" {
                 isEscaped = true
-            } else if character.isWhitespace {
+            } else if character.properties.isWhitespace {
                 if !word.isEmpty { words.append(word) }
                 word = ""
             } else {
-                word.append(character)
+                word.unicodeScalars.append(character)
             }
         }
         if !word.isEmpty { words.append(word) }

@@ -1,5 +1,7 @@
 // A query in which a relation has another name than when it was written. FROM old becomes FROM new AS old, so that everything that
 // stands before a column's name stays right.
+internal import Base
+
 extension SQLText {
     /// A relation by its schema and name.
     public typealias RelationPath = (schema: String, name: String)
@@ -16,14 +18,13 @@ extension SQLText {
         var rewriter = Rewriter(self, 0..<bytes.count)
         for (place, token) in tokens.enumerated() where rewriter.kind(place - 1) != .dot && ![.dot, .leftParen].contains(rewriter.kind(place + 1)) {
             guard let name = name(token), rewriter.isRelation(place), !rewriter.isOperand(place), let found = schema(name), !rewriter.isHidden(name) else { continue }
-            rewriter.insert(Rewriter.quoted(found) + ".", beforeToken: place)
+            rewriter.insert(sqlIdentifier(found) + ".", beforeToken: place)
         }
         return rewriter.finish().assemble(session: { _ in "" }).sql
     }
 }
 
 extension Rewriter {
-    static func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
 
     /// Behind the FROM of IS DISTINCT FROM, or of a call: extract(year FROM x).
     fileprivate func isOperand(_ place: Int) -> Bool {
@@ -42,7 +43,7 @@ extension Rewriter {
     }
 
     fileprivate mutating func rename(_ old: SQLText.RelationPath, to new: SQLText.RelationPath, isInPath: Bool) {
-        let (quoted, isHidden) = (Self.quoted, isHidden(old.name))
+        let isHidden = isHidden(old.name)
         while kind(index) != .end {
             let first = index
             let isRelation = token(at: first).isName && kind(first - 1) != .dot && isRelation(first)
@@ -54,11 +55,11 @@ extension Rewriter {
                 let isMeant = last == first ? isInPath && !isHidden : names(last - 2, old.schema)
                 guard isMeant, names(last, old.name) else { continue }
                 let isNamed = isWord(index, "as") || token(at: index).isName && !Rewriter.afterFunction.contains(text.lowered(token(at: index)))
-                replace(first, index, with: "\(quoted(new.schema)).\(quoted(new.name))\(isNamed ? "" : " AS \(quoted(old.name))")")
+                replace(first, index, with: "\(sqlIdentifier(new.schema)).\(sqlIdentifier(new.name))\(isNamed ? "" : " AS \(sqlIdentifier(old.name))")")
             } else if let place = stride(from: first, to: last - 3, by: 2).first(where: { names($0, old.schema) && names($0 + 2, old.name) }) {
                 // schema.relation.column
                 let end = index
-                replace(first, place + 3, with: quoted(old.name))
+                replace(first, place + 3, with: sqlIdentifier(old.name))
                 index = end
             }
         }

@@ -237,7 +237,7 @@ extension Rewriter {
 
     /// A pattern with a backslash escapes with it, unless ESCAPE says otherwise.
     mutating func rewriteLikePattern(_ token: Token) -> Bool {
-        guard !isWord(index + 1, "escape"), let pattern = text.stringValue(token), pattern.contains("\\") else { return false }
+        guard !isWord(index + 1, "escape"), let pattern = text.stringValue(token), pattern.unicodeScalars.contains("\\") else { return false }
         pending.append((index + 1, " ESCAPE '\\'"))
         return false
     }

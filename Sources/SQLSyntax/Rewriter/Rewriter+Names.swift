@@ -132,7 +132,7 @@ extension Rewriter {
             replace(first, first + 2, with: "")
             return true
         }
-        replace(first, first + 3, with: Rewriter.quoted(schema + "." + name))
+        replace(first, first + 3, with: sqlIdentifier(schema + "." + name))
         return true
     }
 

@@ -126,9 +126,3 @@ extension Rewriter {
         LeibrixError(.syntax, "invalid \(what) in \(text.excerpt(token))", hint: hint, position: text.position(token))
     }
 }
-
-/// Text as a string constant of SQL.
-public func sqlString(_ text: String) -> String {
-    guard text.utf8.contains(0x27) else { return "'" + text + "'" }
-    return "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'"
-}

@@ -5,6 +5,8 @@
 //   xmin      -> a number that changes with every update
 //   xmax, ..  -> 0: a row that is read has not been deleted
 //   tableoid  -> the number of its table, or of its partition
+internal import Base
+
 extension SQLText {
     public static let systemColumns: Set<String> = ["ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"]
 
@@ -48,7 +50,7 @@ extension Rewriter {
         let parser = Parser(text)
         for place in text.tokens.indices where isWord(place, "from") || isWord(place, "update") || isWord(place, "into") {
             for relation in parser.relations(from: place + 1, to: text.tokens.count - 1) where wanted == nil || relation.reference.name == wanted {
-                return relation.name.parts.map { "\"" + $0.name + "\"" }.joined(separator: ".")
+                return relation.name.parts.map { sqlIdentifier($0.name) }.joined(separator: ".")
             }
         }
         return nil

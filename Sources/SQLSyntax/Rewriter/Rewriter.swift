@@ -80,7 +80,7 @@ struct Rewriter {
         if let other = swaps[index] { return replace(index, index + 1, with: other) }
         switch text.meanings[index] {
         case .cast(let type)?: closeWith("::" + type, at: index + 1)
-        case .column(let relation)?: insert(Rewriter.quoted(relation) + ".", beforeToken: index)
+        case .column(let relation)?: insert(sqlIdentifier(relation) + ".", beforeToken: index)
         case .fields?, nil: break
         }
         if token.isName, kind(index + 1) == .dot { rewriteWholeRow() }

@@ -34,7 +34,9 @@ extension AdministrationHandler {
     func requireOwnTenant(_ statement: AdministrationStatement) throws(LeibrixError) {
         guard context.user.tenant != TenantRecord.defaultName else { return }
         func check(_ names: [Identifier], _ attributes: UserAttributes? = nil) throws(LeibrixError) {
-            if let tenant = attributes?.tenant, tenant.name != context.user.tenant { throw denied(statement, "Users are made in your own tenant, \"\(context.user.tenant)\".", tenant) }
+            if let tenant = attributes?.tenant, tenant.name != context.user.tenant {
+                throw denied(statement, "Users are made in your own tenant, \"\(context.user.tenant)\".", tenant)
+            }
             for name in names + (attributes?.memberOf ?? []) where !context.user.isMeant(by: name) {
                 guard let other = context.server.principals.user(name.name), other.tenant != context.user.tenant else { continue }
                 throw denied(statement, "It is not one of your tenant's.", name)

@@ -64,7 +64,7 @@ struct DatabaseHandler: StatementWork {
         }
         var text: String?
         if let setting, case .values(let values) = value {
-            let written = values.map { sqlIdentifierIfNeeded("", $0) }.joined(separator: ", ")
+            let written = values.map { sqlIdentifierIfNeeded($0) }.joined(separator: ", ")
             text = values.count == 1 && SettingDefinition.table[setting.name]?.isList != true ? values[0] : written
             var trial = context.settings
             do throws(LeibrixError) { try trial.start(setting.name, text ?? "") } catch {

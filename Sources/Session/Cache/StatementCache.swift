@@ -1,3 +1,4 @@
+internal import Base
 internal import Columnar
 internal import Platform
 
@@ -5,7 +6,7 @@ internal import Platform
 /// and where an index answers, nor is one that differs in its constants alone. A key holds everything a plan depends on.
 final class StatementCache: Sendable {
     struct Key: Hashable {
-        var sql: String
+        @Bytewise var sql: String
         var profile: ExecutionProfile
         var relations: UInt64
         var tables: PlanVersion

@@ -73,7 +73,9 @@ extension ChangeHandler {
     /// Of a change that could not be analyzed as a whole.
     private func analyzed(_ returning: Returning, _ parsed: ParsedQuery, _ table: TableDefinition, _ change: ChangeStatement) -> [AnalyzedColumn]? {
         let relation = "\(sqlIdentifier(table.schema)).\(sqlIdentifier(table.name)) AS \(sqlIdentifier(change.target.reference.name))"
-        return StatementSyntax("SELECT \(parsed.text.string(returning.range))\nFROM \(relation)").flatMap { QueryAnalyzer.analyze($0, in: context.planner.namespace).columns }
+        return StatementSyntax("SELECT \(parsed.text.string(returning.range))\nFROM \(relation)").flatMap {
+            QueryAnalyzer.analyze($0, in: context.planner.namespace).columns
+        }
     }
 
     func changeText(_ table: TableDefinition, _ target: ChangeTarget, _ parsed: ParsedQuery) -> ChangeText {

@@ -7,14 +7,17 @@ internal import SQLSyntax
 extension ChangeHandler {
     /// The view that a statement names, seen as a table, where its triggers do the work.
     func insteadOf(_ change: ChangeStatement) throws(LeibrixError) -> TableDefinition? {
-        try context.names.lookup(change.target.name).flatMap { context.tableCatalog.view($0.id) }.map { TriggerOwner($0).table }.flatMap { $0.isInstead(change.command) ? $0 : nil }
+        try context.names.lookup(change.target.name).flatMap { context.tableCatalog.view($0.id) }.map { TriggerOwner($0).table }.flatMap {
+            $0.isInstead(change.command) ? $0 : nil
+        }
     }
 
     /// The statement over the table behind the views that it goes through, and what their CHECK OPTION asks of rows.
     func throughViews(_ parsed: ParsedQuery, _ change: ChangeStatement) throws(LeibrixError) -> (parsed: ParsedQuery, change: ChangeStatement, checks: [CheckConstraint])
     {
         var (parsed, change, checks, isCascaded) = (parsed, change, [(view: String, condition: String)](), false)
-        while let view = try context.names.lookup(change.target.name).flatMap({ context.tableCatalog.view($0.id) }), let shown = SimpleView(view, in: context.tableCatalog),
+        while let view = try context.names.lookup(change.target.name).flatMap({ context.tableCatalog.view($0.id) }),
+            let shown = SimpleView(view, in: context.tableCatalog),
             try insteadOf(change) == nil
         {
             if case .merge = change { break }

@@ -58,7 +58,8 @@ struct ChangeHandler: StatementWork {
                 batches.append(try constants.batches(tables))
                 steps.append(step)
             } else {
-                let left = try await TriggerFiring(context).firingBefore(step, try await context.rows(of: step.plan, parameters, control), plan, parameters, tables, control)
+                let left = try await TriggerFiring(context).firingBefore(
+                    step, try await context.rows(of: step.plan, parameters, control), plan, parameters, tables, control)
                 batches.append(left.batches)
                 steps.append(left.step)
             }

@@ -151,11 +151,6 @@ struct ChangeText {
     }
 }
 
-/// A name with quotes.
-func sqlIdentifier(_ name: String) -> String {
-    "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
-}
-
 extension TableColumn {
     /// What stands before and behind a value to make it one of the column's: `TableFunctions` has the macros.
     var opensCast: String { (fitting.map { dimensions.count == 0 ? $0.opens : "list_transform(" } ?? "") + "CAST((" }

@@ -90,7 +90,8 @@ struct LockingHandler: StatementWork {
             let composed = try parsed.text.composed(Self.parts(query, items, more: 0), database: context.server.configuration.database)
             let plan = try await context.planner.enginePlan(parsed, types, composed: composed, tag: "SELECT")
             return LockingPlan(
-                parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: items, types: context.tableCatalog.types)
+                parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: items,
+                types: context.tableCatalog.types)
         }
     }
 
@@ -124,7 +125,8 @@ struct LockingHandler: StatementWork {
             guard skips, case .done(let answer) = attempt, count(answer) < wanted else { return attempt }
             let before = count(batches)
             let composed = try plan.parsed.text.composed(Self.parts(plan.query, plan.rowIDs, more: more), database: context.server.configuration.database)
-            batches = try await context.rows(of: try await context.planner.enginePlan(plan.parsed, plan.clientTypes, composed: composed, tag: "SELECT"), parameters, control)
+            batches = try await context.rows(
+                of: try await context.planner.enginePlan(plan.parsed, plan.clientTypes, composed: composed, tag: "SELECT"), parameters, control)
             if count(batches) <= before { return attempt }
             more *= 8
         }

@@ -1,5 +1,6 @@
 // A view that rows can be written through: SELECT values FROM one relation [WHERE condition]. Values that are columns of the relation can be assigned;
 // the others can be read.
+internal import Base
 public import Catalog
 internal import SQLSyntax
 

@@ -28,16 +28,12 @@ struct CopyHandler: StatementWork {
             plan = try await context.planner.enginePlan(parsed, [], range: range, tag: "COPY")
         case .relation(let name, let columns):
             let names = columns.isEmpty ? try context.names.copiedColumns(name) : columns.map(\.name)
-            let list = names.map { $0.map(quoted).joined(separator: ", ") } ?? "*"
+            let list = names.map { $0.map(sqlIdentifier).joined(separator: ", ") } ?? "*"
             plan = try await context.planner.enginePlan(parsed, [], range: bytes(of: name, in: parsed.text), prefix: "SELECT \(list) FROM ", tag: "COPY")
         }
         let columns = plan.columns
         try format.check(columns, copy.options)
         return PreparedStatement(text: text, parameterTypes: [], outcome: .copyOut(format, columns), plan: StatementPlan.copy(plan))
-    }
-
-    private func quoted(_ name: String) -> String {
-        "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
     }
 
     /// The bytes that a name covers, from its first part to its last.

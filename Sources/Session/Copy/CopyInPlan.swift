@@ -60,7 +60,9 @@ extension CopyHandler {
             throw error
         }
         var format = try CopyFormat(copy.options, isInput: true)
-        if format.encoding == nil, format.kind != .binary, let own = context.settings.value("client_encoding"), !["UTF8", "SQL_ASCII"].contains(own) { format.encoding = own }
+        if format.encoding == nil, format.kind != .binary, let own = context.settings.value("client_encoding"), !["UTF8", "SQL_ASCII"].contains(own) {
+            format.encoding = own
+        }
         let names = places.map { table.columns[$0].name }
         format.relation = table.name
         format.forceNull = try CopyFormat.columns("force_null", copy.options, names)
@@ -239,7 +241,8 @@ final class CopyIn: @unchecked Sendable {
         if let change { return change }
         let (table, parsed) = (plan.table, plan.parsed)
         let type = DataType.list(.structure(fields))
-        let writer = ChangeHandler(session.context).changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
+        let writer = ChangeHandler(session.context).changeText(
+            table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
         var source: [TextPart] = [.text("SELECT * FROM ")] + ChangeText.rows(1, type)
         if let condition = plan.condition {
             let list = plan.places.enumerated().map { "CAST(c\($0) AS \(table.columns[$1].type)) AS \(writer.quoted(table.columns[$1].name))" }.joined(separator: ", ")

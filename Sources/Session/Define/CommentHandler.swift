@@ -29,8 +29,12 @@ struct CommentHandler: StatementWork {
         guard !name.parts.isEmpty else {
             throw LeibrixError(.syntax, "column name must be qualified", hint: "Write table.column.", position: comment.name.position)
         }
-        if try context.names.lookup(name) == nil, let object = context.names.streamObject(name), object.kind != .sink { return try await self.comment(comment, on: object) }
-        guard let relation = try context.names.lookup(name) else { throw try context.names.missing(name, wanted: comment.kind == .column ? "table" : comment.kind.rawValue.lowercased()) }
+        if try context.names.lookup(name) == nil, let object = context.names.streamObject(name), object.kind != .sink {
+            return try await self.comment(comment, on: object)
+        }
+        guard let relation = try context.names.lookup(name) else {
+            throw try context.names.missing(name, wanted: comment.kind == .column ? "table" : comment.kind.rawValue.lowercased())
+        }
         try await context.defining(control) { (tables) async throws(LeibrixError) in
             switch relation {
             case .table(let id), .index(_, let id):

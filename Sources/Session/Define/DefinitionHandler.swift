@@ -91,7 +91,9 @@ struct DefinitionHandler: StatementWork {
         case .createTable(let create): return try await CreateTableHandler(context).createTable(create, parsed, control)
         case .createPartition(let create): return try await PartitionHandler(context).createPartition(create, parsed, control)
         case .createTableAs(let create):
-            return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await CreateTableHandler(context).createTableAs(create, parsed, control) }
+            return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in
+                try await CreateTableHandler(context).createTableAs(create, parsed, control)
+            }
         case .alter(let alter): return try await AlterTableHandler(context).alterRelation(alter, parsed, control)
         case .drop(let drop): return try await DropHandler(context).dropRelations(drop, control)
         case .truncate(let truncate): return try await MaintenanceHandler(context).truncate(truncate, control)
@@ -100,7 +102,9 @@ struct DefinitionHandler: StatementWork {
             return try await SequenceHandler(context).createSequence(name, ifNotExists, isTemporary, options, control)
         case .alterSequence(let name, let ifExists, let options): return try await SequenceHandler(context).alterSequence(name, ifExists, options, control)
         case .createView(let create):
-            return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await ViewHandler(context).createView(create, parsed, control) }
+            return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in
+                try await ViewHandler(context).createView(create, parsed, control)
+            }
         case .createEnum(let name, let labels): return try await TypeHandler(context).createEnum(name, labels, control)
         case .createComposite(let name, let fields): return try await TypeHandler(context).createComposite(name, fields, parsed, control)
         case .constrainDomain(let name, let action): return try await TypeHandler(context).constrainDomain(name, action, parsed, control)
@@ -109,7 +113,8 @@ struct DefinitionHandler: StatementWork {
         case .alterDomain(let name, let action): return try await TypeHandler(context).alterType(name, action, isDomain: true, parsed, control)
         case .createFunction(let create): return try await FunctionHandler(context).createFunction(create, parsed, control)
         case .alterFunction(let name, let word, let action): return try await FunctionHandler(context).alterFunction(name, word, action, control)
-        case .dropFunctions(let names, let word, let ifExists, let cascade): return try await FunctionHandler(context).dropFunctions(names, word, ifExists: ifExists, cascade: cascade, control)
+        case .dropFunctions(let names, let word, let ifExists, let cascade):
+            return try await FunctionHandler(context).dropFunctions(names, word, ifExists: ifExists, cascade: cascade, control)
         case .renameTrigger(let name, let table, let new): return try await TriggerHandler(context).alterTrigger(name, table, as: new, control) { $0.name = new.name }
         case .commentTrigger(let name, let table, let text): return try await TriggerHandler(context).alterTrigger(name, table, control) { $0.comment = text }
         case .createTrigger(let create): return try await TriggerHandler(context).createTrigger(create, parsed, control)

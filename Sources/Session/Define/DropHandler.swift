@@ -178,7 +178,8 @@ struct DropHandler: StatementWork {
                 .invalidName, "unacceptable schema name \"\(name.name)\"", detail: "The prefix \"pg_\" is reserved for system schemas.",
                 hint: "Choose another name.", position: name.position, sqlState: "42939")
         }
-        let schema = SchemaDefinition(id: try context.requireTables().makeID(), name: name.name, owner: try owner.map(context.privileges.existingUser) ?? context.user.name)
+        let schema = SchemaDefinition(
+            id: try context.requireTables().makeID(), name: name.name, owner: try owner.map(context.privileges.existingUser) ?? context.user.name)
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(schema) }
         return Defined()
     }
@@ -223,7 +224,9 @@ struct DropHandler: StatementWork {
             }
             return .done
         }
-        for function in catalog.functions where context.tableCatalog.function(function.id) == nil { try await FunctionHandler(context).announce(function: function.name, control) }
+        for function in catalog.functions where context.tableCatalog.function(function.id) == nil {
+            try await FunctionHandler(context).announce(function: function.name, control)
+        }
         return Defined(notices: notices)
     }
 

@@ -32,7 +32,8 @@ struct ExpressionChecks: StatementWork {
         for token in parsed.text.tokens(in: range) where token.isName {
             guard let name = parsed.text.name(token), let place = table.position(ofColumn: name), table.columns[place].generatedSQL != nil else { continue }
             throw LeibrixError(
-                .notSupported, "cannot use generated column \"\(name)\" in column generation expression", detail: "A generated column cannot reference another generated column.",
+                .notSupported, "cannot use generated column \"\(name)\" in column generation expression",
+                detail: "A generated column cannot reference another generated column.",
                 hint: "Write its expression out.", position: parsed.text.position(token), sqlState: "42P17")
         }
     }

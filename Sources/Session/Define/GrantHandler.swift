@@ -1,5 +1,5 @@
 // GRANT and REVOKE of privileges on tables, views, sequences, functions, schemas and the database: changes of definitions, so they belong to
-// the transaction. Roles are the control store's (SQLSession+Administration).
+// the transaction. Roles are the control store's (AdministrationHandler).
 internal import Base
 internal import Catalog
 internal import ControlStore

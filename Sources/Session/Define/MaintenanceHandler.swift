@@ -77,7 +77,9 @@ struct MaintenanceHandler: StatementWork {
         let own = context.tableCatalog.tables.filter { context.privileges.owns($0.owner) }
         switch kind {
         case "index":
-            guard case .index(_, let id)? = try context.names.lookup(name), let table = context.tableCatalog.table(id) else { throw try context.names.missing(name, wanted: kind) }
+            guard case .index(_, let id)? = try context.names.lookup(name), let table = context.tableCatalog.table(id) else {
+                throw try context.names.missing(name, wanted: kind)
+            }
             try context.privileges.requireOwner(table.owner, kind, name.last.name)
             return [table]
         case "schema":

@@ -56,7 +56,9 @@ struct TriggerHandler: StatementWork {
             condition: create.condition.map { parsed.text.string($0) }, function: function.id, arguments: create.arguments)
         trigger.transitions = create.transitions
         let blank = table.columns.map { _ in Value.null }
-        if let query = try trigger.conditionQuery(ChangedRow(old: blank, new: blank), table) { _ = try await context.planner.enginePlan(try ParsedQuery(query), [], tag: "SELECT") }
+        if let query = try trigger.conditionQuery(ChangedRow(old: blank, new: blank), table) {
+            _ = try await context.planner.enginePlan(try ParsedQuery(query), [], tag: "SELECT")
+        }
         if !create.orReplace { try requireFree(create.name, owner) }
         owner.triggers = owner.triggers.filter { $0.name != trigger.name } + [trigger]
         return try await write(owner, control)

@@ -273,10 +273,8 @@ struct Describer {
 
     /// The last part of a qualified name as the engine prints it.
     static func lastName(_ name: String) -> String {
-        guard name.hasSuffix("\""), let open = name.dropLast().lastIndex(of: "\"") else {
-            return name.split(separator: ".").last.map { $0.lowercased() } ?? name
-        }
-        return String(name[name.index(after: open)..<name.index(before: name.endIndex)])
+        guard name.unicodeScalars.last == "\"" else { return name.parts(between: ".").last?.lowercased() ?? name }
+        return (try? SQLText(name)).flatMap { text in text.tokens.last(where: \.isName).flatMap { text.name($0) } } ?? name
     }
 }
 

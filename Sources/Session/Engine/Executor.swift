@@ -15,7 +15,7 @@ final class Executor: @unchecked Sendable {
     private var ran: [CachedPlan] = []
 
     struct PlanKey: Hashable {
-        let sql: String
+        @Bytewise var sql: String
         let profile: ExecutionProfile
     }
 

@@ -1,5 +1,6 @@
 // Columns of type regclass, regtype, regproc .. hold numbers and are read as names. The door knows no catalog, so such a
 // column leaves the engine as text: the query is put into another that casts it there.
+internal import Base
 internal import Columnar
 internal import SQLSyntax
 
@@ -12,8 +13,7 @@ struct NamedNumbers {
         guard columns.contains(where: { Self.isNamed($0.type) }) else { return nil }
         let items = columns.enumerated().map { index, column in
             let cast = Self.isNamed(column.type) ? "::VARCHAR" : ""
-            let name = column.name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"")
-            return "#\(index + 1)\(cast) AS \"\(name)\""
+            return "#\(index + 1)\(cast) AS \(sqlIdentifier(column.name))"
         }
         prefix = "SELECT \(items.joined(separator: ", ")) FROM (\n"
     }

@@ -1,4 +1,5 @@
 internal import Analyzer
+internal import Base
 internal import Columnar
 internal import Platform
 
@@ -6,7 +7,7 @@ internal import Platform
 final class AnalysisCache: Sendable {
     struct Key: Hashable, Sendable {
         /// The text, or its shape where only names are asked for.
-        var sql: String
+        @Bytewise var sql: String
         var isShape = false
         var profile: ExecutionProfile
         var version: UInt64

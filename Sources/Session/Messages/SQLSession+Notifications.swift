@@ -46,7 +46,7 @@ extension SQLSession {
             throw LeibrixError(.invalidValue, "payload string too long", hint: "Send a key, and let listeners read the row.", sqlState: "22023")
         }
         let notification = Notification(processID: cancelKey.processID, channel: channel, payload: payload)
-        guard !work.notifications.sent.contains(notification) else { return }
+        guard !work.notifications.sent.contains(where: { $0 == notification && $0.payload.hasSameBytes(as: notification.payload) }) else { return }
         guard work.notifications.sent.count < SessionLimits.notificationsMax else {
             throw LeibrixError(.limitExceeded, "a transaction notifies of more than \(SessionLimits.notificationsMax) things", hint: "Notify once, of all of them.")
         }

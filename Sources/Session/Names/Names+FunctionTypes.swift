@@ -38,7 +38,7 @@ extension Names {
         return (text.tokens.contains { $0.kind == .leftParen } ? written : name.name + dimensions, [])
     }
 
-    public func compositeOID(_ type: DataType) -> UInt32? {
+    func compositeOID(_ type: DataType) -> UInt32? {
         let composites = context.tableCatalog.types.filter { !$0.fields.isEmpty }
         return composites.first { $0.storedType == type }?.id.rawValue ?? composites.first { .list($0.storedType) == type }?.arrayOID
     }

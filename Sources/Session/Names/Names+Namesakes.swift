@@ -22,7 +22,7 @@ extension Names {
                 schema = catalog.functions(named: name, in: schemas).first(where: \.isNamesake)?.schema
             }
             guard let schema else { continue }
-            edits.insert(at: token.start + (isSpelled ? 1 : 0), sqlIdentifierIfNeeded("", schema) + ".")
+            edits.insert(at: token.start + (isSpelled ? 1 : 0), sqlIdentifierIfNeeded(schema) + ".")
             isChanged = true
         }
         return isChanged ? edits.sql : nil

@@ -14,7 +14,8 @@ extension Names {
             throw LeibrixError(.undefinedSchema, "no schema has been selected to create in", hint: "SET search_path, or write schema.name.", position: name.position)
         }
         guard !["pg_catalog", "information_schema", "leibrix"].contains(schema) else {
-            throw LeibrixError(.permissionDenied, "permission denied for schema \(schema)", hint: "Create it in public, or in a schema of yours.", position: name.position)
+            throw LeibrixError(
+                .permissionDenied, "permission denied for schema \(schema)", hint: "Create it in public, or in a schema of yours.", position: name.position)
         }
         guard context.tableCatalog.hasSchema(schema) else {
             throw LeibrixError(.undefinedSchema, "schema \"\(schema)\" does not exist", hint: "CREATE SCHEMA makes one.", position: name.position)

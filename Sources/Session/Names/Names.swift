@@ -54,7 +54,8 @@ struct Names: StatementWork {
         if let object = streamObject(name) {
             let kind = object.kind.rawValue
             return LeibrixError(
-                .readOnlyRelation, "\"\(last.name)\" is not a \(wanted)", detail: "It is a \(kind.lowercased()).", hint: "DROP \(kind) and CREATE \(kind) change it; it has no indexes.",
+                .readOnlyRelation, "\"\(last.name)\" is not a \(wanted)", detail: "It is a \(kind.lowercased()).",
+                hint: "DROP \(kind) and CREATE \(kind) change it; it has no indexes.",
                 position: name.position)
         }
         if schema == nil || schema == "public", context.server.datasets?.datasetNames.contains(last.name) == true {

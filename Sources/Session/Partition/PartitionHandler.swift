@@ -42,7 +42,8 @@ struct PartitionHandler: StatementWork {
         if let syntax = create.partitionBy { partition.partitioning = try await partitioning(syntax, of: table, parsed) }
         try await requireNoRest(partition, table, identifier, parsed, control)
         let columns = table.columns.map { ColumnDefinition($0.name, $0.type) }
-        var view = ViewDefinition(id: try context.requireTables().makeID(), schema: schema, name: name, sql: "", columns: columns, reads: [table.id], owner: context.user.name)
+        var view = ViewDefinition(
+            id: try context.requireTables().makeID(), schema: schema, name: name, sql: "", columns: columns, reads: [table.id], owner: context.user.name)
         view.partition = partition
         view.privileges = context.tableCatalog.defaultGrants(.relation, in: schema, of: context.user.name)
         let made = view
@@ -105,7 +106,10 @@ struct PartitionHandler: StatementWork {
     func refusePartitionKey(_ column: TableColumn, of table: TableDefinition, _ verb: String, _ position: Int) throws(LeibrixError) {
         let divisions = [table.partitioning] + context.tableCatalog.views.filter { $0.partition?.table == table.id }.map { $0.partition?.partitioning }
         for case let division? in divisions {
-            guard division.expressions.contains(where: { AlterTableHandler(context).mentions($0.sql, column.name) }) || verb != "rename" && division.columns.contains(column.attributeNumber) else {
+            guard
+                division.expressions.contains(where: { AlterTableHandler(context).mentions($0.sql, column.name) })
+                    || verb != "rename" && division.columns.contains(column.attributeNumber)
+            else {
                 continue
             }
             throw LeibrixError(
@@ -118,7 +122,9 @@ struct PartitionHandler: StatementWork {
 
     /// The table that a change names, with what is asked of its rows besides its own constraints. Of a partition it is the table that has its rows.
     func writtenTable(_ name: SQLSyntax.ObjectName, _ command: String) throws(LeibrixError) -> TableDefinition {
-        guard let (view, partition) = try partition(name), let whole = context.tableCatalog.table(partition.table) else { return withRules(try context.names.changedTable(name, command)) }
+        guard let (view, partition) = try partition(name), let whole = context.tableCatalog.table(partition.table) else {
+            return withRules(try context.names.changedTable(name, command))
+        }
         guard command != "MERGE" else {
             throw LeibrixError(.notSupported, "MERGE INTO a partition is not supported", hint: "Name its table, \"\(whole.name)\".", position: name.position)
         }

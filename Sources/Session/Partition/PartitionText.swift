@@ -1,4 +1,5 @@
 // Which rows a partition has, as a condition over the columns of its table. Every condition is true or false, never unknown, so that it can be negated.
+internal import Base
 internal import Catalog
 internal import Columnar
 

@@ -45,7 +45,9 @@ extension QueryPlanner {
 
     /// nil in a transaction that has its own definitions.
     private func analysisKey(_ sql: String, _ types: [DataType?]) -> AnalysisCache.Key? {
-        context.work.definitions == 0 ? AnalysisCache.Key(sql: sql, profile: context.derived.profile, version: context.server.relationVersion, tables: context.planVersion, clientTypes: types) : nil
+        context.work.definitions == 0
+            ? AnalysisCache.Key(sql: sql, profile: context.derived.profile, version: context.server.relationVersion, tables: context.planVersion, clientTypes: types)
+            : nil
     }
 
     var namespace: Namespace {

@@ -33,7 +33,8 @@ extension QueryPlanner {
     /// The engine would find c26 for "C26".
     private func refuseOtherCase(_ text: SQLText) throws(LeibrixError) {
         for name in text.quotedRelations where name.parts.count <= 3 {
-            guard try context.names.lookup(name) == nil, context.names.streamObject(name) == nil, context.server.datasets?.datasetNames.contains(name.last.name) != true else { continue }
+            guard try context.names.lookup(name) == nil, context.names.streamObject(name) == nil, context.server.datasets?.datasetNames.contains(name.last.name) != true
+            else { continue }
             if try context.names.lookup(name, isEngineName: true) != nil { throw try context.names.missing(name, wanted: "table") }
         }
     }
@@ -71,7 +72,9 @@ extension QueryPlanner {
     private func keyedColumns(_ text: SQLText) -> [Int: String] {
         var insertions: [Int: String] = [:]
         for grouping in text.groupings {
-            let tables = grouping.relations.map { relation in (relation.reference.name, (try? context.names.lookup(relation.name)).flatMap { context.tableCatalog.table($0.id) }) }
+            let tables = grouping.relations.map { relation in
+                (relation.reference.name, (try? context.names.lookup(relation.name)).flatMap { context.tableCatalog.table($0.id) })
+            }
             var added: [String] = []
             for case (let name, let table?) in tables {
                 guard let key = table.primaryKey else { continue }

@@ -58,9 +58,11 @@ extension QueryPlanner {
         if name == last, context.server.datasets?.datasetNames.contains(last) == true {
             // It is known and not published: no epoch of it is READY.
             let position = error.position
-            error = context.server.datasets?.notReady(last) ?? LeibrixError(
-                .notReady, "dataset \"\(last)\" is not ready: none of its epochs is READY yet",
-                hint: "SHOW LOADS tells how far it is; SHOW EPOCHS FROM \(last) why a load failed.")
+            error =
+                context.server.datasets?.notReady(last)
+                ?? LeibrixError(
+                    .notReady, "dataset \"\(last)\" is not ready: none of its epochs is READY yet",
+                    hint: "SHOW LOADS tells how far it is; SHOW EPOCHS FROM \(last) why a load failed.")
             error.position = position
             return
         }
@@ -75,9 +77,8 @@ extension QueryPlanner {
 
     /// The name in «Table with name x does not exist» or between the first double quotes.
     private static func quotedName(in message: String) -> String? {
-        if let open = message.firstIndex(of: "\""), let close = message[message.index(after: open)...].firstIndex(of: "\"") {
-            return String(message[message.index(after: open)..<close])
-        }
+        let parts = message.unicodeScalars.split(separator: "\"", maxSplits: 2, omittingEmptySubsequences: false)
+        if parts.count == 3 { return String(parts[1]) }
         let words = message.split(separator: " ")
         guard let index = words.firstIndex(of: "name"), index + 1 < words.count else { return nil }
         return String(words[index + 1])

@@ -48,7 +48,9 @@ struct QueryPlanner: StatementWork {
                 // The engine may compute now() when it plans.
                 let moment = context.transaction.isBlock ? context.moment() : 0
                 description = try await context.tracked { (control) async throws(LeibrixError) in
-                    try await context.server.engine.withExecutor(profile, scanToken: token, momentMicros: moment, control) { (executor) throws(LeibrixError) in try describer.describe(executor) }
+                    try await context.server.engine.withExecutor(profile, scanToken: token, momentMicros: moment, control) { (executor) throws(LeibrixError) in
+                        try describer.describe(executor)
+                    }
                 }
             } catch {
                 if let source = try await SourceRoute(context).sourceDescription(describer, error) {

@@ -14,13 +14,15 @@ struct PointPlanning: StatementWork {
 
     /// A query whose parameters and columns the analyzer can tell, planned without the engine; nil for any other.
     func analyzedPoint(_ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]) -> PreparedStatement? {
-        guard let analysis = context.planner.analysis(parsed, nil, types), let analyzed = analysis.columns, let parameterTypes = analysis.heldTypes(given: types, in: parsed.text),
+        guard let analysis = context.planner.analysis(parsed, nil, types), let analyzed = analysis.columns,
+            let parameterTypes = analysis.heldTypes(given: types, in: parsed.text),
             let plan = pointSelect(parsed.sql, parsed.text, analysis, parameterTypes), plan.outputs.count == analyzed.count,
             zip(plan.outputs, analyzed).allSatisfy({ $0.hasType(of: $1) })
         else { return nil }
         let columns = ResultColumn.all(zip(plan.outputs, analyzed).map { DataType.Field($1.name ?? $0.name ?? "", $0.type) }, analyzed, context.tableCatalog.types)
         let point = PointStatement(
-            parsed: parsed, text: text, clientTypes: types, parameterTypes: parameterTypes, plan: plan, general: .query(nil), version: context.planVersion, columns: columns,
+            parsed: parsed, text: text, clientTypes: types, parameterTypes: parameterTypes, plan: plan, general: .query(nil), version: context.planVersion,
+            columns: columns,
             privileges: [.select])
         return PreparedStatement(
             text: text, parameterTypes: parameterTypes, outcome: .rows(columns), plan: StatementPlan.point(point),
@@ -36,7 +38,8 @@ struct PointPlanning: StatementWork {
         guard let plan = pointSelect(range.map { parsed.text.string($0) } ?? parsed.sql, parsed.text, general.parsed.analysis, known), plan.gives(general.columns)
         else { return nil }
         return PointStatement(
-            parsed: parsed, text: text, clientTypes: types, parameterTypes: description.parameterTypes, plan: plan, general: .query(general), version: context.planVersion,
+            parsed: parsed, text: text, clientTypes: types, parameterTypes: description.parameterTypes, plan: plan, general: .query(general),
+            version: context.planVersion,
             columns: general.columns, privileges: [.select])
     }
 
@@ -70,7 +73,9 @@ struct PointPlanning: StatementWork {
         if let name = query.relations.first {
             table = PointPlanner(catalog: context.tableCatalog, searchPath: context.searchSchemas, parameterTypes: []).table(name)
             // A dataset or a stream of that name may come before it in the search path.
-            guard let table, name.schema != nil || context.planner.namespace.relation(schema: nil, name: name.name).map({ $0.schema == table.schema }) ?? true else { return nil }
+            guard let table, name.schema != nil || context.planner.namespace.relation(schema: nil, name: name.name).map({ $0.schema == table.schema }) ?? true else {
+                return nil
+            }
         }
         let plan = planner(table, text, parameterTypes)?.select(query) { table in
             !table.hasFixedLengths && text.tokens.count <= SessionLimits.fewRowsTokensMax

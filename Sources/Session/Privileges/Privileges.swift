@@ -56,7 +56,11 @@ struct Privileges: StatementWork {
             if parts.count > 1, parts[0].name == context.server.configuration.relationCatalog { parts.removeFirst() }
             guard !parts.isEmpty, parts.count <= 3 else { continue }
             let name = SQLSyntax.ObjectName(parts)
-            if let relation = try context.names.lookup(name, isEngineName: true) { found.append(.relation(relation)) } else if let object = context.names.streamObject(name) { found.append(.stream(object)) }
+            if let relation = try context.names.lookup(name, isEngineName: true) {
+                found.append(.relation(relation))
+            } else if let object = context.names.streamObject(name) {
+                found.append(.stream(object))
+            }
         }
         return found
     }

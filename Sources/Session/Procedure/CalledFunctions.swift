@@ -15,6 +15,10 @@ struct CalledFunctions {
         var function: TableID
         /// As texts; nil is NULL.
         var arguments: [String?]
+
+        static func == (left: Call, right: Call) -> Bool {
+            left.function == right.function && left.arguments.elementsEqual(right.arguments) { $0.map(Bytewise.init) == $1.map(Bytewise.init) }
+        }
     }
 
     /// In the order of the calls: a function may answer otherwise each time.

@@ -3,12 +3,13 @@
 // version makes new keys, and the old entries fall out by age.
 //
 // Bounds: bytes in all, and bytes an entry. Least recently used go first. One lock, held for a few pointer moves.
+package import Base
 package import Columnar
 internal import Platform
 
 /// Everything an answer depends on.
 package struct ResultKey: Hashable, Sendable {
-    package var sql: String
+    @Bytewise package var sql: String
     package var parameters: [Value]
     /// Settings that change answers (TimeZone, search_path ..), spelled in one fixed order.
     package var settings: String

@@ -34,7 +34,9 @@ struct SourceRoute: StatementWork {
 
     func reads(of text: String, _ datasets: any DatasetAdministration, _ control: StatementControl) async throws(LeibrixError) -> SourceReads? {
         let names = Set(datasets.datasetNames)
-        return try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in SourceReads.read(text, names, executor.connection) }
+        return try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in
+            SourceReads.read(text, names, executor.connection)
+        }
     }
 
     private func check(

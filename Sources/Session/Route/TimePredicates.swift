@@ -79,7 +79,7 @@ struct TimePredicates: Equatable {
     /// Over leibrix.epochs, whose bounds are those of the rows: true for an epoch that may have rows of the answer.
     func condition(_ dataset: String) -> String {
         let parts = (bounds[dataset] ?? []).flatMap { bound in
-            let instant = "TRY_CAST(\(sqlConstant(bound.constant)) AS TIMESTAMP) AT TIME ZONE 'UTC'"
+            let instant = "TRY_CAST(\(sqlString(bound.constant)) AS TIMESTAMP) AT TIME ZONE 'UTC'"
             switch bound.symbol {
             case ">", ">=": return ["max_time \(bound.symbol) \(instant)"]
             case "<", "<=": return ["min_time \(bound.symbol) \(instant)"]
@@ -87,9 +87,5 @@ struct TimePredicates: Equatable {
             }
         }
         return parts.isEmpty ? "true" : parts.map { "coalesce(\($0), true)" }.joined(separator: " AND ")
-    }
-
-    private func sqlConstant(_ text: String) -> String {
-        "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'"
     }
 }

@@ -58,13 +58,7 @@ extension SQLSession {
             let plan = try await context.planner.enginePlan(parsed, types, tag: Self.tag(head))
             if let point = PointPlanning(context).pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
             return rows(text, plan, plan.columns, .engine(plan))
-        case .explain(let explain):
-            if let stream = try await StreamExplainHandler(context).explainedStream(parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format) { return stream }
-            if let change = try await ExplainHandler(context).explainedChange(parsed, text, types, explain) { return change }
-            let query = try explainedQuery(parsed, explain)
-            let plan = try await context.planner.enginePlan(parsed, types, range: query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ", tag: "EXPLAIN")
-            let point = try await PointPlanning(context).explainedPoint(parsed, text, types, query)
-            return rows(text, plan, [ResultColumn("QUERY PLAN", .varchar)], .explain(plan, point, explain))
+        case .explain(let explain): return try await explainPlan(parsed, text, types, explain)
         case .explainRoute(let query):
             let plan = try await context.planner.enginePlan(parsed, types, range: query, tag: "EXPLAIN")
             return rows(text, plan, RouteReport.columns, .route(plan))
@@ -108,6 +102,20 @@ extension SQLSession {
         case .locking(let query): return try await LockingHandler(context).lockingPlan(parsed, text, types, query)
         default: return PreparedStatement(text: text, parameterTypes: [], outcome: .command, plan: StatementPlan.local(parsed))
         }
+    }
+
+    private func explainPlan(
+        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ explain: ExplainStatement
+    ) async throws(LeibrixError) -> PreparedStatement {
+        if let stream = try await StreamExplainHandler(context).explainedStream(parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format) {
+            return stream
+        }
+        if let change = try await ExplainHandler(context).explainedChange(parsed, text, types, explain) { return change }
+        let query = try explainedQuery(parsed, explain)
+        let plan = try await context.planner.enginePlan(
+            parsed, types, range: query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ", tag: "EXPLAIN")
+        let point = try await PointPlanning(context).explainedPoint(parsed, text, types, query)
+        return rows(text, plan, [ResultColumn("QUERY PLAN", .varchar)], .explain(plan, point, explain))
     }
 
     private func rows(

@@ -110,7 +110,9 @@ extension SQLSession {
         work.onCommit = [:]
         do throws(LeibrixError) {
             if tableCatalog.hasSchema(context.names.temporarySchema) {
-                try await context.defining(StatementControl()) { (tables) async throws(LeibrixError) in try TemporaryRelations(self.context).dropAll(in: self.context.names.temporarySchema, tables) }
+                try await context.defining(StatementControl()) { (tables) async throws(LeibrixError) in
+                    try TemporaryRelations(self.context).dropAll(in: self.context.names.temporarySchema, tables)
+                }
                 try await commitTables()
             }
             work.hasTemporary = false

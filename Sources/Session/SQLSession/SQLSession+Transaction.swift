@@ -96,7 +96,8 @@ extension SQLSession {
         try context.requireBlock("SAVEPOINT")
         let mark = server.tables == nil ? nil : try tableTransaction().mark()
         try transaction.save(
-            TransactionState.Savepoint(name: name.name, settings: settings.layers, cursors: Set(cursors.keys), mark: mark, pendingCount: work.pendingRows.count,
+            TransactionState.Savepoint(
+                name: name.name, settings: settings.layers, cursors: Set(cursors.keys), mark: mark, pendingCount: work.pendingRows.count,
                 notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, droppedUserCount: work.droppedUsers.count,
                 constraints: work.deferred.chosen))
         return SQLExecution(tag: .fixed("SAVEPOINT"))

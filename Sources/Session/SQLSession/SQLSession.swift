@@ -3,7 +3,7 @@
 // threads read (leibrix.sessions, cancel requests) is in `status`.
 public import Base
 internal import Catalog
-internal import Columnar
+public import Columnar
 internal import ControlStore
 internal import Platform
 internal import SQLSyntax
@@ -130,6 +130,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         statements.portalNotes[name] = statement.map { StatementNote($0, server.clock.wallMicros(), isSQL: false) }
     }
 
+    public func compositeOID(_ type: DataType) -> UInt32? { context.names.compositeOID(type) }
+
     public func namedStatement(_ name: String) -> PreparedStatement? { statements.named[name] }
 
     public func endImplicitTransactionNow(failed: Bool) -> Bool {
@@ -138,7 +140,9 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             notBusy()
             return true
         }
-        guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty else { return false }
+        guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty else {
+            return false
+        }
         if let running = tables {
             guard running.endReading() else { return false }
             tables = nil

@@ -1,10 +1,11 @@
+internal import Base
 internal import Columnar
 internal import Platform
 
 /// What was learned by describing statements, for all sessions. A key holds everything a description depends on.
 final class DescriptionCache: Sendable {
     struct Key: Hashable {
-        var sql: String
+        @Bytewise var sql: String
         /// The client's numbers of the parameters, which the engine counts from one.
         var parameters: [Int]
         var profile: ExecutionProfile

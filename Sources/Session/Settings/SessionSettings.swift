@@ -204,7 +204,7 @@ extension SessionSettings {
         var current = ""
         var quoted = false
         var wasQuoted = false
-        for character in value {
+        for character in value.unicodeScalars {
             switch character {
             case "\"":
                 quoted.toggle()
@@ -214,7 +214,7 @@ extension SessionSettings {
                 current = ""
                 wasQuoted = false
             case " " where !quoted: break
-            default: current.append(quoted || wasQuoted ? character : Character(character.lowercased()))
+            default: current += quoted || wasQuoted ? String(character) : String(character).lowercased()
             }
         }
         if !current.isEmpty || wasQuoted { elements.append(current) }
@@ -239,7 +239,7 @@ extension SessionSettings {
         var schemas = schemas(user: user, tableSchemas)
         if !schemas.contains("pg_catalog") { schemas.append("pg_catalog") }
         if let temporary { schemas.insert(temporary, at: 0) }
-        let path = schemas.map { "\(catalog).\(sqlIdentifierIfNeeded("", $0))" }.joined(separator: ",")
+        let path = schemas.map { "\(catalog).\(sqlIdentifierIfNeeded($0))" }.joined(separator: ",")
         return ExecutionProfile(searchPath: path, timeZone: zone, dialect: dialect, dayOrder: order, likeness: likeness)
     }
 }

@@ -58,7 +58,7 @@ extension SettingDefinition {
         guard values.joined().utf8.count <= SessionLimits.settingBytesMax else {
             throw LeibrixError(.limitExceeded, "the value of \"\(name)\" is longer than \(SessionLimits.settingBytesMax) bytes")
         }
-        if case .list = kind { return values.map(Self.quotedIfNeeded).joined(separator: ", ") }
+        if case .list = kind { return values.map(sqlIdentifierIfNeeded).joined(separator: ", ") }
         let value = values.joined(separator: ", ")
         switch kind {
         case .boolean: return try boolean(value)
@@ -133,10 +133,5 @@ extension SettingDefinition {
         }
         let before = words.contains("default") ? initial : current
         return "\(style.first ?? String(before.prefix { $0 != "," })), \(order.first ?? (style.first == "German" ? "DMY" : String(before.suffix(3))))"
-    }
-
-    private static func quotedIfNeeded(_ name: String) -> String {
-        let plain = name.utf8.allSatisfy { ($0 >= 0x61 && $0 <= 0x7A) || ($0 >= 0x30 && $0 <= 0x39) || $0 == 0x5F }
-        return plain && !name.isEmpty ? name : "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
     }
 }

@@ -35,7 +35,8 @@ struct ShowHandler: StatementWork {
         case .createRelation(let name, let isView): return try await objects(text, try showCreateRelation(name, isView: isView))
         case .epochs(let name):
             try checkDataset(name)
-            return try await objects(text, "SELECT * FROM leibrix.epochs WHERE tenant = \(sqlString(context.user.tenant)) AND dataset = \(sqlString(name.last.name)) ORDER BY epoch_id")
+            return try await objects(
+                text, "SELECT * FROM leibrix.epochs WHERE tenant = \(sqlString(context.user.tenant)) AND dataset = \(sqlString(name.last.name)) ORDER BY epoch_id")
         }
         return PreparedStatement(text: text, parameterTypes: [], outcome: .rows(columns), plan: StatementPlan.local(parsed))
     }

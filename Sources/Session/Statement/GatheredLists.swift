@@ -99,7 +99,8 @@ struct GatheredLists: Sendable {
 extension SQLSession {
     /// nil where the statement is to be planned as it was written, which then also says what is wrong with it.
     func gatheredPlan(_ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]) async -> PreparedStatement? {
-        guard let lists = GatheredLists(parsed.text), !context.planner.mayBeDuckDB(parsed.text), let shorter = try? server.parsed.parse(lists.sql), let given = lists.types(given: types),
+        guard let lists = GatheredLists(parsed.text), !context.planner.mayBeDuckDB(parsed.text), let shorter = try? server.parsed.parse(lists.sql),
+            let given = lists.types(given: types),
             let inner = try? await plan(shorter, StatementText(sql: lists.sql), given), let plan = inner.sessionPlan,
             let parameterTypes = lists.parameterTypes(inner.parameterTypes, given: types)
         else { return nil }

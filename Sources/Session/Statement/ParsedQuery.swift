@@ -57,12 +57,12 @@ final class ParsedQuery: Sendable {
 
 /// Parsed statements by text, shared by all sessions.
 final class ParsedQueries: Sendable {
-    private let cache = Lock(LRUCache<String, ParsedQuery>(countMax: SessionLimits.parsedStatementsMax))
+    private let cache = Lock(LRUCache<Bytewise, ParsedQuery>(countMax: SessionLimits.parsedStatementsMax))
 
     func parse(_ sql: String) throws(LeibrixError) -> ParsedQuery {
-        if let parsed = cache.withLock({ $0.value(for: sql) }) { return parsed }
+        if let parsed = cache.withLock({ $0.value(for: Bytewise(wrappedValue: sql)) }) { return parsed }
         let parsed = try ParsedQuery(sql)
-        if sql.utf8.count <= SessionLimits.parsedBytesMax { cache.withLock { $0.insert(parsed, for: sql) } }
+        if sql.utf8.count <= SessionLimits.parsedBytesMax { cache.withLock { $0.insert(parsed, for: Bytewise(wrappedValue: sql)) } }
         return parsed
     }
 }

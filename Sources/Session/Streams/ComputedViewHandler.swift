@@ -19,10 +19,13 @@ struct ComputedViewHandler: StatementWork {
     /// take no part in. nil leaves the statement to them.
     func performComputed(_ statement: StreamStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> [LeibrixError]? {
         let isInTransaction = context.transaction.isBlock || context.tables?.hasDefined == true
-        func hasNoStream(_ name: SQLSyntax.ObjectName) -> Bool { (context.server.streams == nil || isInTransaction || context.names.plainName(name) == nil) && context.names.streamObject(name) == nil }
+        func hasNoStream(_ name: SQLSyntax.ObjectName) -> Bool {
+            (context.server.streams == nil || isInTransaction || context.names.plainName(name) == nil) && context.names.streamObject(name) == nil
+        }
         switch statement {
         case .createStream(let create)
-        where create.isView && create.emission == EmissionClauses() && (hasNoStream(create.name) || !create.columns.isEmpty && context.names.streamObject(create.name) == nil):
+        where create.isView && create.emission == EmissionClauses()
+            && (hasNoStream(create.name) || !create.columns.isEmpty && context.names.streamObject(create.name) == nil):
             // Rows that only pass are no query's.
             let names = parsed.text.tokens(in: create.query).compactMap { parsed.text.name($0) }
             guard !names.contains(where: { context.server.streams?.object($0).map { $0.kind != .view } ?? false }) else { return nil }
@@ -41,7 +44,9 @@ struct ComputedViewHandler: StatementWork {
             for name in drop.names where try context.names.lookup(name) != nil {
                 guard try computedView(name) != nil else { throw try context.names.missing(name, wanted: "materialized view") }
             }
-            return try await DefinitionHandler(context).defined(.drop(DropRelations(kind: .view, names: drop.names, ifExists: drop.ifExists, cascade: drop.cascade)), parsed).notices
+            return try await DefinitionHandler(context).defined(
+                .drop(DropRelations(kind: .view, names: drop.names, ifExists: drop.ifExists, cascade: drop.cascade)), parsed
+            ).notices
         default: return nil
         }
     }

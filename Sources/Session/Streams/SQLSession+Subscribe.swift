@@ -113,6 +113,7 @@ extension StreamHandler {
         }
         let columns = (host.subscribedColumns(of: name.name) ?? []) + StreamSubscription.addedColumns
         return SubscribePlan(
-            parsed, subscribe, name.name, try subscribe.condition.map { (range) throws(LeibrixError) in try StreamText(inner.text, [.source(range)], host).sql }, columns.map { ResultColumn($0.name, $0.type) }, tag: tag)
+            parsed, subscribe, name.name, try subscribe.condition.map { (range) throws(LeibrixError) in try StreamText(inner.text, [.source(range)], host).sql },
+            columns.map { ResultColumn($0.name, $0.type) }, tag: tag)
     }
 }

@@ -26,7 +26,9 @@ extension StreamHandler {
         guard let late = create.emission.lateTarget else { return }
         try checkFree(late.last)
         // That of a stream which is replaced goes with it.
-        guard let object = context.server.streams?.object(late.last.name), !(create.orReplace && object.kind == .late && object.input == create.name.last.name) else { return }
+        guard let object = context.server.streams?.object(late.last.name), !(create.orReplace && object.kind == .late && object.input == create.name.last.name) else {
+            return
+        }
         throw LeibrixError(
             .streamDuplicate, "\(object.kind.rawValue.lowercased()) \"\(late.last.name)\" already exists",
             hint: "LATE DATA TO names a stream that is made along: choose another name, and CREATE SINK … FROM that one.", position: late.last.position)

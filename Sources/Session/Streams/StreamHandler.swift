@@ -96,7 +96,11 @@ struct StreamHandler: StatementWork {
         try checkFree(name.last)
         if orReplace, let old = host.object(object.name) { try context.privileges.requireOwner(old.owner, old.kind.rawValue.lowercased(), old.name) }
         do throws(LeibrixError) {
-            if object.query != nil { try await context.privileges.requireReadableInputs(object, host) } else if let input = object.input { try context.privileges.requireReadable(stream: input, host) }
+            if object.query != nil {
+                try await context.privileges.requireReadableInputs(object, host)
+            } else if let input = object.input {
+                try context.privileges.requireReadable(stream: input, host)
+            }
             try await host.pool.run { () throws(LeibrixError) in try host.create(object, orReplace: orReplace) }
         } catch {
             throw Self.told(error, query, name)
@@ -270,7 +274,8 @@ struct StreamHandler: StatementWork {
             }
             object.input = last.name
             if !condition.isEmpty || isTable || read?.kind == .source {
-                query = try StreamText(parsed.text, [.text("SELECT * FROM \(sqlIdentifier(last.name))")] + condition, context.server.streams, session: context.describing())
+                query = try StreamText(
+                    parsed.text, [.text("SELECT * FROM \(sqlIdentifier(last.name))")] + condition, context.server.streams, session: context.describing())
             }
         case .query(let range, let emission):
             let parts = condition.isEmpty ? [.source(range)] : [.text("SELECT * FROM ("), .source(range), .text(")")] + condition

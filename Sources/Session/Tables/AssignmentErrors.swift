@@ -8,9 +8,9 @@ extension LeibrixError {
         var error = self
         if message.contains("value inf can't be cast") || message.contains("value -inf can't be cast") {
             error = LeibrixError(.divisionByZero, "division by zero", hint: "NULLIF(divisor, 0) gives NULL instead.", position: position)
-        } else if message.hasPrefix("Unimplemented type for cast"), let open = message.firstIndex(of: "("), let close = message.lastIndex(of: ")") {
+        } else if message.hasPrefix("Unimplemented type for cast"), let types = message.enclosed(by: "(", andLast: ")")?.inside {
             error = LeibrixError(
-                .typeMismatch, "a value's type does not fit its column: \(message[message.index(after: open)..<close])",
+                .typeMismatch, "a value's type does not fit its column: \(types)",
                 hint: "You will need to rewrite or cast the expression.", position: position, sqlState: "42804")
         } else if message.hasPrefix("nextval: reached ") {
             error = LeibrixError(.outOfRange, message, hint: "ALTER SEQUENCE … MAXVALUE or CYCLE.", position: position, sqlState: "2200H")
@@ -46,13 +46,12 @@ extension LeibrixError {
 
     /// «Could not convert string 'abc' to INT32»
     private static func converted(_ message: String) -> (text: String, type: String)? {
-        guard let open = message.firstIndex(of: "'") ?? message.firstIndex(of: "\""), let mark = message.ranges(of: "\(message[open]) to ").last else { return nil }
-        let text = message[message.index(after: open)..<mark.lowerBound]
-        let word = message[mark.upperBound...].prefix { $0.isLetter || $0.isNumber }
+        guard let (text, rest) = message.enclosed(by: "string '", andLast: "' to ") ?? message.enclosed(by: "string \"", andLast: "\" to ") else { return nil }
+        let word = rest.prefix { $0.isLetter || $0.isNumber }
         let types = [
             "INT8": "smallint", "INT16": "smallint", "INT32": "integer", "INT64": "bigint", "BOOL": "boolean", "DOUBLE": "double precision",
             "FLOAT": "real", "DECIMAL": "numeric", "UUID": "uuid", "INT128": "numeric", "UINT8": "enum", "UINT16": "enum", "UINT32": "enum", "ENUM": "enum",
         ]
-        return types[String(word)].map { (String(text), $0) }
+        return types[String(word)].map { (text, $0) }
     }
 }

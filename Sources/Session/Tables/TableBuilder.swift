@@ -267,11 +267,7 @@ struct TableBuilder {
 
 /// schema.name with quotes where SQL needs them.
 func sqlIdentifierIfNeeded(_ schema: String, _ name: String) -> String {
-    func shown(_ name: String) -> String {
-        let isPlain = !name.isEmpty && name.utf8.allSatisfy { (0x61...0x7A).contains($0) || $0 == 0x5F || (0x30...0x39).contains($0) }
-        return isPlain && !(0x30...0x39).contains(name.utf8.first!) ? name : sqlIdentifier(name)
-    }
-    return schema.isEmpty ? shown(name) : shown(schema) + "." + shown(name)
+    (schema.isEmpty ? [name] : [schema, name]).map { sqlIdentifierIfNeeded($0) }.joined(separator: ".")
 }
 
 extension DataType {

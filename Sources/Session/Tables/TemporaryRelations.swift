@@ -16,7 +16,8 @@ struct TemporaryRelations: StatementWork {
     func makeTemporarySchema(_ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
         if !context.work.hasTemporary {
             for schema in tables.catalog.schemas where schema.name.hasPrefix(Names.temporaryPrefix) {
-                guard let number = Int32(schema.name.dropFirst(Names.temporaryPrefix.count)), number == context.sessionNumber || context.server.registry.session(number: number) == nil
+                guard let number = Int32(schema.name.dropFirst(Names.temporaryPrefix.count)),
+                    number == context.sessionNumber || context.server.registry.session(number: number) == nil
                 else { continue }
                 let outcome = try dropAll(in: schema.name, tables)
                 // Somebody else may be at it.

@@ -15,8 +15,10 @@ struct WrittenHandler: StatementWork {
 
     /// nil where the general way plans it.
     func written(_ parsed: ParsedQuery, _ text: StatementText, _ change: ChangeStatement) throws(LeibrixError) -> WrittenStatement? {
-        guard context.server.tables != nil, context.derived.profile.dialect != .duckDB, change.mayBeWritten, case .table(let id)? = try context.names.lookup(change.target.name),
-            let table = context.tableCatalog.table(id).map({ PartitionHandler(context).withRules($0) }), table.storesAsWritten, let zone = TimeZone(named: context.derived.profile.timeZone),
+        guard context.server.tables != nil, context.derived.profile.dialect != .duckDB, change.mayBeWritten,
+            case .table(let id)? = try context.names.lookup(change.target.name),
+            let table = context.tableCatalog.table(id).map({ PartitionHandler(context).withRules($0) }), table.storesAsWritten,
+            let zone = TimeZone(named: context.derived.profile.timeZone),
             let syntax = StatementSyntax(parsed.sql)
         else { return nil }
         let analyzer = Analyzer(parsed.sql, table: table, catalog: context.tableCatalog, searchPath: context.searchSchemas, zone: zone)

@@ -14,7 +14,7 @@ struct ForeignText {
 
     /// Throws for what is no scalar expression of its arguments.
     mutating func sql(_ expression: Expression) throws(LeibrixError) -> String {
-        if case .column(let names) = expression.kind, names.count == 1, hidden.contains(names[0].lowercased()) { return Self.quoted(names[0]) }
+        if case .column(let names) = expression.kind, names.count == 1, hidden.contains(names[0].lowercased()) { return sqlIdentifier(names[0]) }
         if let scalar = try binder.special(expression) { return argument(scalar) }
         if case .window = expression.kind, let numbered = binder.scope.elements[expression] { return argument(numbered) }
         switch expression.kind {
@@ -39,7 +39,7 @@ struct ForeignText {
         case .array(let items): return "[\(try list(items, ", "))]"
         case .element(let base, let place): return "(\(try sql(base)))[\(try sql(place))]"
         case .slice(let parts): return "(\(try sql(parts[0])))[\(try list(Array(parts.dropFirst()), ":"))]"
-        case .field(let base, let name): return "struct_extract(\(try sql(base)), \(Self.literal(name)))"
+        case .field(let base, let name): return "struct_extract(\(try sql(base)), \(sqlString(name)))"
         case .lambda(let parameter, let body): return try lambda(parameter, body)
         default: throw Binder.unsupported("this expression (\(Binder.name(expression)))", expression)
         }
@@ -61,9 +61,9 @@ struct ForeignText {
         guard call.isPlain, !WindowFunctions.names.contains(call.name) else { throw Binder.unsupported("\(call.name)() here", expression) }
         functions.append(call.name)
         var texts: [String] = []
-        for argument in call.arguments { texts.append((argument.alias.map { "\(Self.quoted($0)) := " } ?? "") + (try sql(argument))) }
-        if call.isPostgres { return "system.pg_catalog.\(Self.quoted(call.name))(\(texts.joined(separator: ", ")))" }
-        guard call.isOperator else { return "\(Self.quoted(call.name))(\(texts.joined(separator: ", ")))" }
+        for argument in call.arguments { texts.append((argument.alias.map { "\(sqlIdentifier($0)) := " } ?? "") + (try sql(argument))) }
+        if call.isPostgres { return "system.pg_catalog.\(sqlIdentifier(call.name))(\(texts.joined(separator: ", ")))" }
+        guard call.isOperator else { return "\(sqlIdentifier(call.name))(\(texts.joined(separator: ", ")))" }
         return texts.count == 1 ? "(\(call.name) \(texts[0]))" : "(\(texts.joined(separator: " \(call.name) ")))"
     }
 
@@ -83,7 +83,7 @@ struct ForeignText {
         let before = hidden
         hidden.formUnion(names.map { $0.lowercased() })
         defer { hidden = before }
-        return "(lambda \(names.map(Self.quoted).joined(separator: ", ")): \(try sql(body)))"
+        return "(lambda \(names.map(sqlIdentifier).joined(separator: ", ")): \(try sql(body)))"
     }
 
     private func constant(_ value: Value, _ type: DataType, _ expression: Expression) throws(LeibrixError) -> String {
@@ -93,16 +93,10 @@ struct ForeignText {
         case .integer(let number): return "(\(number))"
         case .hugeInt(let number): return "(\(number))"
         case .double(let number): return "(CAST('\(number)' AS DOUBLE))"
-        case .string(let text): return Self.literal(text)
-        case .decimal(let digits, _, let scale): return "(\(Self.decimal(digits, Int(scale))))"
+        case .string(let text): return sqlString(text)
+        case .decimal(let digits, _, let scale): return "(\(Value.decimalText(digits, scale: scale)))"
         default: throw Binder.unsupported("a value of type \(type)", expression)
         }
-    }
-
-    private static func decimal(_ digits: Int128, _ scale: Int) -> String {
-        let text = String(digits.magnitude)
-        let padded = String(repeating: "0", count: max(scale + 1 - text.count, 0)) + text
-        return (digits < 0 ? "-" : "") + padded.dropLast(scale) + "." + padded.suffix(scale)
     }
 
     private static func word(_ comparison: Comparison) -> String {
@@ -117,7 +111,4 @@ struct ForeignText {
         case .notDistinct: "IS NOT DISTINCT FROM"
         }
     }
-
-    static func literal(_ text: String) -> String { "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'" }
-    static func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
 }

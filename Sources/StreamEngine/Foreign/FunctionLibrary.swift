@@ -39,6 +39,6 @@ struct ForeignCall: Hashable, Sendable {
     let sql: String
     let expression: any ForeignExpression
 
-    static func == (left: ForeignCall, right: ForeignCall) -> Bool { left.sql == right.sql }
+    static func == (left: ForeignCall, right: ForeignCall) -> Bool { left.sql.hasSameBytes(as: right.sql) }
     func hash(into hasher: inout Hasher) { hasher.combine(sql) }
 }

@@ -1,3 +1,6 @@
+internal import Base
+internal import Columnar
+
 extension Program {
     func runConversion(_ conversion: Conversion, _ instruction: Instruction, _ count: Int) {
         copyNulls(instruction, count)
@@ -98,9 +101,9 @@ extension Program {
                 case .intToText: String(a.ints[row])
                 case .doubleToText: Printing.double(a.doubles[row])
                 case .boolToText: a.bools[row] != 0 ? "true" : "false"
-                case .hugeToText: Printing.decimal(a.huges[row], scale: Int(instruction.aux))
-                case .dateToText: Printing.date(a.ints[row])
-                default: Printing.timestamp(a.ints[row])
+                case .hugeToText: Value.decimalText(a.huges[row], scale: UInt8(instruction.aux))
+                case .dateToText: MomentText.date(a.ints[row], .duckDB)
+                default: MomentText.timestamp(a.ints[row], .duckDB)
                 }
             out.texts[row] = scratch.text(text)
         }

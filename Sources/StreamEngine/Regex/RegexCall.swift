@@ -1,3 +1,5 @@
+internal import Base
+
 /// A call of a regular expression whose pattern is a constant.
 struct RegexCall: Hashable, Sendable {
     enum Kind: Hashable, Sendable {
@@ -10,7 +12,7 @@ struct RegexCall: Hashable, Sendable {
     }
 
     var kind: Kind
-    var pattern: String
+    @Bytewise var pattern: String
     var ignoresCase = false
     var dotAll = false
 
@@ -28,16 +30,16 @@ struct RegexCall: Hashable, Sendable {
     static func pieces(_ text: String) -> [(text: String, group: Int?)]? {
         var pieces: [(text: String, group: Int?)] = []
         var literal = ""
-        var rest = Substring(text)
+        var rest = text.unicodeScalars[...]
         while let character = rest.popFirst() {
             guard character == "\\" else {
-                literal.append(character)
+                literal.unicodeScalars.append(character)
                 continue
             }
             guard let next = rest.popFirst() else { return nil }
             if next == "\\" {
                 literal.append("\\")
-            } else if let digit = next.wholeNumberValue, next.isASCII {
+            } else if let digit = Character(next).wholeNumberValue, next.isASCII {
                 pieces.append((literal, nil))
                 pieces.append(("", digit))
                 literal = ""

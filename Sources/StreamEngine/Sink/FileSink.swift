@@ -71,11 +71,11 @@ public final class FileSink: StreamSink {
         case .double(let number): .number(number)
         case .real(let number): .number(Double(number))
         case .string(let text): .string(text)
-        case .timestamp(let micros), .timestampTZ(let micros): .string(Printing.timestamp(micros))
-        case .date(let days): .string(Printing.date(Int64(days)))
+        case .timestamp(let micros), .timestampTZ(let micros): .string(MomentText.timestamp(micros, .signed))
+        case .date(let days): .string(MomentText.date(Int64(days), .signed))
         case .hugeInt(let number): Int64(exactly: number).map { .integer($0) } ?? .string("\(number)")
         case .unsigned(let number): Int64(exactly: number).map { .integer($0) } ?? .string("\(number)")
-        case .decimal(let digits, _, let scale): .string(Printing.decimal(digits, scale: Int(scale)))
+        case .decimal(let digits, _, let scale): .string(Value.decimalText(digits, scale: scale))
         default: .string("\(value)")
         }
     }

@@ -24,7 +24,7 @@ extension StreamHost {
     public func explain(_ object: StreamObject) throws(LeibrixError) -> StreamReport {
         var object = object
         if object.kind == .sink, object.query == nil, let input = object.input {
-            object.query = "SELECT * FROM \"\(input.replacing("\"", with: "\"\""))\""
+            object.query = "SELECT * FROM \(sqlIdentifier(input))"
         }
         if let late = object.lateName, let old = self.object(late), old.input != object.name { throw Self.duplicate(old) }
         let isMade = self.object(object.name)?.number == object.number && object.number > 0

@@ -14,11 +14,9 @@ final class RelationLookup: LookupSource {
 
     init(_ database: Database, _ input: LookupInput) {
         self.database = database
-        relation = "lbx.\(Self.quoted(input.schema)).\(Self.quoted(input.name))"
+        relation = "lbx.\(sqlIdentifier(input.schema)).\(sqlIdentifier(input.name))"
         columns = input.columns
     }
-
-    static func quoted(_ name: String) -> String { "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" }
 
     func lookUp(_ keys: Batch, columns wanted: [Int]) throws(LeibrixError) -> LookupAnswer {
         let free = idle.withLock { $0.popLast() }
@@ -29,11 +27,11 @@ final class RelationLookup: LookupSource {
         var parameters: [Value] = []
         for (place, column) in wanted.enumerated() {
             unnested.append("unnest(CAST($\(place + 1) AS \(columns[column].type)[])) AS k\(place)")
-            conditions.append("r.\(Self.quoted(columns[column].name)) = k.k\(place)")
+            conditions.append("r.\(sqlIdentifier(columns[column].name)) = k.k\(place)")
             parameters.append(.list((0..<keys.rowCount).map { keys.value(row: $0, column: place) }))
         }
         let list = columns.map { column in
-            let name = "r.\(Self.quoted(column.name))"
+            let name = "r.\(sqlIdentifier(column.name))"
             // A numeric of any size is a decimal to a stream.
             return if case .decimal = column.type { "CAST(\(name) AS \(column.type))" } else { name }
         }.joined(separator: ", ")

@@ -164,7 +164,7 @@ extension StreamHost {
 
     /// nil where there is none: the engine says so, with what there is.
     private func dataset(_ name: String) -> LookupInput? {
-        guard let columns = parser.columns(of: "lbx.public.\(RelationLookup.quoted(name))") else { return nil }
+        guard let columns = parser.columns(of: "lbx.public.\(sqlIdentifier(name))") else { return nil }
         return LookupInput(schema: "public", name: name, table: nil, columns: columns.filter { $0.type.canStream && !$0.type.isList })
     }
 

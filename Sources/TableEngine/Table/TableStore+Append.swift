@@ -91,7 +91,7 @@ extension TableStore {
         let values: [String] =
             switch rows {
             case .batch(let batch): index.columns.map { ColumnText.text(batch.columns[$0], row) }
-            case .values(let rows): index.columns.map { ColumnText.text(rows[row][$0]) }
+            case .values(let rows): index.columns.map { rows[row][$0].shownText }
             }
         return LeibrixError(
             .constraint, "duplicate key value violates unique constraint \"\(index.definition.name)\"",

@@ -2,6 +2,7 @@
 // uses it knows the definition, so its snapshot is not older, and nobody else has written meanwhile.
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import LearnedIndex
 internal import Platform
 internal import Synchronization
@@ -66,7 +67,7 @@ extension TableTransaction {
 
     private func notUnique(_ index: TableIndex, _ table: TableDefinition, _ store: TableStore, _ row: RowID) -> LeibrixError {
         let names = index.definition.partNames(in: table)
-        let values = store.withRow(row) { view in index.columns.map { ColumnText.text(view.value($0)) } } ?? []
+        let values = store.withRow(row) { view in index.columns.map { view.value($0).shownText } } ?? []
         return LeibrixError(
             .constraint, "could not create unique index \"\(index.definition.name)\"",
             detail: "Key (\(names.joined(separator: ", ")))=(\(values.joined(separator: ", "))) is duplicated.", sqlState: "23505")

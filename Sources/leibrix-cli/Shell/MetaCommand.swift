@@ -98,8 +98,8 @@ enum MetaCommand: Equatable {
         let parts = name.split(separator: ".", omittingEmptySubsequences: false).map { part in
             part.hasPrefix("\"") && part.hasSuffix("\"") && part.count > 1 ? String(part.dropFirst().dropLast()) : part.lowercased()
         }
-        let relation = literal(parts.last ?? "")
-        let schema = parts.count > 1 ? "n.nspname = \(literal(parts[parts.count - 2]))" : "n.nspname NOT IN ('pg_catalog', 'information_schema', 'leibrix')"
+        let relation = sqlString(parts.last ?? "")
+        let schema = parts.count > 1 ? "n.nspname = \(sqlString(parts[parts.count - 2]))" : "n.nspname NOT IN ('pg_catalog', 'information_schema', 'leibrix')"
         return """
             SELECT a.attname AS "Column", pg_catalog.format_type(a.atttypid, a.atttypmod) AS "Type",
                 CASE WHEN a.attnotnull THEN 'not null' ELSE '' END AS "Nullable", coalesce(pg_catalog.pg_get_expr(d.adbin, d.adrelid), '') AS "Default"
@@ -121,10 +121,6 @@ enum MetaCommand: Equatable {
                 JOIN pg_catalog.pg_namespace n ON n.oid = r.relnamespace
             WHERE k.contype = 'f' AND r.relname = \(relation) AND \(schema) ORDER BY 1
             """
-    }
-
-    static func literal(_ text: String) -> String {
-        "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'"
     }
 }
 

@@ -83,8 +83,7 @@ enum CSVText {
 
     /// An empty string is quoted, so that it differs from NULL.
     private static func cell(_ text: String) -> String {
-        let special = text.isEmpty || text.contains { $0 == "," || $0 == "\"" || $0.isNewline }
-        return special ? "\"" + text.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\"" : text
+        text.isEmpty || text.unicodeScalars.contains { ",\"\n\r".unicodeScalars.contains($0) } ? text.enclosed(in: "\"") : text
     }
 }
 

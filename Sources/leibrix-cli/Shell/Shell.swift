@@ -188,7 +188,7 @@ extension Shell {
             throw LeibrixError(.invalidOption, "a password is typed at a terminal", hint: "ALTER USER … PASSWORD '…' changes it from a script.")
         }
         guard new == again else { throw LeibrixError(.invalidOption, "the two differ", hint: "Nothing was changed.") }
-        execute("ALTER USER \(quotedIdentifier(user)) PASSWORD \(MetaCommand.literal(new))")
+        execute("ALTER USER \(sqlIdentifier(user)) PASSWORD \(sqlString(new))")
     }
 
     private func toggled(_ now: Bool, _ value: String?) throws(LeibrixError) -> Bool {

@@ -25,7 +25,9 @@ extension ConstraintChecks {
     func isDeferred(_ key: ForeignKey) -> Bool { key.isDeferrable && isDeferred(key.id, key.isDeferred) }
 
     /// The same of any constraint that is DEFERRABLE.
-    func isDeferred(_ id: TableID, _ isInitially: Bool) -> Bool { context.transaction.isBlock && (context.work.deferred.chosen.single[id] ?? context.work.deferred.chosen.all ?? isInitially) }
+    func isDeferred(_ id: TableID, _ isInitially: Bool) -> Bool {
+        context.transaction.isBlock && (context.work.deferred.chosen.single[id] ?? context.work.deferred.chosen.all ?? isInitially)
+    }
 
     /// No two rows may have one of these values of a DEFERRABLE key.
     func requireAlone(

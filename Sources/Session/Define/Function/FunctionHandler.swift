@@ -1,5 +1,5 @@
 // CREATE, ALTER and DROP of functions and procedures. The engine has one name space of macros (`FunctionMacros`), so functions of one name are told apart
-// by their arguments, whatever their schemas; where these do not differ, by `SQLSession+Namesakes`.
+// by their arguments, whatever their schemas; where these do not differ, by `Names+Namesakes`.
 internal import Analyzer
 internal import Base
 internal import Catalog
@@ -146,7 +146,9 @@ struct FunctionHandler: StatementWork {
 
     /// Whether a call by its name alone would be another's. Throws for PostgreSQL's own names, which no search path takes away.
     private func isNamesake(_ new: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) -> Bool {
-        if context.tableCatalog.functions(named: new.name, in: [new.schema]).contains(where: \.isNamesake) || alike(new).contains(where: { !$0.isNamesake }) { return true }
+        if context.tableCatalog.functions(named: new.name, in: [new.schema]).contains(where: \.isNamesake) || alike(new).contains(where: { !$0.isNamesake }) {
+            return true
+        }
         guard !context.server.ownFunctions.withLock({ $0.contains(new.name.lowercased()) }) else { return false }
         let isTaken = try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in
             try !executor.connection.rows("SELECT 1 FROM duckdb_functions() WHERE lower(function_name) = lower($1) LIMIT 1", [.string(new.name)]).isEmpty

@@ -36,7 +36,8 @@ extension IndexHandler {
             }
         let sql = IndexDefinition.terms(of: value)
         // The engine refuses a type without terms.
-        let type = try await context.planner.enginePlan(try context.server.parsed.parse("SELECT \(sql), \(value)" + ExpressionChecks.emptyRow(table)), [], tag: "SELECT").description.columns[1].type
+        let type = try await context.planner.enginePlan(try context.server.parsed.parse("SELECT \(sql), \(value)" + ExpressionChecks.emptyRow(table)), [], tag: "SELECT")
+            .description.columns[1].type
         switch (type == .varchar || type == .citext, key.operatorClass == "gin_trgm_ops") {
         case (true, false):
             throw LeibrixError(
@@ -150,7 +151,8 @@ extension IndexHandler {
         let table = alteration.table
         guard !table.derived.isEmpty, zip(table.columns, alteration.original.columns).contains(where: { $0.type != $1.type }) else { return }
         for (place, derived) in table.derived.enumerated() where derived.type != .boolean {
-            let plan = try await context.planner.enginePlan(try context.server.parsed.parse("SELECT (\(derived.sql))" + ExpressionChecks.emptyRow(table)), [], tag: "SELECT")
+            let plan = try await context.planner.enginePlan(
+                try context.server.parsed.parse("SELECT (\(derived.sql))" + ExpressionChecks.emptyRow(table)), [], tag: "SELECT")
             if let type = plan.description.columns.first?.type { alteration.table.derived[place].type = type.stored }
         }
     }

@@ -95,7 +95,8 @@ extension AlterTableHandler {
         }
         let writer = ChangeHandler(context).changeText(
             alteration.table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(alteration.table.name, position: 1)]), range: 0..<0), parsed)
-        let value = try writer.value(syntax.defaultValue.map { .expression($0) } ?? .defaultValue, TypeHandler(context).withDomains(alteration.table).columns.last ?? column)
+        let value = try writer.value(
+            syntax.defaultValue.map { .expression($0) } ?? .defaultValue, TypeHandler(context).withDomains(alteration.table).columns.last ?? column)
         return column.userType.flatMap { context.tableCatalog.type($0)?.checkingMacro }.map { [.text($0 + "(")] + value + [.text(")")] } ?? value
     }
 
@@ -302,7 +303,7 @@ extension AlterTableHandler {
         var copied = 0
         for (index, token) in text.tokens.enumerated() where token.isName && text.name(token) == old {
             if index + 1 < text.tokens.count, text.tokens[index + 1].kind == .leftParen { continue }
-            result += text.string(copied..<token.start) + sqlIdentifierIfNeeded("", new)
+            result += text.string(copied..<token.start) + sqlIdentifierIfNeeded(new)
             copied = token.end
         }
         return result + text.string(copied..<text.bytes.count)

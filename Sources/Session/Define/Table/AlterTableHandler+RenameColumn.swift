@@ -102,7 +102,7 @@ private struct ColumnRename {
             } else if isShared || isAlias || isTaken {
                 return nil
             }
-            edits.replace(mention.nameRange, sqlIdentifierIfNeeded("", new))
+            edits.replace(mention.nameRange, sqlIdentifierIfNeeded(new))
         }
         return edits.sql
     }
@@ -118,9 +118,9 @@ private struct ColumnRename {
             if let before, text.isWord(before, "as") {
                 // ORDER BY may know the alias.
                 guard text.tokens.count(where: { text.name($0) == text.name(last) }) == 1 else { return nil }
-                edits.replace(last.range, sqlIdentifierIfNeeded("", name))
+                edits.replace(last.range, sqlIdentifierIfNeeded(name))
             } else if !last.isName || before.map({ [.dot, .cast, .symbol].contains($0.kind) }) ?? true {
-                edits.insert(at: last.end, " AS " + sqlIdentifierIfNeeded("", name))
+                edits.insert(at: last.end, " AS " + sqlIdentifierIfNeeded(name))
             } else {
                 return nil
             }

@@ -18,7 +18,9 @@ extension CreateTableHandler {
         var plan = try await context.planner.enginePlan(parsed, [], range: query, tag: "SELECT")
         try context.privileges.requireReadable(plan)
         let (schema, name) = try context.names.newName(create.name, isTemporary: create.isTemporary)
-        var table = TableDefinition(id: try context.requireTables().makeID(), schema: schema, name: name, columns: [], owner: context.user.name, isTemporary: schema == context.names.temporarySchema)
+        var table = TableDefinition(
+            id: try context.requireTables().makeID(), schema: schema, name: name, columns: [], owner: context.user.name,
+            isTemporary: schema == context.names.temporarySchema)
         table.privileges = context.tableCatalog.defaultGrants(.relation, in: schema, of: context.user.name)
         guard create.columns.count <= plan.description.columns.count else {
             throw LeibrixError(.syntax, "too many column names were specified", hint: "The query has \(plan.description.columns.count) columns.", position: create.name.position)
@@ -43,7 +45,8 @@ extension CreateTableHandler {
         if table.columns.map(\.type) != plan.description.columns.map(\.type.stored) {
             let writer = ChangeHandler(context).changeText(table, ChangeTarget(name: create.name, range: 0..<0), parsed)
             let parts = try writer.select(from: [.source(query)], Array(table.columns.indices), nil)
-            plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.composed(parts, database: context.server.configuration.database), tag: "SELECT")
+            plan = try await context.planner.enginePlan(
+                parsed, [], composed: try parsed.text.composed(parts, database: context.server.configuration.database), tag: "SELECT")
         }
         table.nextAttributeNumber = Int16(table.columns.count + 1)
         let made = table

@@ -11,7 +11,8 @@ extension TypeHandler {
         _ name: SQLSyntax.ObjectName, _ action: AlterTypeAction, isDomain: Bool = false, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) -> Defined {
         guard let type = try context.names.userType(name) else {
-            throw LeibrixError(.undefinedObject, "type \"\(name.text)\" does not exist", hint: "SELECT typname FROM pg_type lists what there is.", position: name.position)
+            throw LeibrixError(
+                .undefinedObject, "type \"\(name.text)\" does not exist", hint: "SELECT typname FROM pg_type lists what there is.", position: name.position)
         }
         guard !isDomain || type.domain != nil else {
             throw LeibrixError(.readOnlyRelation, "\(name.text) is not a domain", hint: "Use ALTER TYPE.", position: name.position, sqlState: "42809")
@@ -132,7 +133,8 @@ extension TypeHandler {
             guard !places.isEmpty else { continue }
             let isPlain = places.allSatisfy { table.columns[$0].userType != nil || isAdded && table.columns[$0].type == .list(type.storedType) }
             guard isPlain else {
-                throw LeibrixError(.notSupported, "table \"\(table.name)\" has a column of an array of \"\(type.name)\"", hint: "Make another type, and ALTER COLUMN … TYPE to it.")
+                throw LeibrixError(
+                    .notSupported, "table \"\(table.name)\" has a column of an array of \"\(type.name)\"", hint: "Make another type, and ALTER COLUMN … TYPE to it.")
             }
             // A view's text may have the label that goes; a materialized one has rows of the type as it was.
             if let view = context.tableCatalog.views.first(where: { $0.reads.contains(table.id) && ($0.isMaterialized || !isAdded) }) {

@@ -56,7 +56,8 @@ extension TypeHandler {
             domain.isNotNull = isNotNull
         case .addConstraint(let constraint):
             guard case .check(let range) = constraint.kind else { break }
-            try await ExpressionChecks(context).checkExpression(range, "CAST((", ") AS BOOLEAN)", TableDefinition(id: TableID(0), schema: "", name: type.name, columns: [value], owner: ""), parsed)
+            try await ExpressionChecks(context).checkExpression(
+                range, "CAST((", ") AS BOOLEAN)", TableDefinition(id: TableID(0), schema: "", name: type.name, columns: [value], owner: ""), parsed)
             let taken = Set(domain.checks.map(\.name))
             let free = (0...taken.count).map { "\(type.name)_check" + ($0 == 0 ? "" : String($0)) }.first { !taken.contains($0) }
             var check = CheckConstraint(id: try context.requireTables().makeID(), name: constraint.name?.name ?? free ?? "", sql: parsed.text.string(range))
@@ -84,8 +85,13 @@ extension TypeHandler {
         for table in context.tableCatalog.tables {
             for column in table.columns where column.userType == type.id {
                 try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.lockTable(table.id) }
-                let query = "SELECT 1 FROM \(sqlIdentifier(table.schema)).\(sqlIdentifier(table.name)) WHERE NOT (\(AlterTableHandler(context).renamed(condition, "value", column.name))) LIMIT 1"
-                guard try await !context.rows(of: try await context.planner.enginePlan(try ParsedQuery(query), [], tag: "SELECT"), [], control).contains(where: { $0.rowCount > 0 }) else {
+                let query =
+                    "SELECT 1 FROM \(sqlIdentifier(table.schema)).\(sqlIdentifier(table.name)) WHERE NOT (\(AlterTableHandler(context).renamed(condition, "value", column.name))) LIMIT 1"
+                guard
+                    try await !context.rows(of: try await context.planner.enginePlan(try ParsedQuery(query), [], tag: "SELECT"), [], control).contains(where: {
+                        $0.rowCount > 0
+                    })
+                else {
                     throw LeibrixError(
                         .constraint, "column \"\(column.name)\" of table \"\(table.name)\" contains \(what)", hint: "Change those rows first.", sqlState: state)
                 }

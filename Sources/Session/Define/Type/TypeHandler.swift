@@ -1,5 +1,5 @@
 // CREATE TYPE, CREATE DOMAIN, and DROP of both. Columns hold the labels or fields themselves; the type's name is made known to the engine, so that
-// casts to it work anywhere in an expression. `SQLSession+Namesakes` tells apart those of one name in several schemas.
+// casts to it work anywhere in an expression. `Names+Namesakes` tells apart those of one name in several schemas.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -32,7 +32,8 @@ struct TypeHandler: StatementWork {
     }
 
     func compositeFields(_ fields: [ColumnSyntax], _ schema: String, _ name: String, _ parsed: ParsedQuery) async throws(LeibrixError) -> [TableColumn] {
-        var builder = try await CreateTableHandler(context).builder(of: TableDefinition(id: TableID(0), schema: schema, name: name, columns: [], owner: context.user.name), fields, parsed)
+        var builder = try await CreateTableHandler(context).builder(
+            of: TableDefinition(id: TableID(0), schema: schema, name: name, columns: [], owner: context.user.name), fields, parsed)
         for field in fields { try builder.add(field) }
         return builder.table.columns
     }
@@ -89,7 +90,8 @@ struct TypeHandler: StatementWork {
         _ name: SQLSyntax.ObjectName, _ column: ColumnSyntax, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) -> Defined {
         let (schema, last) = try freeTypeName(name)
-        var builder = try await CreateTableHandler(context).builder(of: TableDefinition(id: TableID(0), schema: schema, name: last, columns: [], owner: context.user.name), [column], parsed)
+        var builder = try await CreateTableHandler(context).builder(
+            of: TableDefinition(id: TableID(0), schema: schema, name: last, columns: [], owner: context.user.name), [column], parsed)
         try builder.add(column)
         let made = builder.table.columns[0]
         guard made.userType == nil, builder.sequences.isEmpty else {
@@ -98,7 +100,9 @@ struct TypeHandler: StatementWork {
         var domain = TypeDefinition.Domain(type: made.type, modifier: made.modifier)
         (domain.isNotNull, domain.defaultSQL) = (made.isNotNull, made.defaultSQL)
         if let range = column.defaultValue { try await ExpressionChecks(context).checkDefault(range, made, parsed) }
-        for constraint in column.constraints { if case .check(let range) = constraint.kind { try await ExpressionChecks(context).checkExpression(range, "CAST((", ") AS BOOLEAN)", builder.table, parsed) } }
+        for constraint in column.constraints {
+            if case .check(let range) = constraint.kind { try await ExpressionChecks(context).checkExpression(range, "CAST((", ") AS BOOLEAN)", builder.table, parsed) }
+        }
         for (place, check) in builder.table.checks.enumerated() {
             var check = check
             if column.constraints[place].name == nil { check.name = "\(last)_check" + (place == 0 ? "" : String(place)) }
@@ -117,7 +121,8 @@ struct TypeHandler: StatementWork {
             if domain.isNotNull { table.columns[place].isNotNull = true }
             if table.columns[place].defaultSQL == nil, table.columns[place].generatedSQL == nil { table.columns[place].defaultSQL = domain.defaultSQL }
             for check in domain.checks {
-                table.checks.append(CheckConstraint(id: check.id, name: check.name, sql: AlterTableHandler(context).renamed(check.sql, "value", table.columns[place].name)))
+                table.checks.append(
+                    CheckConstraint(id: check.id, name: check.name, sql: AlterTableHandler(context).renamed(check.sql, "value", table.columns[place].name)))
             }
         }
         return table
@@ -158,7 +163,8 @@ struct TypeHandler: StatementWork {
             } else if drop.ifExists {
                 notices.append(LeibrixError(.undefinedObject, "\(drop.kind.rawValue.lowercased()) \"\(name.text)\" does not exist, skipping", sqlState: "00000"))
             } else {
-                throw LeibrixError(.undefinedObject, "type \"\(name.text)\" does not exist", hint: "SELECT typname FROM pg_type lists what there is.", position: name.position)
+                throw LeibrixError(
+                    .undefinedObject, "type \"\(name.text)\" does not exist", hint: "SELECT typname FROM pg_type lists what there is.", position: name.position)
             }
         }
         let found = types

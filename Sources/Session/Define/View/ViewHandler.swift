@@ -93,7 +93,9 @@ struct ViewHandler: StatementWork {
     /// With the schemas of relations that only this session's search_path finds: a dump of the view is read without it.
     private func qualified(_ query: String) throws(LeibrixError) -> String {
         try SQLText(query).qualifying { name in
-            context.searchSchemas.first { context.tableCatalog.lookup(schema: $0, name: name) != nil }.flatMap { $0 == "public" || $0 == context.names.temporarySchema ? nil : $0 }
+            context.searchSchemas.first { context.tableCatalog.lookup(schema: $0, name: name) != nil }.flatMap {
+                $0 == "public" || $0 == context.names.temporarySchema ? nil : $0
+            }
         }
     }
 
