@@ -81,6 +81,8 @@ public:
 			args.data[column].ToUnifiedFormat(args.size(), format);
 		}
 	}
+	bool IsThere() const { return type != PhysicalType::INVALID; }
+	bool IsNull(idx_t row) const { return IsThere() && !format.validity.RowIsValid(format.sel->get_index(row)); }
 	// 0 where there is none.
 	double operator[](idx_t row) const {
 		auto place = type == PhysicalType::INVALID ? 0 : format.sel->get_index(row);
@@ -128,8 +130,11 @@ static double Resized(const Numbers &, const Numbers &length, const Numbers &, i
 
 // From 0 to the first argument, or from the first to the second by steps of the third.
 static double Ranged(const Numbers &first, const Numbers &second, const Numbers &step, idx_t row) {
-	auto width = std::abs(second[row] - first[row]) / std::max(std::abs(step[row]), 1.0);
-	return width * sizeof(int64_t);
+	if (first.IsNull(row) || second.IsNull(row) || (step.IsThere() && step[row] == 0)) {
+		return 0;
+	}
+	auto count = (second.IsThere() ? second[row] - first[row] : first[row]) / (step.IsThere() ? step[row] : 1);
+	return std::max(count, 0.0) * sizeof(int64_t);
 }
 
 typedef double (*growth_t)(const Numbers &, const Numbers &, const Numbers &, idx_t);
@@ -263,6 +268,61 @@ static double Compared(const Numbers &, const Numbers &to, const Numbers &, idx_
 	return to[row] < UNNOTICED_BYTES ? 0 : to[row] * sizeof(int64_t);
 }
 
+// Moments of a series that the engine's own function makes at a time: it looks at no interrupt, and each in a time zone takes it microseconds.
+static constexpr int64_t PIECE_MOMENTS = 20000;
+
+// Each moment of a series is the one before and a step, so that a piece can begin with the last of the piece before.
+static void AppendMoments(const scalar_function_t &own, DataChunk &row, ExpressionState &state, Vector &result) {
+	auto end = FlatVector::GetData<timestamp_t>(row.data[1])[0];
+	auto step = double(Interval::GetMicro(FlatVector::GetData<interval_t>(row.data[2])[0]));
+	auto &from = FlatVector::GetData<timestamp_t>(row.data[0])[0];
+	for (idx_t known = 0;; known = 1) {
+		bool is_last = !Timestamp::IsFinite(from) || !Timestamp::IsFinite(end) || step == 0 || (double(end.value) - double(from.value)) / step <= PIECE_MOMENTS;
+		FlatVector::GetData<timestamp_t>(row.data[1])[0] = is_last ? end : timestamp_t(int64_t(double(from.value) + step * (PIECE_MOMENTS - 1)));
+		Vector piece(result.GetType(), 1);
+		own(row, state, piece);
+		auto count = ListVector::GetListSize(piece);
+		if (count > known) {
+			ListVector::Append(result, ListVector::GetEntry(piece), count, known);
+		}
+		if (is_last || count <= known) {
+			return;
+		}
+		if (state.HasContext() && state.GetContext().IsInterrupted()) {
+			throw InterruptException();
+		}
+		from = FlatVector::GetData<timestamp_t>(ListVector::GetEntry(piece))[count - 1];
+	}
+}
+
+static scalar_function_t InPieces(scalar_function_t own) {
+	return [own](DataChunk &args, ExpressionState &state, Vector &result) {
+		if (BytesOf(args, Ranged) <= PIECE_MOMENTS * sizeof(int64_t)) {
+			return own(args, state, result);
+		}
+		DataChunk row;
+		row.Initialize(Allocator::DefaultAllocator(), args.GetTypes(), 1);
+		row.SetCardinality(1);
+		for (idx_t i = 0, end = args.AllConstant() ? 1 : args.size(); i < end; i++) {
+			bool is_null = false;
+			for (idx_t column = 0; column < args.ColumnCount(); column++) {
+				auto value = args.GetValue(column, i);
+				is_null = is_null || value.IsNull();
+				row.SetValue(column, 0, value);
+			}
+			auto offset = ListVector::GetListSize(result);
+			if (!is_null) {
+				AppendMoments(own, row, state, result);
+			}
+			FlatVector::GetData<list_entry_t>(result)[i] = {offset, ListVector::GetListSize(result) - offset};
+			FlatVector::SetNull(result, i, is_null);
+		}
+		if (args.AllConstant()) {
+			result.SetVectorType(VectorType::CONSTANT_VECTOR);
+		}
+	};
+}
+
 static bool IsText(const LogicalType &type) {
 	return type.id() == LogicalTypeId::VARCHAR || type.id() == LogicalTypeId::BLOB;
 }
@@ -275,6 +335,9 @@ static void Limit(ClientContext &context, const char *schema, const char *name, 
 	}
 	for (auto &function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 		auto own = for_texts && IsText(function.arguments[0]) ? for_texts : function.GetFunctionCallback();
+		if (function.arguments.size() == 3 && function.arguments[2].id() == LogicalTypeId::INTERVAL) {
+			own = InPieces(own);
+		}
 		function.SetFunctionCallback([own, bytes](DataChunk &args, ExpressionState &state, Vector &result) {
 			Admit(state, bytes(args));
 			own(args, state, result);

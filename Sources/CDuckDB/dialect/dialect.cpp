@@ -277,6 +277,10 @@ private:
 		if (is_plain && call.children.size() == 2) {
 			return;
 		}
+		if (call.children.size() != (StringUtil::Contains(maker->second, "object") ? 2 : 1)) {
+			Fail(failures::INVALID_OPTION, "42883",
+			     "a JSON aggregate got " + std::to_string(call.children.size()) + " arguments\nArrays take a value, objects a key and a value.");
+		}
 		call.catalog = SYSTEM_CATALOG;
 		call.schema = DEFAULT_SCHEMA;
 		call.function_name = "list";

@@ -92,6 +92,7 @@ void AddExtremes(Functions &functions, const LogicalType &type);
 void AddRangeTypes(ClientContext &context, Functions &functions);
 void AddRanges(ClientContext &context, Functions &functions);
 void AddVariance(Functions &functions);
+void AddRegressions(Functions &functions);
 void AddOrders(ClientContext &context, Functions &functions);
 void AddSeries(Functions &functions);
 void AddSubscripts(Functions &functions);

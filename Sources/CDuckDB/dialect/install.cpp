@@ -49,6 +49,7 @@ char *lbx_dialect_install(duckdb_connection connection) {
 			AddOwnScales(functions);
 			AddOpenAggregates(functions);
 			AddVariance(functions);
+			AddRegressions(functions);
 			AddNetworks(context, functions);
 			AddHstore(context, functions);
 			AddCitext(context, functions);

@@ -106,6 +106,10 @@ void AddMoments(ClientContext &context, Functions &functions) {
 		}
 		return year + (year < 0);
 	}));
+	// The engine's own takes the 30th of February for a day in March.
+	functions.Macro("make_timestamptz(y, m, d, h, i, s) AS system.main.make_timestamp(lbx_year(y), m, d, h, i, s)::TIMESTAMPTZ, "
+	                "(y, m, d, h, i, s, zone) AS CASE WHEN isfinite(system.main.make_timestamp(lbx_year(y), m, d, h, i, s)) "
+	                "THEN system.main.make_timestamptz(y, m, d, h, i, s, zone) END, (micros) AS system.main.make_timestamptz(micros)");
 }
 
 } // namespace lbx

@@ -185,6 +185,50 @@ void AddTest(Functions &functions, const char *name, const LogicalType &inet, F 
 	functions.Replace(Each(name, {inet, inet}, LogicalType::BOOLEAN, [body](const Row &row) { return body(Read(row.Text(0)), Read(row.Text(1))); }));
 }
 
+template <class OP>
+void AddBitwise(Functions &functions, const char *name, const LogicalType &inet) {
+	functions.Replace(Each(name, {inet, inet}, inet, [](const Row &row) {
+		auto a = Read(row.Text(0));
+		auto b = Read(row.Text(1));
+		if (a.is_v6 != b.is_v6) {
+			Fail(failures::INVALID_OPTION, "22023", "cannot combine inet values of different sizes");
+		}
+		std::transform(a.bytes.begin(), a.bytes.end(), b.bytes.begin(), a.bytes.begin(), OP());
+		a.bits = std::max(a.bits, b.bits);
+		return a.Text();
+	}));
+}
+
+// The smallest network that has both.
+Address Merged(Address a, const Address &b) {
+	if (a.is_v6 != b.is_v6) {
+		Fail(failures::INVALID_OPTION, "22023", "cannot merge addresses from different families");
+	}
+	while (!a.Contains(b)) {
+		a.bits--;
+	}
+	return a.Masked();
+}
+
+// An IPv4 network without the parts that lie outside of its bits: 10.1/16.
+string Abbreviated(const Address &network) {
+	auto host = network.Host();
+	for (int parts = 4; !network.is_v6 && parts > std::max((network.bits + 7) / 8, 1); parts--) {
+		host.erase(host.rfind('.'));
+	}
+	return host + "/" + std::to_string(network.bits);
+}
+
+Address WithBits(const Row &row) {
+	auto address = Read(row.Text(0));
+	auto bits = row.Get<int32_t>(1);
+	if (bits < -1 || bits > address.Width()) {
+		Fail(failures::INVALID_OPTION, "22023", "invalid mask length: " + std::to_string(bits));
+	}
+	address.bits = bits == -1 ? address.Width() : bits;
+	return address;
+}
+
 } // namespace
 
 bool PushNetwork(ClientContext &context, Bound &source, const LogicalType &type) {
@@ -220,6 +264,7 @@ void AddNetworks(ClientContext &context, Functions &functions) {
 	AddTest(functions, "&&", inet, [](const Address &a, const Address &b) { return a.Contains(b) || b.Contains(a); });
 	AddTest(functions, "inet_same_family", inet, [](const Address &a, const Address &b) { return a.is_v6 == b.is_v6; });
 	functions.Replace(Each("+", {inet, INT8}, inet, [](const Row &row) { return Read(row.Text(0)).Moved(row.Get<int64_t>(1)).Text(); }));
+	functions.Replace(Each("+", {INT8, inet}, inet, [](const Row &row) { return Read(row.Text(1)).Moved(row.Get<int64_t>(0)).Text(); }));
 	functions.Replace(Each("-", {inet, INT8}, inet, [](const Row &row) { return Read(row.Text(0)).Moved(-row.Get<int64_t>(1)).Text(); }));
 	functions.Replace(Each("-", {inet, inet}, INT8, [](const Row &row) {
 		auto a = Read(row.Text(0));
@@ -244,15 +289,12 @@ void AddNetworks(ClientContext &context, Functions &functions) {
 	functions.Add(Each("broadcast", {inet}, inet, [](const Row &row) { return Read(row.Text(0)).Masked(true).Text(); }));
 	functions.Add(Each("netmask", {inet}, inet, [](const Row &row) { return Mask(Read(row.Text(0)), false).Text(); }));
 	functions.Add(Each("hostmask", {inet}, inet, [](const Row &row) { return Mask(Read(row.Text(0)), true).Text(); }));
-	functions.Add(Each("set_masklen", {inet, INT4}, inet, [](const Row &row) {
-		auto address = Read(row.Text(0));
-		auto bits = row.Get<int32_t>(1);
-		if (bits < -1 || bits > address.Width()) {
-			Fail(failures::INVALID_OPTION, "22023", "invalid mask length: " + std::to_string(bits));
-		}
-		address.bits = bits == -1 ? address.Width() : bits;
-		return address.Text();
-	}));
+	functions.Add(Each("set_masklen", {inet, INT4}, inet, [](const Row &row) { return WithBits(row).Text(); }));
+	functions.Add(Each("set_masklen", {cidr, INT4}, cidr, [](const Row &row) { return WithBits(row).Masked().Text(true); }));
+	functions.Add(Each("abbrev", {cidr}, TEXT, [](const Row &row) { return Abbreviated(Read(row.Text(0))); }));
+	functions.Add(Each("inet_merge", {inet, inet}, cidr, [](const Row &row) { return Merged(Read(row.Text(0)), Read(row.Text(1))).Text(true); }));
+	AddBitwise<std::bit_and<uint8_t>>(functions, "&", inet);
+	AddBitwise<std::bit_or<uint8_t>>(functions, "|", inet);
 }
 
 } // namespace lbx

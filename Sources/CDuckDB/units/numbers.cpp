@@ -13,5 +13,6 @@
 #include "../dialect/number_casts.cpp"
 #include "../dialect/numbers.cpp"
 #include "../dialect/numeric.cpp"
+#include "../dialect/regression.cpp"
 #include "../dialect/truncation.cpp"
 #include "../dialect/variance.cpp"

@@ -29,6 +29,8 @@ private struct ErrorRule {
         .init("value is out of range for the destination type", .outOfRange),
         .init("Failed to cast decimal value", .outOfRange),
         .init("date field value out of range", .invalidValue, "22008"),
+        .init("Date out of range: ", .invalidValue, "22008"),
+        .init("Time out of range: ", .invalidValue, "22008"),
         .init("time field value out of range", .invalidValue, "22008"),
         .init("timestamp field value out of range", .invalidValue, "22008"),
         .init("invalid date field format", .invalidValue, "22007"),

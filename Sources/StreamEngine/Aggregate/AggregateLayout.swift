@@ -86,6 +86,8 @@ struct Final: BitwiseCopyable, Sendable, Hashable {
         case treeLeast, treeGreatest, treeDiscrete, treeContinuous
         /// Of a tree of texts: all of them, joined.
         case treeJoined
+        /// NULL, as in PostgreSQL, where the other two are NaN.
+        case correlationOrNull, slopeOrNull
     }
 
     var kind: Kind

@@ -189,8 +189,9 @@ extension Final {
         switch kind {
         case .covariancePop: return xy / rows
         case .covarianceSamp: return rows < 2 ? nil : xy / (rows - 1)
-        case .correlation: return xx == 0 || yy == 0 ? .nan : xy / (xx * yy).squareRoot()
-        case .slope: return xx == 0 ? .nan : xy / xx
+        case .correlationOrNull where xx == 0 || yy == 0, .slopeOrNull where xx == 0: return nil
+        case .correlation, .correlationOrNull: return xx == 0 || yy == 0 ? .nan : xy / (xx * yy).squareRoot()
+        case .slope, .slopeOrNull: return xx == 0 ? .nan : xy / xx
         case .intercept: return xx == 0 ? nil : meanY - xy / xx * meanX
         case .rSquared: return xx == 0 ? nil : yy == 0 ? 1 : xy * xy / (xx * yy)
         case .averageX: return meanX

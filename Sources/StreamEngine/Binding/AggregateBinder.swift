@@ -395,6 +395,7 @@ struct AggregateBinder {
         guard let (kind, pairs) = Self.simple[call.name], bound.count == (pairs ? 2 : 1) else { return nil }
         if !pairs { return (Final(kind, place(.moments, first)), .double) }
         guard let second = Typing.cast(bound[1], to: .double) else { return nil }
-        return (Final(kind, place(.comoments, first, second: second)), kind == .regressionCount ? .unsignedInteger : .double)
+        let meant = call.isPostgres ? [.correlation: .correlationOrNull, .slope: .slopeOrNull][kind] ?? kind : kind
+        return (Final(meant, place(.comoments, first, second: second)), kind == .regressionCount ? .unsignedInteger : .double)
     }
 }

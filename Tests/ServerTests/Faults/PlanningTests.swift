@@ -46,6 +46,11 @@ import Testing
         #expect(sqlState(connection, "SET statement_timeout = 200; SELECT levenshtein(repeat('a', 9000000), repeat('b', 200000))") == "57014")
     }
 
+    @Test func aLongSeriesOfMomentsEndsAtTheTimeout() throws {
+        let series = "SELECT generate_series('2024-01-01'::timestamptz, '2024-04-01', '1 second')"
+        #expect(sqlState(try connect(), "SET TimeZone = 'Europe/Berlin'; SET statement_timeout = 100; \(series)") == "57014")
+    }
+
     @Test func constantsDoNotStayInPlans() throws {
         let server = try Self.setUp.get()
         func resident() -> Int {
