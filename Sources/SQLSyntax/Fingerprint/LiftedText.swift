@@ -39,7 +39,7 @@ private struct LiftedTextBuilder {
     init(text: SQLText, tokens: Range<Int>) {
         self.text = text
         self.tokens = tokens
-        bytes.reserveCapacity(text.tokens[tokens.upperBound - 1].end - text.tokens[tokens.lowerBound].start + 8)
+        bytes.reserveCapacity(text.token(at: tokens.upperBound - 1).end - text.tokens[tokens.lowerBound].start + 8)
     }
 
     /// False for what is not to be lifted.
@@ -62,7 +62,7 @@ private struct LiftedTextBuilder {
             default: break
             }
         }
-        bytes.append(contentsOf: text.bytes[copied..<text.tokens[tokens.upperBound - 1].end])
+        bytes.append(contentsOf: text.bytes[copied..<text.token(at: tokens.upperBound - 1).end])
         return true
     }
 
@@ -81,12 +81,12 @@ private struct LiftedTextBuilder {
     ]
 
     private func isOperand(_ index: Int) -> Bool {
-        switch text.tokens[index + 1].kind {
+        switch text.token(at: index + 1).kind {
         case .cast, .leftParen, .leftBracket, .string, .dot, .colon: return false
         default: break
         }
         guard index > tokens.lowerBound else { return false }
-        let before = text.tokens[index - 1]
+        let before = text.token(at: index - 1)
         switch before.kind {
         case .leftParen, .comma, .symbol: return true
         case .word: return Self.openers.contains(text.lowered(before))
@@ -96,11 +96,11 @@ private struct LiftedTextBuilder {
 
     /// The minus that belongs to a number: one that follows no operand.
     private func signBefore(_ index: Int) -> Token? {
-        let sign = text.tokens[index - 1]
+        let sign = text.token(at: index - 1)
         guard text.tokens[index].kind != .string, sign.kind == .symbol, sign.end - sign.start == 1, text.bytes[sign.start] == 0x2D,
             index - 1 > tokens.lowerBound
         else { return nil }
-        let before = text.tokens[index - 2]
+        let before = text.token(at: index - 2)
         switch before.kind {
         case .leftParen, .comma: return sign
         // Not a comment's beginning, which the lexer has taken out already.

@@ -27,7 +27,7 @@ extension Parser {
             if depth == 0, ["insert", "update", "delete", "merge"].contains(where: { isAt($0) }) { break }
             advance()
         }
-        return start..<text.tokens[index - 1].end
+        return start..<text.token(at: index - 1).end
     }
 
     /// The changed table with its alias; `stops` are words that follow and are no alias.
@@ -35,7 +35,7 @@ extension Parser {
         if isAt("only"), token(after: 1).isName { advance() }
         let first = token.start
         let name = try objectName("a table")
-        let range = first..<text.tokens[index - 1].end
+        let range = first..<text.token(at: index - 1).end
         _ = acceptSymbol("*")
         var alias: Identifier?
         if accept("as") {
@@ -95,7 +95,7 @@ extension Parser {
         guard isAtQuery else { throw unexpected(oneOf: ["values", "select", "default"]) }
         let start = index
         if isAt("values"), let rows = try valuesRows() {
-            return .values(rows, text.tokens[start].start..<text.tokens[index - 1].end)
+            return .values(rows, text.span(start, index))
         }
         while index > start { retreat() }
         return .query(try queryBeforeInsertClauses())
@@ -150,7 +150,7 @@ extension Parser {
             if depth == 0, isAt("returning") || isAt("on", "conflict") || token.kind == .semicolon { break }
             advance()
         }
-        return start..<text.tokens[index - 1].end
+        return start..<text.token(at: index - 1).end
     }
 
     private mutating func onConflict() throws(LeibrixError) -> OnConflict {
@@ -227,7 +227,7 @@ extension Parser {
     private mutating func subscripts() throws(LeibrixError) -> [Assignment.Subscript] {
         var path: [Assignment.Subscript] = []
         while token.kind == .dot || accept(.leftBracket) {
-            if text.tokens[index - 1].kind != .leftBracket, accept(.dot) {
+            if text.token(at: index - 1).kind != .leftBracket, accept(.dot) {
                 path.append(.field(try identifier("a field")))
                 continue
             }
@@ -255,7 +255,7 @@ extension Parser {
             }
             advance()
         }
-        return index > first ? text.tokens[first].start..<text.tokens[index - 1].end : nil
+        return index > first ? text.span(first, index) : nil
     }
 
     mutating func returning() throws(LeibrixError) -> Returning? {
@@ -263,7 +263,7 @@ extension Parser {
         let start = token.start
         var items: [ReturningItem] = []
         repeat { items.append(try returningItem()) } while accept(.comma)
-        return Returning(items: items, range: start..<text.tokens[index - 1].end)
+        return Returning(items: items, range: start..<text.token(at: index - 1).end)
     }
 
     private mutating func returningItem() throws(LeibrixError) -> ReturningItem {

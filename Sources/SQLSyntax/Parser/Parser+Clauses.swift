@@ -14,7 +14,7 @@ extension Parser {
             switch token.kind {
             case .leftParen, .leftBracket, .leftBrace: depth += 1
             case .rightParen, .rightBracket, .rightBrace: depth -= 1
-            case .word where depth == 0 && (end == start.start || text.tokens[index - 1].kind != .dot):
+            case .word where depth == 0 && (end == start.start || text.token(at: index - 1).kind != .dot):
                 if isAt("case") { cases += 1 } else if cases > 0, isAt("end") { cases -= 1 }
             default: break
             }
@@ -32,14 +32,14 @@ extension Parser {
         case .semicolon: return true
         case .comma: return !crossingCommas
         case .word:
-            guard !isFirst, !stops.isEmpty, token.end - token.start <= 12, text.tokens[index - 1].kind != .dot else { return false }
+            guard !isFirst, !stops.isEmpty, token.end - token.start <= 12, text.token(at: index - 1).kind != .dot else { return false }
             let word = text.lowered(token)
             guard stops.contains(word) else { return false }
             // IS DISTINCT FROM, IS NOT NULL: no clauses of their own.
             switch word {
-            case "from": return !text.isWord(text.tokens[index - 1], "distinct")
-            case "not": return isAt("not", "null") && !text.isWord(text.tokens[index - 1], "is")
-            case "null": return !text.isWord(text.tokens[index - 1], "is") && !text.isWord(text.tokens[index - 1], "not")
+            case "from": return !text.isWord(text.token(at: index - 1), "distinct")
+            case "not": return isAt("not", "null") && !text.isWord(text.token(at: index - 1), "is")
+            case "null": return !text.isWord(text.token(at: index - 1), "is") && !text.isWord(text.token(at: index - 1), "not")
             default: return true
             }
         default: return false

@@ -28,7 +28,7 @@ extension Parser {
         if token.kind == .leftParen {
             let start = token.start
             _ = try nameList("a column")
-            columns = start..<text.tokens[index - 1].end
+            columns = start..<text.token(at: index - 1).end
         }
         try expect("as")
         _ = accept("not")

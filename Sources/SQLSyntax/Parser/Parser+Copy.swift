@@ -5,7 +5,7 @@ extension Parser {
         let start = position
         advance()
         _ = accept("binary")
-        let binary = text.isWord(text.tokens[index - 1], "binary")
+        let binary = text.isWord(text.token(at: index - 1), "binary")
         let source: CopyStatement.Source
         if token.kind == .leftParen {
             source = .query(try balanced())

@@ -153,12 +153,13 @@ extension Parser {
     /// UPDATE or DELETE … WHERE CURRENT OF cursor, which ends the statement; nil for any other.
     func changeCurrent() throws(LeibrixError) -> CursorStatement? {
         guard let place = text.tokens.indices.dropFirst().first(where: { place in
-            text.isWord(text.tokens[place - 1], "where") && text.isWord(text.tokens[place], "current") && text.isWord(text.tokens[place + 1], "of")
-        }) else { return nil }
+                text.isWord(text.token(at: place - 1), "where") && text.isWord(text.tokens[place], "current") && text.isWord(text.token(at: place + 1), "of")
+            })
+        else { return nil }
         var reader = self
         while reader.index < place + 2 { reader.advance() }
         let name = try reader.identifier("a cursor")
         guard reader.isAtEnd || reader.token.kind == .semicolon else { return nil }
-        return .changeCurrent(name, text.tokens[place].start..<text.tokens[reader.index - 1].end)
+        return .changeCurrent(name, text.span(place, reader.index))
     }
 }

@@ -47,11 +47,11 @@ extension Parser {
             if isLimit, index == first + 1, text.isWord(token, "all") || text.isWord(token, "null") { return nil }
             let isEnd = isLimit ? token.kind == .end || text.isWord(token, "offset") || text.isLock(index) : text.isWord(token, "row") || text.isWord(token, "rows")
             guard isEnd else { continue }
-            if isLimit { return .init(clause: text.tokens[first].start..<text.tokens[index - 1].end, count: text.tokens[first + 1].start..<text.tokens[index - 1].end) }
-            guard index + 1 < text.tokens.count, text.isWord(text.tokens[index + 1], "only") else { return nil }
+            if isLimit { return .init(clause: text.span(first, index), count: text.span(first + 1, index)) }
+            guard index + 1 < text.tokens.count, text.isWord(text.token(at: index + 1), "only") else { return nil }
             return .init(
-                clause: text.tokens[first].start..<text.tokens[index + 1].end,
-                count: index > first + 2 ? text.tokens[first + 2].start..<text.tokens[index - 1].end : nil)
+                clause: text.span(first, index + 2),
+                count: index > first + 2 ? text.span(first + 2, index) : nil)
         }
         return nil
     }
@@ -112,11 +112,11 @@ extension Parser {
             case .leftParen, .leftBracket, .leftBrace: depth += 1
             case .rightParen, .rightBracket, .rightBrace: depth -= 1
             case .word where depth == 0:
-                if text.isWord(token, "from"), from == nil, index == 0 || !text.isWord(text.tokens[index - 1], "distinct") { from = index }
+                if text.isWord(token, "from"), from == nil, index == 0 || !text.isWord(text.token(at: index - 1), "distinct") { from = index }
                 if let word = Parser.refusedWords.first(where: { text.isWord(token, $0) }) {
                     throw refusal(of: "FOR UPDATE with \(word.uppercased())", "Lock the rows in a query of their own.", at: at)
                 }
-                if text.isWord(token, "distinct"), index > 0, text.isWord(text.tokens[index - 1], "select") {
+                if text.isWord(token, "distinct"), index > 0, text.isWord(text.token(at: index - 1), "select") {
                     throw refusal(of: "FOR UPDATE with DISTINCT", "Lock the rows in a query of their own.", at: at)
                 }
             default: break
@@ -124,7 +124,7 @@ extension Parser {
         }
         guard let from else { throw refusal(of: "FOR UPDATE without FROM", "Leave the clause out.", at: at) }
         return LockingQuery(
-            head: text.tokens[0].start..<text.tokens[from - 1].end, tail: text.tokens[from].start..<text.tokens[end - 1].end,
+            head: text.span(0, from), tail: text.span(from, end),
             relations: relations(from: from + 1, to: end), clauses: clauses)
     }
 

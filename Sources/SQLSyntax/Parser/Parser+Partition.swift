@@ -40,7 +40,7 @@ extension Parser {
     mutating func partitionBound() throws(LeibrixError) -> PartitionBoundSyntax {
         let (start, first) = (position, token.start)
         let kind = try boundKind()
-        return PartitionBoundSyntax(kind: kind, range: first..<text.tokens[index - 1].end, position: start)
+        return PartitionBoundSyntax(kind: kind, range: first..<text.token(at: index - 1).end, position: start)
     }
 
     private mutating func boundKind() throws(LeibrixError) -> PartitionBoundSyntax.Kind {

@@ -76,7 +76,7 @@ extension Parser {
             repeat {
                 if token.kind == .leftParen { _ = try balanced() } else { advance() }
             } while !isAtEnd && token.kind != .semicolon && !isAt("create") && (!isAt("grant") || isAt("grant", "option"))
-            elements.append(start..<text.tokens[index - 1].end)
+            elements.append(start..<text.token(at: index - 1).end)
         }
         guard let name = name ?? owner else { throw unexpected(wanted: "a schema") }
         try expectEnd()
@@ -125,7 +125,7 @@ extension Parser {
             let start = token.start
             advance()
             _ = try balanced()
-            key.expression = start..<text.tokens[index - 1].end
+            key.expression = start..<text.token(at: index - 1).end
         } else {
             key.column = try identifier("a column")
         }

@@ -69,8 +69,8 @@ extension Parser {
             case .word where token.end - token.start == 6 || token.end - token.start == 5:
                 guard word == "with", ["insert", "update", "delete", "merge"].contains(where: { text.isWord(token, $0) }) else { continue }
                 if depth == 0 { return .change(try change()) }
-                if depth == 1, index > 1, text.tokens[index - 1].kind == .leftParen,
-                    text.isWord(text.tokens[index - 2], "as") || text.isWord(text.tokens[index - 2], "materialized")
+                if depth == 1, index > 1, text.token(at: index - 1).kind == .leftParen,
+                    text.isWord(text.token(at: index - 2), "as") || text.isWord(text.token(at: index - 2), "materialized")
                 {
                     return .combined(try combined())
                 }

@@ -68,7 +68,7 @@ extension Parser {
         _ = reader.accept("unlogged")
         _ = reader.accept("table")
         let name = try reader.objectName("a table")
-        let into = text.tokens[place].start..<text.tokens[reader.index - 1].end
+        let into = text.span(place, reader.index)
         var whole = self
         return CreateTableAs(
             name: name, columns: [], ifNotExists: false, isTemporary: isTemporary, onCommitDrop: false, onCommitDelete: false, query: whole.rest(),

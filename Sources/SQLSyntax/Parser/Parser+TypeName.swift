@@ -24,7 +24,7 @@ extension Parser {
         name = zoneWords(after: name)
         var dimensions = try typeDimensions()
         if name.first == "_", Rewriter.elements.contains(String(name.dropFirst())) { (name, dimensions) = (String(name.dropFirst()), dimensions + 1) }
-        var type = TypeName(name: name, modifiers: modifiers, dimensions: dimensions, range: first.start..<text.tokens[index - 1].end, position: start)
+        var type = TypeName(name: name, modifiers: modifiers, dimensions: dimensions, range: first.start..<text.token(at: index - 1).end, position: start)
         type.schema = schema
         return type
     }
@@ -75,7 +75,7 @@ extension Parser {
         let range = try balanced()
         var numbers: [Int] = []
         for (place, token) in text.tokens.enumerated() where token.start >= range.lowerBound && token.end <= range.upperBound && token.kind == .integer {
-            numbers.append((Int(text.string(token)) ?? 0) * (text.isSymbol(text.tokens[place - 1], "-") ? -1 : 1))
+            numbers.append((Int(text.string(token)) ?? 0) * (text.isSymbol(text.token(at: place - 1), "-") ? -1 : 1))
         }
         return numbers
     }

@@ -131,7 +131,7 @@ struct Parser {
             if depth == 0 { break }
             advance()
         }
-        let range = start..<max(start, text.tokens[index - 1].end)
+        let range = start..<max(start, text.token(at: index - 1).end)
         advance()
         return range
     }

@@ -130,7 +130,7 @@ extension Parser {
         let start = token.start
         if !accept(.parameter) { _ = try typeName() }
         if acceptSymbol("%") { _ = try expectOne(of: ["type", "rowtype"]) }
-        return text.string(start..<text.tokens[index - 1].end)
+        return text.string(start..<text.token(at: index - 1).end)
     }
 
     mutating func acceptAssignment() -> Bool { accept(.assign) || acceptSymbol("=") }
@@ -251,7 +251,7 @@ extension Parser {
         var found: ProcedureStep.Into?
         while !isAtEnd, depth > 0 || token.kind != .semicolon {
             if token.kind == .leftParen { depth += 1 } else if token.kind == .rightParen { depth -= 1 }
-            let isTarget = end > start && ["insert", "merge"].contains { text.isWord(text.tokens[index - 1], $0) }
+            let isTarget = end > start && ["insert", "merge"].contains { text.isWord(text.token(at: index - 1), $0) }
             if depth == 0, isAt("into"), !isTarget, found == nil {
                 found = try into()
                 end = found?.range.upperBound ?? end
@@ -268,7 +268,7 @@ extension Parser {
         let start = token.start
         guard accept("into") else { return nil }
         let isStrict = accept("strict")
-        return .init(targets: try targets(), isStrict: isStrict, range: start..<text.tokens[index - 1].end)
+        return .init(targets: try targets(), isStrict: isStrict, range: start..<text.token(at: index - 1).end)
     }
 
     private mutating func list() throws(LeibrixError) -> [Range<Int>] {

@@ -58,8 +58,8 @@ extension Rewriter {
         else { return false }
         let close = endOfName(operandEnd + 3)
         guard kind(close) == .rightParen, !isWord(operandEnd + 3, "select") else { return false }
-        let operand = text.string(token(at: index).start..<token(at: operandEnd - 1).end)
-        let column = text.string(token(at: operandEnd + 3).start..<token(at: close - 1).end)
+        let operand = text.string(text.span(index, operandEnd))
+        let column = text.string(text.span(operandEnd + 3, close))
         replace(index, close + 1, with: "lbx_any_equal(\(operand), \(column))")
         return true
     }

@@ -34,7 +34,7 @@ extension Rewriter {
         var found: [(name: String, written: String, type: String)] = []
         for end in ends {
             guard end > first + 1, let name = text.name(token(at: first)) else { return nil }
-            let type = text.string(token(at: first + 1).start..<token(at: end - 1).end)
+            let type = text.string(text.span(first + 1, end))
             found.append((name, text.string(token(at: first)), type))
             first = end + 1
         }

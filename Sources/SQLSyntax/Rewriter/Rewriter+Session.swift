@@ -33,8 +33,8 @@ extension Rewriter {
             }
             if Rewriter.withSearchPath.contains(word) {
                 replace(first, name + 2, with: word + "(")
-                pieces.append(.session(.searchPath, alias: nil, origin: text.tokens[name + 1].start))
-                pieces.append(.replacement(", ", origin: text.tokens[name + 1].start))
+                pieces.append(.session(.searchPath, alias: nil, origin: text.token(at: name + 1).start))
+                pieces.append(.replacement(", ", origin: text.token(at: name + 1).start))
                 selectLists.append(false)
                 return true
             }
@@ -142,8 +142,8 @@ extension Rewriter {
         }
         guard commas == (word == "has_column_privilege" ? 2 : 1) else { return false }
         replace(first, name + 2, with: word + "(")
-        pieces.append(.session(.currentUser, alias: nil, origin: text.tokens[name + 1].start))
-        pieces.append(.replacement(", ", origin: text.tokens[name + 1].start))
+        pieces.append(.session(.currentUser, alias: nil, origin: text.token(at: name + 1).start))
+        pieces.append(.replacement(", ", origin: text.token(at: name + 1).start))
         selectLists.append(false)
         return true
     }

@@ -98,7 +98,7 @@ extension Rewriter {
         guard isWord(end, "with"), isWord(end + 1, "ordinality") else { return open(from: first, nameAt: name, "(SELECT unnest(", close: ")", at: end) }
         // Rows are numbered by the longest array.
         let arrays = zip([name + 1] + commas, commas + [end - 1]).map { open, close in
-            "coalesce(len(\(text.string(token(at: open + 1).start..<token(at: close - 1).end))), 0)"
+            "coalesce(len(\(text.string(text.span(open + 1, close)))), 0)"
         }
         swaps[end] = ""
         swaps[end + 1] = ""

@@ -38,8 +38,8 @@ extension Rewriter {
             let isWhole = token(at: index).start == range.lowerBound && token(at: type).end == range.upperBound
             if isReturned, isWhole || isWord(type + 1, "as") { closeWith("::VARCHAR" + (isWhole ? " AS tableoid" : ""), at: type + 1) }
             replace(index, end, with: "CAST(")
-            pieces.append(.session(.tableOID(relation, qualifier: qualifier), alias: nil, origin: text.tokens[end - 1].start))
-            pieces.append(.replacement(" AS \(Rewriter.oidType))" + alias, origin: text.tokens[end - 1].start))
+            pieces.append(.session(.tableOID(relation, qualifier: qualifier), alias: nil, origin: text.token(at: end - 1).start))
+            pieces.append(.replacement(" AS \(Rewriter.oidType))" + alias, origin: text.token(at: end - 1).start))
         default: replace(index, end, with: "CAST(0 AS xid)" + alias)
         }
         return true

@@ -11,7 +11,7 @@ extension Rewriter {
     /// At ORDER BY: whether the clauses behind it end in WITH TIES, and if so the way to it.
     mutating func rewriteTies() throws(LeibrixError) -> Bool {
         guard isWord(index, "order"), isWord(index + 1, "by"), let clauses = ties() else { return false }
-        let order = token(at: index + 2).start..<token(at: clauses.orderEnd - 1).end
+        let order = text.span(index + 2, clauses.orderEnd)
         let count = clauses.count.map { "(\(text.string($0)))" } ?? "1"
         let offset = clauses.offset.map { " + (\(text.string($0)))" } ?? ""
         let written = text.string(order)
@@ -56,7 +56,7 @@ extension Rewriter {
             place += isOffset ? 1 : 2
             let first = place
             let last = skip(to: ["row", "rows", "fetch", "offset", "with", "only"])
-            let range = last > first ? text.tokens[first].start..<text.tokens[last - 1].end : nil
+            let range = last > first ? text.span(first, last) : nil
             if isOffset { found.offset = range } else { found.count = range }
             if isWord(place, "row") || isWord(place, "rows") { place += 1 }
             if isWord(place, "with"), isWord(place + 1, "ties") {

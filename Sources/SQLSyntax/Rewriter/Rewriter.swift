@@ -118,14 +118,14 @@ struct Rewriter {
     mutating func replace(_ first: Int, _ end: Int, with replacement: String) {
         copy(upTo: text.tokens[first].start)
         if !replacement.isEmpty { pieces.append(.replacement(replacement, origin: text.tokens[first].start)) }
-        copied = text.tokens[end - 1].end
+        copied = text.token(at: end - 1).end
         index = end
     }
 
     mutating func replace(_ first: Int, _ end: Int, with reference: SessionReference, alias: String?) {
         copy(upTo: text.tokens[first].start)
         pieces.append(.session(reference, alias: alias, origin: text.tokens[first].start))
-        copied = text.tokens[end - 1].end
+        copied = text.token(at: end - 1).end
         index = end
     }
 

@@ -30,7 +30,7 @@ public struct SplitText: Sendable {
             guard statements.count < SyntaxLimits.statementsMax else {
                 throw LeibrixError(.limitExceeded, "a query has more than \(SyntaxLimits.statementsMax) statements")
             }
-            let (start, end) = (text.tokens[first].start, text.tokens[index - 1].end)
+            let (start, end) = (text.tokens[first].start, text.token(at: index - 1).end)
             let whole = start == 0 && end == text.bytes.count
             statements.append(SplitStatement(sql: whole ? sql : text.string(start..<end), offset: text.characters(before: start)))
             ranges.append(first..<index)

@@ -13,7 +13,7 @@ public struct GroupingClause: Sendable {
 extension SQLText {
     /// Every GROUP BY of the text, those of subqueries, too. O(length) a clause.
     public var groupings: [GroupingClause] {
-        tokens.indices.dropLast().compactMap { isWord(tokens[$0], "group") && isWord(tokens[$0 + 1], "by") ? grouping(at: $0) : nil }
+        tokens.indices.dropLast().compactMap { isWord(tokens[$0], "group") && isWord(self.token(at: $0 + 1), "by") ? grouping(at: $0) : nil }
     }
 
     /// The same text in which the engine finds more behind some of its tokens.
@@ -88,7 +88,7 @@ extension SQLText {
             case .leftParen:
                 if depth == 0 { return nil }
                 depth -= 1
-            case .word where depth == 0 && isWord(tokens[place], word) && !(place > 0 && isWord(tokens[place - 1], "distinct")): return place
+            case .word where depth == 0 && isWord(tokens[place], word) && !(place > 0 && isWord(self.token(at: place - 1), "distinct")): return place
             default: break
             }
         }

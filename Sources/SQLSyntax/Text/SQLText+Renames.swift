@@ -26,10 +26,12 @@ extension SQLText {
         let rewriter = Rewriter(self, 0..<bytes.count)
         return places.compactMap { place in
             var first = place
-            while first >= 2, tokens[first - 1].kind == .dot, tokens[first - 2].isName { first -= 2 }
-            let next = tokens[place + 1].kind
+            while first >= 2, self.token(at: first - 1).kind == .dot, self.token(at: first - 2).isName { first -= 2 }
+            let next = self.token(at: place + 1).kind
             guard next != .dot, next != .leftParen, rewriter.isRelation(first), let name = name(tokens[place]) else { return nil }
-            let isItem = tokens.indices.dropLast(2).contains { self.name(tokens[$0]) == name && isWord(tokens[$0 + 1], "as") && tokens[$0 + 2].kind == .leftParen }
+            let isItem = tokens.indices.dropLast(2).contains {
+                self.name(tokens[$0]) == name && isWord(self.token(at: $0 + 1), "as") && self.token(at: $0 + 2).kind == .leftParen
+            }
             guard !isItem else { return nil }
             return ObjectName(stride(from: first, through: place, by: 2).compactMap { part in
                 self.name(tokens[part]).map { Identifier($0, position: position(tokens[first])) }

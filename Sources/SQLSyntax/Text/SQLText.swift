@@ -84,13 +84,23 @@ public struct SQLText: Sendable {
         while tokens[end].kind == .dot, tokens[end + 1].isName { end += 2 }
         while ["precision", "varying", "with", "without", "time", "zone"].contains(where: { isWord(tokens[end], $0) }) { end += 1 }
         while tokens[end].kind == .leftBracket, tokens[end + 1].kind == .rightBracket { end += 2 }
-        return string(tokens[place + 2].start..<tokens[end - 1].end)
+        return string(span(place + 2, end))
     }
 
     /// 1-based position of a token, in characters.
     public func position(_ token: Token) -> Int { characters(before: token.start) + 1 }
 
     public func string(_ range: Range<Int>) -> String { String(decoding: bytes[range], as: UTF8.self) }
+
+    /// The token that ends the text, for a place before the first or behind the last: whoever looks at a neighbour need not know that there is one.
+    public func token(at place: Int) -> Token { tokens[tokens.indices.contains(place) ? place : tokens.count - 1] }
+
+    /// The bytes of the tokens from `first` up to `end`. Empty where a text lacks what should stand between the two.
+    public func span(_ first: Int, _ end: Int) -> Range<Int> {
+        let start = token(at: first).start
+        return start..<(end > first ? max(token(at: end - 1).end, start) : start)
+    }
+
     public func string(_ token: Token) -> String { string(token.range) }
 
     /// The token in lower case (ASCII only, as PostgreSQL folds names).

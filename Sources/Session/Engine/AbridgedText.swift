@@ -47,10 +47,10 @@ struct AbridgedText {
             }
             let value = text.tokens[start]
             let isPlain = end == start + 1 && (value.isLiteral || value.kind == .parameter || text.isWord(value, "null"))
-            let isSigned = end == start + 2 && text.isSymbol(value, "-") && text.tokens[start + 1].isLiteral
+            let isSigned = end == start + 2 && text.isSymbol(value, "-") && text.token(at: start + 1).isLiteral
             let isCast =
                 end > start + 4 && text.isWord(value, "cast")
-                && (text.tokens[start + 2].isLiteral || text.tokens[start + 2].kind == .parameter || text.isWord(text.tokens[start + 2], "null"))
+                && (text.token(at: start + 2).isLiteral || text.token(at: start + 2).kind == .parameter || text.isWord(text.token(at: start + 2), "null"))
             guard isPlain || isSigned || isCast else { return nil }
             items.append(start..<end)
             if text.tokens[end].kind == .rightParen { return items }

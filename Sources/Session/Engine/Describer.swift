@@ -114,15 +114,15 @@ struct Describer {
         let open = rewritten.parameters.filter { clientType($0) == nil }
         guard !open.isEmpty, let text = try? SQLText(text([:]).sql) else { return [:] }
         let places = text.tokens.indices.dropFirst(2).filter { place in
-            text.tokens[place].kind == .parameter && text.tokens[place - 1].kind == .leftParen && text.tokens[place + 1].kind == .rightParen
-                && ["any", "all", "some"].contains { text.isWord(text.tokens[place - 2], $0) }
+            text.tokens[place].kind == .parameter && text.token(at: place - 1).kind == .leftParen && text.token(at: place + 1).kind == .rightParen
+                && ["any", "all", "some"].contains { text.isWord(text.token(at: place - 2), $0) }
         }
         guard !places.isEmpty else { return [:] }
         var question = ""
         var copied = 0
         for place in places {
-            question += text.string(copied..<text.tokens[place - 2].start) + text.string(text.tokens[place])
-            copied = text.tokens[place + 1].end
+            question += text.string(copied..<text.token(at: place - 2).start) + text.string(text.tokens[place])
+            copied = text.token(at: place + 1).end
         }
         question += text.string(copied..<text.bytes.count)
         let types = (try? executor.plan(question, isAnew: true).plan.parameterTypes) ?? [:]

@@ -13,10 +13,10 @@ extension Names {
         var edits = TextEdits(text)
         var isChanged = false
         for (place, token) in text.tokens.enumerated() {
-            let isSpelled = token.kind == .string && text.tokens[place + 1].kind == .cast && text.isWord(text.tokens[place + 2], "regtype")
+            let isSpelled = token.kind == .string && text.token(at: place + 1).kind == .cast && text.isWord(text.token(at: place + 2), "regtype")
             guard let name = isSpelled ? text.stringValue(token) : text.name(token), catalog.namesakes.contains(name) else { continue }
             var schema: String?
-            if isSpelled || text.standsForType(place) && text.tokens[place + 1].kind != .dot {
+            if isSpelled || text.standsForType(place) && text.token(at: place + 1).kind != .dot {
                 schema = schemas.lazy.compactMap { catalog.type(schema: $0, name: name) }.first.flatMap { $0.isNamesake ? $0.schema : nil }
             } else if text.isCall(place) {
                 schema = catalog.functions(named: name, in: schemas).first(where: \.isNamesake)?.schema

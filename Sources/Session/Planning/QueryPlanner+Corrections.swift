@@ -58,7 +58,7 @@ extension QueryPlanner {
         var types: [Int: String] = [:]
         var isCast: [Bool] = []
         for (place, token) in text.tokens.enumerated().dropFirst() {
-            let before = text.tokens[place - 1]
+            let before = text.token(at: place - 1)
             if token.kind == .leftParen { isCast.append(text.isWord(before, "cast")) } else if token.kind == .rightParen { _ = isCast.popLast() }
             guard before.kind == .cast || isCast.last == true && text.isWord(before, "as"), let name = text.name(token),
                 (try? ColumnType(TypeName(name: name, position: 1))) == nil, let type = context.names.rowType(name)

@@ -21,7 +21,7 @@ struct FunctionQuery {
         (self.function, arguments, self.text) = (function, function.arguments, text)
         // The engine takes no column of the caller's in a LIMIT.
         let isLimited = text.tokens.indices.dropFirst().contains { place in
-            ["limit", "offset"].contains { text.isWord(text.tokens[place - 1], $0) } && argument(place) != nil
+            ["limit", "offset"].contains { text.isWord(text.token(at: place - 1), $0) } && argument(place) != nil
         }
         if isLimited, !function.returnsSet { return nil }
     }
@@ -91,7 +91,7 @@ struct FunctionQuery {
     private func argument(_ place: Int) -> Int? {
         let token = text.tokens[place]
         if let number = text.parameterNumber(token) { return (1...max(arguments.count, 1)).contains(number) && !arguments.isEmpty ? number - 1 : nil }
-        let next = text.tokens[place + 1]
+        let next = text.token(at: place + 1)
         guard let name = text.name(token), text.tokens[max(place - 1, 0)].kind != .dot, next.kind != .leftParen, next.kind != .assign, !text.isSymbol(next, "=>") else {
             return nil
         }
@@ -103,8 +103,8 @@ struct FunctionQuery {
         var sql = ""
         var copied = 0
         for (place, token) in text.tokens.enumerated() {
-            let isLabel = text.name(token) == function.name && text.tokens[place + 1].kind == .dot
-            let labelled = isLabel ? arguments.firstIndex { $0.name != nil && $0.name == text.name(text.tokens[place + 2]) } : nil
+            let isLabel = text.name(token) == function.name && text.token(at: place + 1).kind == .dot
+            let labelled = isLabel ? arguments.firstIndex { $0.name != nil && $0.name == text.name(text.token(at: place + 2)) } : nil
             guard let index = labelled ?? (token.kind == .parameter || places.contains(place) ? argument(place) : nil) else { continue }
             sql += text.string(copied..<token.start) + value(index)
             copied = text.tokens[labelled == nil ? place : place + 2].end

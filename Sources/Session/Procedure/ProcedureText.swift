@@ -24,7 +24,7 @@ struct ProcedureText {
         (self.text, self.variables, self.places, self.range) = (text, variables, places, range)
         afterColumns = text.isWord(text.tokens[first], "insert") ? place(of: "values", "select", "with", "default") ?? first : first
         conflict = place(of: "conflict").flatMap { word in
-            text.tokens[word + 1].kind == .leftParen ? word..<(text.tokens[word...].firstIndex { $0.kind == .rightParen } ?? word) : nil
+            text.token(at: word + 1).kind == .leftParen ? word..<(text.tokens[word...].firstIndex { $0.kind == .rightParen } ?? word) : nil
         }
         isUpdate = place(of: "update") != nil
     }
@@ -95,7 +95,7 @@ struct ProcedureText {
 
     private func relation(_ query: String, at index: Int) -> (sql: String, last: Int)? {
         guard kind(index + 1) != .dot, kind(index - 1) == .comma || ["from", "join", "using"].contains(where: { isWord(index - 1, $0) }) else { return nil }
-        let hasAlias = index + 1 < places.upperBound && text.tokens[index + 1].isName && !Self.wordsBehindRelations.contains { isWord(index + 1, $0) }
+        let hasAlias = index + 1 < places.upperBound && text.token(at: index + 1).isName && !Self.wordsBehindRelations.contains { isWord(index + 1, $0) }
         return ("(\(query))" + (hasAlias ? "" : " AS " + text.string(text.tokens[index])), index)
     }
 
@@ -105,7 +105,7 @@ struct ProcedureText {
 
     /// Not where a relation, a column to be written, an alias, a function or its argument is named.
     private func isValue(_ index: Int) -> Bool {
-        let next = text.tokens[index + 1]
+        let next = text.token(at: index + 1)
         guard index >= afterColumns, conflict?.contains(index) != true, next.kind != .leftParen, next.kind != .assign, !text.isSymbol(next, "=>") else { return false }
         if Self.wordsBeforeNames.contains(where: { isWord(index - 1, $0) }) { return false }
         if isWord(index - 1, "from"), !isWord(index - 2, "distinct") {

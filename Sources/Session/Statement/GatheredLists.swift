@@ -29,7 +29,7 @@ struct GatheredLists: Sendable {
                 numbers[number] = numbers[number] ?? sources.count
                 edits.replace(token.range, "$\(numbers[number] ?? 0)")
             } else if text.isWord(token, "in"), let items = Self.list(text, at: place + 1) {
-                let isNegated = text.isWord(text.tokens[place - 1], "not")
+                let isNegated = text.isWord(text.token(at: place - 1), "not")
                 let start = text.tokens[isNegated ? place - 1 : place].start
                 place += items.count * 2 + 1
                 sources.append(.list(items))

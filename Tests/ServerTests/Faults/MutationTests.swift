@@ -29,11 +29,15 @@ import Testing
         #expect(faults.isEmpty, "\(faults.joined(separator: "\n"))")
     }
 
-    @Test(arguments: ["SELECT '\u{301}'::float8", "SELECT '{a,\u{301}b}'::int[]", "SELECT '\u{600}'::interval", "SELECT \"\u{301}\"", "SELECT '\u{301}'::text::uuid"])
+    @Test(arguments: [
+        "SELECT '\u{301}'::float8", "SELECT '{a,\u{301}b}'::int[]", "SELECT '\u{600}'::interval", "SELECT \"\u{301}\"", "SELECT '\u{301}'::text::uuid",
+        "SELECT 1 ORDER BY FETCH FIRST 1 ROW WITH TIES", "SELECT * FROM unnest(ARRAY[1], ) WITH ORDINALITY u(v, w, n) WHERE missing", "FROM missing FOR UPDATE",
+        "CREATE FUNCTION cut_short(int) RETURNS int LANGUAGE sql AS 'SELECT $1 LIMIT'", "SELECT jsonb_object_agg(1)",
+    ])
     func earlierFindingsGetTheirErrors(_ sql: String) throws {
         let connection = try SharedServer.get().server.connect()
         let error = #expect(throws: ClientError.self) { _ = try connection.query(sql) }
-        #expect(["22", "42"].contains(error?.server?.sqlState.prefix(2) ?? ""))
+        #expect(["22", "42", "0A"].contains(error?.server?.sqlState.prefix(2) ?? ""))
     }
 
     private static func statements(of name: String) throws -> [String] {
@@ -74,6 +78,7 @@ private struct Mutator {
         func found(_ pattern: some RegexComponent) -> [Range<String.Index>] { sql.ranges(of: pattern) }
         let choices: [(places: [Range<String.Index>], others: [String])] = [
             (found(/[0-9]+/), Self.numbers), (found(/'[^']*'/), Self.texts.map { "'\($0)'" }), (found(/[A-Za-z_]+|[^ ]/), Self.words),
+            (found(/(?:[A-Za-z_0-9]+|[^ ]) *(?:[A-Za-z_0-9]+|[^ ])/), [""]), (found(/\s/).map { $0.lowerBound..<sql.endIndex }, [""]),
         ]
         let choice = random.pick(choices.filter { !$0.places.isEmpty })
         return sql.replacingCharacters(in: random.pick(choice.places), with: random.pick(choice.others))

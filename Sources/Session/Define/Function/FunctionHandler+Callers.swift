@@ -26,8 +26,8 @@ extension TableCatalog {
         func calls(_ sql: String?) -> Bool {
             guard let text = sql.flatMap({ try? SQLText($0) }) else { return false }
             return text.tokens.indices.dropLast().contains { place in
-                guard text.tokens[place + 1].kind == .leftParen, text.name(text.tokens[place]) == function.name else { return false }
-                return place > 1 && text.tokens[place - 1].kind == .dot ? text.name(text.tokens[place - 2]) == function.schema : !function.isNamesake
+                guard text.token(at: place + 1).kind == .leftParen, text.name(text.tokens[place]) == function.name else { return false }
+                return place > 1 && text.token(at: place - 1).kind == .dot ? text.name(text.token(at: place - 2)) == function.schema : !function.isNamesake
             }
         }
         var found = views.filter { $0.partition == nil && calls($0.definition) }.map { view in

@@ -147,7 +147,7 @@ extension AlterTableHandler {
                 let token = text.tokens[place]
                 if text.name(token)?.lowercased() == folded || text.isWord(token, "natural") { return true }
                 guard hasAll, text.isSymbol(token, "*"), place > 0 else { return false }
-                let before = text.tokens[place - 1]
+                let before = text.token(at: place - 1)
                 return before.kind == .comma || before.kind == .dot || ["select", "distinct", "all"].contains { text.isWord(before, $0) }
             }
         }
@@ -302,7 +302,7 @@ extension AlterTableHandler {
         var result = ""
         var copied = 0
         for (index, token) in text.tokens.enumerated() where token.isName && text.name(token) == old {
-            if index + 1 < text.tokens.count, text.tokens[index + 1].kind == .leftParen { continue }
+            if index + 1 < text.tokens.count, text.token(at: index + 1).kind == .leftParen { continue }
             result += text.string(copied..<token.start) + sqlIdentifierIfNeeded(new)
             copied = token.end
         }

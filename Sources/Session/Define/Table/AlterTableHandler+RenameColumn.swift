@@ -66,8 +66,8 @@ private struct ColumnRename {
     /// The query stands in the first brackets; in front are its columns by name, or behind it their names by place.
     func engineText(_ view: ViewDefinition) -> String? {
         guard let text = try? SQLText(view.sql), let open = text.tokens.first(where: { $0.kind == .leftParen }),
-            let alias = text.tokens.lastIndex(where: { text.name($0) == "lbx_view" }), alias > 1, text.tokens[alias - 2].end > open.end,
-            let query = renamed(text, open.end..<text.tokens[alias - 2].start)
+            let alias = text.tokens.lastIndex(where: { text.name($0) == "lbx_view" }), alias > 1, text.token(at: alias - 2).end > open.end,
+            let query = renamed(text, open.end..<text.token(at: alias - 2).start)
         else { return nil }
         guard !text.isSymbol(text.tokens[1], "*") else { return ViewHandler.named(query, nil, view.columns.map(\.name)) }
         let given = text.columnMentions(in: 0..<open.start).filter { $0.relation == "lbx_view" }.map { $0.name == old ? new : $0.name }

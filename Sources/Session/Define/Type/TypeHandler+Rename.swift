@@ -41,10 +41,10 @@ extension TypeHandler {
         let qualified = sqlIdentifierIfNeeded(new.schema, new.name)
         var edits = TextEdits(text)
         for (place, token) in text.tokens.enumerated().dropFirst() {
-            if place > 2, text.tokens[place - 1].kind == .dot {
-                guard text.name(token) == old.name, text.name(text.tokens[place - 2]) == old.schema, text.standsForType(place - 2) else { continue }
+            if place > 2, text.token(at: place - 1).kind == .dot {
+                guard text.name(token) == old.name, text.name(text.token(at: place - 2)) == old.schema, text.standsForType(place - 2) else { continue }
                 edits.replace(token.range, sqlIdentifierIfNeeded(new.name))
-            } else if text.standsForType(place), text.tokens[place + 1].kind != .dot {
+            } else if text.standsForType(place), text.token(at: place + 1).kind != .dot {
                 // What a view has for the engine may be the engine's own name.
                 if text.name(token) == old.qualifiedName { edits.replace(token.range, sqlIdentifier(new.qualifiedName)) }
                 guard !old.isNamesake, text.name(token)?.lowercased() == old.name.lowercased() else { continue }

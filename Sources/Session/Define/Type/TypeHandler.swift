@@ -134,7 +134,7 @@ struct TypeHandler: StatementWork {
         guard !names.isEmpty else { return }
         for (place, token) in text.tokens.enumerated().dropFirst() {
             guard let name = text.name(token), names.contains(name) else { continue }
-            let (before, next) = (text.tokens[place - 1], text.tokens[min(place + 1, text.tokens.count - 1)])
+            let (before, next) = (text.token(at: place - 1), text.tokens[min(place + 1, text.tokens.count - 1)])
             guard before.kind == .cast || text.isWord(before, "as") && next.kind == .rightParen else { continue }
             throw LeibrixError(
                 .notSupported, "a view cannot cast to domain \"\(name)\"", detail: "It has constraints.",
