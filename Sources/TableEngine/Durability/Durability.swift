@@ -36,6 +36,9 @@ final class Durability: Sendable {
         let log = try WriteAheadLog(logConfiguration, from: manifest?.position) { (record) throws(LeibrixError) in
             try recovery.apply(record)
         }
+        // A log that is merely let go keeps its directory until its threads have ended, and the next try to open would find it in use.
+        var isOpen = false
+        defer { if !isOpen { log.close() } }
         engine.isRecovering.store(false, ordering: .relaxed)
         let indexes = try IndexLoading(engine)
         engine.selfCheck.withLock { $0.notBefore = configuration.clock.monotonicNanos() + 30_000_000_000 }
@@ -50,6 +53,7 @@ final class Durability: Sendable {
         checkpointer = Checkpointer(self.log, directory: tables, disk: disk, faults: faults, state: state)
         engine.changeReaders.holdAll(log)
         if recovery.commits > 0 { try self.log.markRecovered() }
+        isOpen = true
     }
 
     /// Checkpoints by themselves, as the log grows.

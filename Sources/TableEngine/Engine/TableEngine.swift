@@ -89,7 +89,10 @@ public final class TableEngine: Sendable {
         guard let directory = configuration.directory else { return }
         let durability = try Durability(self, directory: directory)
         openedDurability.withLock { $0 = durability }
-        try durability.checkpointFirst(self)
+        do throws(LeibrixError) { try durability.checkpointFirst(self) } catch {
+            durability.close()
+            throw error
+        }
         durability.start(self)
         if configuration.loadsIndexesBehind, !configuration.holdsIndexLoading { durability.indexes.start() }
     }
