@@ -127,7 +127,7 @@ extension DatasetEngine {
 
     /// Whether a name is a dataset, and whether it can be read.
     public func readiness(tenant: String, name: String) -> DatasetReadiness {
-        state.withLock { state in
+        shown { state in
             guard let dataset = state.datasets[TenantName(tenant, name)] else { return .unknown }
             if dataset.published != nil { return .ready }
             let load = state.loads.last { $0.dataset == dataset.spec.key && $0.finishedMicros == nil }

@@ -120,6 +120,11 @@ extension DatasetEngine {
         return isThere
     }
 
+    /// The state between two publications, for whoever tells others what is READY: their next statement must find it.
+    func shown<T: Sendable>(_ look: (EngineState) -> T) -> T {
+        publishing.withLock { _ in state.withLock { look($0) } }
+    }
+
     func publish(_ change: RelationChange, to executor: EngineState.Executor) {
         do throws(LeibrixError) {
             try executor.catalog.publish([change])

@@ -85,7 +85,7 @@ extension DatasetEngine {
 
     /// Datasets that can be read here, each with the source's mark of what is read.
     public var published: [(dataset: TenantName, mark: String?)] {
-        state.withLock { $0.datasets.values.filter { $0.published != nil }.map { ($0.spec.key, $0.record.sourceMark) } }
+        shown { $0.datasets.values.filter { $0.published != nil }.map { ($0.spec.key, $0.record.sourceMark) } }
     }
 
     /// All datasets there are, of every tenant.

@@ -103,7 +103,7 @@ extension DatasetEngine {
 
     /// Every version that is not gone, by dataset and time.
     func epochRecords(where isWanted: (EpochRecord) -> Bool) -> [EpochRecord] {
-        let all = state.withLock { state in
+        let all = shown { state in
             state.datasets.values.flatMap { $0.spec.isShard ? [] : $0.epochs.values.map(\.record) + $0.shardedEpochs } + state.retiring.values.map(\.record)
         }
         return all.filter(isWanted).sorted { a, b in

@@ -10,7 +10,7 @@ extension DatasetEngine {
 
     /// Each with the mark that is published here.
     public var shardedDatasets: [(record: DatasetRecord, mark: String?)] {
-        state.withLock { $0.datasets.values.filter(\.spec.isSharded).map { ($0.record, $0.published == nil ? nil : $0.record.sourceMark) } }
+        shown { $0.datasets.values.filter(\.spec.isSharded).map { ($0.record, $0.published == nil ? nil : $0.record.sourceMark) } }
     }
 
     /// A shard's rows at one state of the source. Throws `notReady`.

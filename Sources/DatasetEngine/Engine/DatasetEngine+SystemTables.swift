@@ -36,8 +36,7 @@ extension DatasetEngine {
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
-            // No snapshot is named before statements read it.
-            let found = publishing.withLock { _ in state.withLock { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } } }
+            let found = shown { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
             return found.sorted { $0.spec.key < $1.spec.key }.map(Self.row)
         }
     }
