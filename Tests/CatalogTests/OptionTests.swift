@@ -86,6 +86,13 @@ func failure<T>(_ body: () throws(LeibrixError) -> T) -> LeibrixError? {
         #expect(CalendarDuration("\(duration)") == duration)
     }
 
+    @Test(arguments: ["1000000000 years", "1000000000 weeks 1000000000 weeks"])
+    func durationsBeyondAllTimesAreComputedWith(text: String) throws {
+        let duration = try #require(CalendarDuration(text))
+        #expect(duration.before(0) < Int64.min / 1_000)
+        #expect(CalendarDuration("\(duration)") == duration)
+    }
+
     @Test func sizesAreRead() {
         #expect(ByteSize.parse("2GB") == 2 << 30)
         #expect(ByteSize.parse("512 MB") == 512 << 20)

@@ -2,6 +2,8 @@ internal import Base
 
 /// A length of time: whole calendar months, and milliseconds beside them.
 public struct CalendarDuration: Sendable, Hashable {
+    private static let yearsMax = 1_000_000
+
     public var months: Int
     public var milliseconds: Int64
 
@@ -42,6 +44,8 @@ public struct CalendarDuration: Sendable, Hashable {
         case "y", "year", "years": months += Int(count) * 12
         default: return false
         }
+        // Longer than all times that there are: as good as any more, and safe to compute with.
+        (months, milliseconds) = (min(months, Self.yearsMax * 12), min(milliseconds, Int64(Self.yearsMax) * 366 * 86_400_000))
         return true
     }
 

@@ -58,7 +58,7 @@ enum ValueText {
         }
         guard seen > 0 else { return nil }
         if at < range.upperBound {
-            guard bytes[at] | 32 == 101, let exponent = integer(bytes, at + 1..<range.upperBound), abs(exponent) <= 76 else { return nil }
+            guard bytes[at] | 32 == 101, let exponent = integer(bytes, at + 1..<range.upperBound), exponent.magnitude <= 76 else { return nil }
             scale -= Int(exponent)
         }
         while scale < 0 {

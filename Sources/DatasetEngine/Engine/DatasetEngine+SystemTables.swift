@@ -74,12 +74,15 @@ extension DatasetEngine {
         return [
             .string(epoch.tenant), .string(epoch.dataset), .string(epoch.epochID), .string(epoch.state.rawValue),
             .integer(epoch.rows), .integer(epoch.bytes), .optional(epoch.snapshotID), .optional(epoch.reason),
-            .integer(epoch.version), .optional(micros: epoch.range.map { $0.startMS * 1_000 }),
-            .optional(micros: epoch.range.map { $0.endMS * 1_000 }), .optional(micros: epoch.timeBounds.map { $0.minMS * 1_000 }),
-            .optional(micros: epoch.timeBounds.map { $0.maxMS * 1_000 }),
+            .integer(epoch.version), moment(epoch.range?.startMS), moment(epoch.range?.endMS), moment(epoch.timeBounds?.minMS), moment(epoch.timeBounds?.maxMS),
             values.isEmpty ? .null : .string(JSON.object(values).text()), .timestampTZ(epoch.createdMicros),
             .optional(micros: epoch.readyMicros),
         ]
+    }
+
+    /// The last epoch may end behind the last timestamp.
+    private static func moment(_ milliseconds: Int64?) -> Value {
+        .optional(micros: milliseconds.map { $0.magnitude < Int64.max / 1_000 ? $0 * 1_000 : $0.signum() * .max })
     }
 
     private func loadsTable(_ tenant: String?) -> SystemTable {

@@ -110,17 +110,19 @@ final class Cursor {
         switch direction {
         case .forward(0), .backward(0): return single(position)
         case .forward(let count):
+            let count = count.map { min($0, rowCount + 1) }
             let end = count.map { min(position + $0, rowCount) } ?? rowCount
             let first = min(position + 1, rowCount + 1)
             position = count.map { position + $0 > rowCount } ?? true ? rowCount + 1 : end
             return slice(first, end)
         case .backward(let count):
+            let count = count.map { min($0, rowCount + 1) }
             let last = position - 1
             let first = max(count.map { last - $0 + 1 } ?? 1, 1)
             position = count.map { last - $0 < 0 } ?? true ? 0 : first
             return reversed(first, last)
         case .absolute(let number): return single(number >= 0 ? number : rowCount + 1 + number)
-        case .relative(let count): return single(position + count)
+        case .relative(let count): return single(position + min(count, rowCount + 1))
         case .first: return single(1)
         case .last: return single(rowCount)
         }

@@ -14,7 +14,7 @@ struct TimeZoneNames: Sendable {
         let wanted = text.lowercased()
         if wanted == "localtime" || wanted == "default" { return "UTC" }
         if let name = names[wanted] { return name }
-        guard let west = Int(wanted).map({ -$0 }) ?? Self.hoursWest(wanted), abs(west) <= 14 else { return nil }
+        guard let west = Int8(wanted).map({ -Int($0) }) ?? Self.hoursWest(wanted), abs(west) <= 14 else { return nil }
         return west == 0 ? "UTC" : names["etc/gmt\(west > 0 ? "+" : "-")\(abs(west))"]
     }
 

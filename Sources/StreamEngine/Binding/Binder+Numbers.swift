@@ -63,7 +63,7 @@ extension Binder {
     }
 
     private static func rounded(_ name: String, _ value: Scalar, _ digits: Scalar) -> Scalar? {
-        guard case .constant(.integer(let places), _) = digits, abs(places) <= 38 else { return nil }
+        guard case .constant(.integer(let places), _) = digits, places.magnitude <= 38 else { return nil }
         if value.type.integerRange != nil {
             if places >= 0 { return value }
             guard name == "round", places >= -18 else { return nil }

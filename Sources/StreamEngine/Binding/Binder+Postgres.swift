@@ -125,7 +125,7 @@ extension Binder {
             case .addMonths, .dateTrunc, .datePart, .moreText: if arguments.contains(where: isZoned) { return true }
             case .add:
                 // A day may have 23 hours.
-                if isZoned(arguments[0]), case .constant(.integer(let micros), _) = arguments[1], abs(micros) >= 86_400_000_000 { return true }
+                if isZoned(arguments[0]), case .constant(.integer(let micros), _) = arguments[1], micros.magnitude >= 86_400_000_000 { return true }
             default: break
             }
             return arguments.contains(where: asksZone)

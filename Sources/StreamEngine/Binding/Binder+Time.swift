@@ -124,13 +124,13 @@ enum IntervalConstant {
     static func read(_ expression: Expression) -> (months: Int64, micros: Int64)? {
         switch expression.kind {
         case .constant(.interval(let months, let days, let micros), _):
-            return (Int64(months), Int64(days) * 86_400_000_000 + micros)
+            return TimeText.adding(Double(days), (0, 86_400_000_000), to: (Int64(months), micros))
         case .cast(let inner, .interval, _):
             guard case .constant(.string(let text), _) = inner.kind else { return nil }
             return TimeText.interval(text)
         case .call(let call) where call.name.hasPrefix("to_") && call.arguments.count == 1:
             guard let unit = TimeText.unit(String(call.name.dropFirst(3))), let number = number(call.arguments[0]) else { return nil }
-            return (Int64(number) * unit.months, Int64((number * Double(unit.micros)).rounded()))
+            return TimeText.adding(number, unit, to: (0, 0))
         default: return nil
         }
     }

@@ -52,21 +52,26 @@ enum TimeText {
         let words = text.split { $0 == " " || $0 == "," }
         if words.count == 1, let micros = clockInterval(words[0]) { return (0, micros) }
         guard !words.isEmpty, words.count % 2 == 0 else { return nil }
-        var months: Int64 = 0
-        var micros: Int64 = 0
+        var sum: (months: Int64, micros: Int64) = (0, 0)
         for index in stride(from: 0, to: words.count, by: 2) {
-            guard let number = Double(words[index]), let unit = unit(String(words[index + 1])) else { return nil }
-            guard (Double(months) + number * Double(unit.months)).magnitude < 2e9, (Double(micros) + number * Double(unit.micros)).magnitude < 4e18 else { return nil }
-            months += Int64(number) * unit.months
-            micros += Int64((number * Double(unit.micros)).rounded())
+            guard let number = Double(words[index]), let unit = unit(String(words[index + 1])), let more = adding(number, unit, to: sum) else { return nil }
+            sum = more
         }
-        return (months, micros)
+        return sum
+    }
+
+    /// nil beyond some 30,000 years, so that sizes, lags and latenesses can be added up unchecked.
+    static func adding(_ number: Double, _ unit: (months: Int64, micros: Int64), to sum: (months: Int64, micros: Int64)) -> (months: Int64, micros: Int64)? {
+        guard (Double(sum.months) + number * Double(unit.months)).magnitude < 2e9, (Double(sum.micros) + number * Double(unit.micros)).magnitude < 1e18,
+            sum.micros.magnitude < 1_000_000_000_000_000_000
+        else { return nil }
+        return (sum.months + Int64(number) * unit.months, sum.micros + Int64((number * Double(unit.micros)).rounded()))
     }
 
     private static func clockInterval(_ text: Substring) -> Int64? {
         let parts = text.split(separator: ":")
         guard parts.count == 3, let hours = Int64(parts[0]), let minutes = Int64(parts[1]), let seconds = Double(parts[2]),
-            [Double(hours), Double(minutes), seconds].allSatisfy({ $0.magnitude < 2e9 })
+            [Double(hours), Double(minutes), seconds].allSatisfy({ $0.magnitude < 2e8 })
         else { return nil }
         return (hours * 60 + minutes) * 60_000_000 + Int64((seconds * 1_000_000).rounded())
     }

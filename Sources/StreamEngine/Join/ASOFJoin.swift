@@ -103,7 +103,7 @@ final class ASOFJoin: JoinOperator {
             guard isPair(record, candidate) else { if plan.asof == .last { return nil } else { continue } }
             if plan.asof == .last { return candidate }
             // Newest first: a later one seen is earlier, and so nearer until it lies before.
-            if let old = best, plan.asof == .nearest, abs(old.time &- record.time) < abs(distance) { break }
+            if let old = best, plan.asof == .nearest, (old.time &- record.time).magnitude < distance.magnitude { break }
             best = candidate
         }
         return best

@@ -101,7 +101,7 @@ struct OverCollector {
 
     private func count(_ expression: Expression?, _ otherwise: Int, _ name: String, _ location: Int?) throws(LeibrixError) -> Int {
         guard let expression else { return otherwise }
-        guard case .constant(.integer(let number), _)? = try? binder.bind(expression), abs(number) <= 1_000 else {
+        guard case .constant(.integer(let number), _)? = try? binder.bind(expression), number.magnitude <= 1_000 else {
             throw refusal("\(name)() with a distance that is no number up to 1,000", "\(name)(value, 1)", location)
         }
         return Int(number)

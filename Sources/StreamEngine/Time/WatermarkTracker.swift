@@ -52,7 +52,7 @@ struct WatermarkTracker {
                 marks[row] = mark
                 if times.nulls[row] == 0 && ints[row] > most {
                     most = ints[row]
-                    mark = max(mark, most &- delay)
+                    mark = max(mark, delayed(most))
                 }
             }
         } else {
@@ -60,7 +60,7 @@ struct WatermarkTracker {
                 marks[row] = mark
                 if ints[row] > most {
                     most = ints[row]
-                    mark = max(mark, most &- delay)
+                    mark = max(mark, delayed(most))
                 }
             }
         }
@@ -96,10 +96,14 @@ struct WatermarkTracker {
         return before != watermark
     }
 
+    /// Less the delay. Wrapped round, -infinity would make every later row late.
+    @inline(__always)
+    private func delayed(_ time: Int64) -> Int64 { max(time, .min &+ delay) &- delay }
+
     private mutating func follow() {
         slowest = partitions.values.lazy.map(\.greatest).min()
         guard let least = slowest else { return }
-        watermark = max(watermark, least &- delay)
+        watermark = max(watermark, delayed(least))
     }
 
     /// A watermark the producer says itself. It never goes back.
@@ -120,7 +124,7 @@ struct WatermarkTracker {
         }
         let silence = now - lastRow
         if silence < idleMicros { return }
-        watermark = max(watermark, greatest &- delay &+ silence / microsPerUnit)
+        watermark = max(watermark, delayed(greatest) &+ silence / microsPerUnit)
     }
 
     /// Whether no row has come for as long as the source may be silent.

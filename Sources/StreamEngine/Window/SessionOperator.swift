@@ -90,6 +90,7 @@ final class SessionOperator: Operator {
     }
 
     private func add(_ chunk: Chunk, _ row: Int, _ time: Int64) {
+        guard time < .max - gap - slack else { return counts.fail(1, HotPathError.overflow.rawValue) }
         let watermark = chunk.mark(row)
         guard directory.locate(keyVectors, rowOfOne, 1, into: owner) else { return counts.fail(1, HotPathError.stateFull.rawValue) }
         let key = owner[0]

@@ -63,7 +63,7 @@ extension StreamHost {
         return all.allSatisfy { other, runner in
             guard other != name, runner.settings.alignmentGroup == group, ![.idle, .ended, .failed, .stopped].contains(runner.statistics.state) else { return true }
             guard let time = engine.eventTimeMicros(of: other) else { return false }
-            return own - time <= Int64(settings.driftMaxMS) * 1_000
+            return own / 1_000 - time / 1_000 <= settings.driftMaxMS
         }
     }
 

@@ -33,11 +33,20 @@ import Testing
         "SELECT '\u{301}'::float8", "SELECT '{a,\u{301}b}'::int[]", "SELECT '\u{600}'::interval", "SELECT \"\u{301}\"", "SELECT '\u{301}'::text::uuid",
         "SELECT 1 ORDER BY FETCH FIRST 1 ROW WITH TIES", "SELECT * FROM unnest(ARRAY[1], ) WITH ORDINALITY u(v, w, n) WHERE missing", "FROM missing FOR UPDATE",
         "CREATE FUNCTION cut_short(int) RETURNS int LANGUAGE sql AS 'SELECT $1 LIMIT'", "SELECT jsonb_object_agg(1)",
+        "SET TimeZone = -9223372036854775808",
     ])
     func earlierFindingsGetTheirErrors(_ sql: String) throws {
         let connection = try SharedServer.get().server.connect()
         let error = #expect(throws: ClientError.self) { _ = try connection.query(sql) }
         #expect(["22", "42", "0A"].contains(error?.server?.sqlState.prefix(2) ?? ""))
+    }
+
+    @Test(arguments: ["FORWARD", "BACKWARD", "RELATIVE", "ABSOLUTE"], [Int.max, -Int.max])
+    func aCursorStopsAtItsEnds(direction: String, count: Int) throws {
+        let connection = try SharedServer.get().server.connect()
+        _ = try connection.query("BEGIN; DECLARE far SCROLL CURSOR FOR SELECT * FROM generate_series(1, 3); FETCH LAST far; MOVE \(direction) \(count) far")
+        let isAtEnd = (direction == "BACKWARD") == (count < 0)
+        #expect(try connection.query("FETCH \(isAtEnd ? "PRIOR" : "NEXT") far")[0].textRows == [[isAtEnd ? "3" : "1"]])
     }
 
     private static func statements(of name: String) throws -> [String] {
