@@ -71,6 +71,7 @@ extension QueryAnalyzer {
 
     /// A NULL that stands for any type stays as it is: as a numeric it would take the values beside it out of the engine's fast decimals.
     private mutating func pass(_ values: [Typed], to overload: Overload, isWritten: Bool) {
+        if isWritten, overload.actual.result == PostgresOID.int4 { keepIntegers(values) }
         for (place, value) in values.enumerated() {
             coerce(value, to: overload.actual.arguments[place], writing: !isWritten ? .none : TypeRules.isPolymorphic(overload.declared.arguments[place]) ? .texts : .all)
         }

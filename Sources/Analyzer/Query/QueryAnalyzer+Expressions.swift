@@ -9,9 +9,15 @@ extension QueryAnalyzer {
             var value = Typed(.text(expression.position))
             value.text = text
             return value
-        case .parameter(let number): return parameter(number)
+        case .parameter(let number):
+            // A jsonb is bound as a text, and would stay one wherever nothing beside it says more.
+            if given[number]??.oid == PostgresOID.jsonb, expression.position >= 0 { analysis.meanings[expression.position] = .cast("jsonb") }
+            return parameter(number)
         case .boolean: return Typed(oid: PostgresOID.bool)
-        case .integer: return Typed(oid: PostgresOID.int4)
+        case .integer:
+            var value = Typed(oid: PostgresOID.int4)
+            value.constant = expression.position
+            return value
         case .decimal(let text): return Typed(oid: Int32(text) != nil ? PostgresOID.int4 : Int64(text) != nil ? PostgresOID.int8 : PostgresOID.numeric)
         case .session(let value): return Typed(oid: PostgresType[value.names.type]?.oid, .own(value.names.column))
         case .column(let names):

@@ -11,7 +11,7 @@ package struct QueryAnalyzer {
     /// Users' functions, read when one is first called.
     lazy var functions = namespace.functions
     /// The client's; nil for a type that PostgreSQL has not.
-    private let given: [Int: SQLType?]
+    let given: [Int: SQLType?]
     var analysis = Analysis()
     private var work = 0
 
@@ -79,7 +79,14 @@ package struct QueryAnalyzer {
         let types = values.compactMap(\.type)
         guard types.count == values.count, let common = rules.common(types.map(\.oid).filter { $0 != PostgresOID.unknown }) else { return nil }
         for value in values { coerce(value, to: common, writing: writing) }
+        if writing != .none { keepIntegers(values) }
         return SQLType(common, modifier: Self.modifier(of: values, as: common))
+    }
+
+    /// Beside a smallint the engine would take an integer constant for one, and the result too.
+    mutating func keepIntegers(_ values: [Typed]) {
+        guard values.contains(where: { $0.type?.oid == PostgresOID.int2 }) else { return }
+        for case let position? in values.map(\.constant) where position >= 0 { analysis.meanings[position] = .cast("int4") }
     }
 
     /// The one that all have. A char(n) keeps its length beside NULL, too: its blanks are not stored, and come from that.

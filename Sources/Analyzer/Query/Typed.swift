@@ -26,6 +26,8 @@ struct Typed {
     var origin: AnalyzedColumn.Origin?
     /// Of a text without a type.
     var text: String?
+    /// The first byte of an integer constant.
+    var constant: Int?
     /// Of a row.
     var fields: [Typed]?
 

@@ -46,6 +46,7 @@ package enum PostgresOID {
     static let bool: UInt32 = 16
     package static let name: UInt32 = 19
     static let int8: UInt32 = 20
+    static let int2: UInt32 = 21
     static let int4: UInt32 = 23
     package static let text: UInt32 = 25
     static let json: UInt32 = 114
@@ -57,5 +58,6 @@ package enum PostgresOID {
     static let numeric: UInt32 = 1700
     static let record: UInt32 = 2249
     static let any: UInt32 = 2276
+    package static let void: UInt32 = 2278
     static let jsonb: UInt32 = 3802
 }

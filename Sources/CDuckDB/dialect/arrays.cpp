@@ -304,6 +304,12 @@ void AddArrays(ClientContext &context, Functions &functions) {
 	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::LIST(LogicalType::ANY), BindArrayCast, -1);
 	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::STRUCT({{"any", LogicalType::ANY}}), BindArrayCast, -1);
 	AddShapes(functions);
+	functions.Add(Planned("lbx_array", 1, [](FunctionBindExpressionInput &input) {
+		if (input.children[0]->return_type.id() != LogicalTypeId::LIST) {
+			Fail(failures::INVALID_OPTION, "42804", "VARIADIC argument must be an array\nCast it to one, or leave VARIADIC out.");
+		}
+		return std::move(input.children[0]);
+	}));
 	functions.Add(Planned("lbx_flat", 1, [](FunctionBindExpressionInput &input) {
 		auto array = std::move(input.children[0]);
 		while (array->return_type.id() == LogicalTypeId::LIST && ListType::GetChildType(array->return_type).id() == LogicalTypeId::LIST) {

@@ -1,4 +1,5 @@
 // Texts as bytea: \xdeadbeef, \ooo for a byte and \\ for a backslash, and \xde\xad as the engine itself writes. All else stands for its own bytes.
+#include "dialect.hpp"
 #include "functions.hpp"
 #include "rows.hpp"
 
@@ -17,21 +18,33 @@ static int Digit(char letter) {
 	return letter >= '0' && letter <= '9' ? letter - '0' : (letter | 0x20) >= 'a' && (letter | 0x20) <= 'f' ? (letter | 0x20) - 'a' + 10 : -1;
 }
 
-static bool IsHex(std::string_view text) {
-	return text.size() >= 2 && text[0] == '\\' && text[1] == 'x' && text.size() % 2 == 0 &&
-	       std::all_of(text.begin() + 2, text.end(), [](char letter) { return Digit(letter) >= 0; });
+// Pairs of digits, perhaps with blanks between them.
+static std::optional<string> HexBytes(std::string_view digits) {
+	string bytes;
+	bytes.reserve(digits.size() / 2);
+	for (idx_t i = 0; i < digits.size(); i++) {
+		if (StringUtil::CharacterIsSpace(digits[i])) {
+			continue;
+		}
+		if (i + 1 == digits.size() || Digit(digits[i]) < 0 || Digit(digits[i + 1]) < 0) {
+			return std::nullopt;
+		}
+		bytes += static_cast<char>(Digit(digits[i]) * 16 + Digit(digits[i + 1]));
+		i++;
+	}
+	return bytes;
 }
 
 // nothing where a backslash begins neither.
-static std::optional<string> Bytes(std::string_view text) {
+static std::optional<string> Bytes(std::string_view text, bool is_postgres) {
+	if (text.substr(0, 2) == "\\x" && text.find('\\', 2) == std::string_view::npos) {
+		// To the engine \xdeadbee is one byte and five letters.
+		if (auto hex = HexBytes(text.substr(2)); is_postgres || (hex && hex->size() * 2 + 2 == text.size())) {
+			return hex;
+		}
+	}
 	string bytes;
 	bytes.reserve(text.size());
-	if (IsHex(text)) {
-		for (idx_t i = 2; i < text.size(); i += 2) {
-			bytes += static_cast<char>(Digit(text[i]) * 16 + Digit(text[i + 1]));
-		}
-		return bytes;
-	}
 	auto is_octal = [&](idx_t at) { return at < text.size() && text[at] >= '0' && text[at] <= '7'; };
 	for (idx_t i = 0; i < text.size(); i++) {
 		if (text[i] != '\\') {
@@ -51,14 +64,16 @@ static std::optional<string> Bytes(std::string_view text) {
 	return bytes;
 }
 
+template <bool IS_POSTGRES>
 static bool CastToBytes(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 	bool all_well = true;
 	UnaryExecutor::ExecuteWithNulls<string_t, string_t>(source, result, count, [&](string_t value, ValidityMask &mask, idx_t row) {
-		if (auto bytes = Bytes(std::string_view(value.GetData(), value.GetSize()))) {
+		if (auto bytes = Bytes(std::string_view(value.GetData(), value.GetSize()), IS_POSTGRES)) {
 			return StringVector::AddStringOrBlob(result, *bytes);
 		}
 		if (!parameters.error_message) {
-			Fail(failures::INVALID_VALUE, "22P02", "invalid input syntax for type bytea\nWrite \\x and hexadecimal digits, or a backslash twice.");
+			auto state = IS_POSTGRES && StringUtil::StartsWith(value.GetString(), "\\x") ? "22023" : "22P02";
+			Fail(failures::INVALID_VALUE, state, "invalid input syntax for type bytea\nWrite \\x and pairs of hexadecimal digits, or a backslash twice.");
 		}
 		*parameters.error_message = "invalid input syntax for type bytea";
 		all_well = false;
@@ -70,7 +85,11 @@ static bool CastToBytes(Vector &source, Vector &result, idx_t count, CastParamet
 
 void AddByteaCast(ClientContext &context) {
 	auto cost = CastFunctionSet::ImplicitCastCost(context, TEXT, LogicalType::BLOB);
-	DBConfig::GetConfig(context).GetCastFunctions().RegisterCastFunction(TEXT, LogicalType::BLOB, BoundCastInfo(CastToBytes), cost);
+	bind_cast_function_t bind = [](BindCastInput &input, const LogicalType &, const LogicalType &) {
+		bool is_postgres = input.context && DialectState::Of(*input.context)->IsPostgres(*input.context);
+		return BoundCastInfo(is_postgres ? CastToBytes<true> : CastToBytes<false>);
+	};
+	DBConfig::GetConfig(context).GetCastFunctions().RegisterCastFunction(TEXT, LogicalType::BLOB, bind, cost);
 }
 
 } // namespace lbx

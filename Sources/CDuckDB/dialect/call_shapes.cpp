@@ -29,7 +29,7 @@ static void Spread(FunctionExpression &call) {
 		}
 		name = "array_to_string";
 	} else if (StringUtil::EndsWith(name, "_build_array") && call.children.empty()) {
-		call.children.push_back(std::move(array));
+		call.children.push_back(Wrapped("lbx_flat", Wrapped("lbx_array", std::move(array))));
 		if (name == "jsonb_build_array") {
 			call.children[0] = Wrapped("lbx_json_agg", std::move(call.children[0]));
 		}

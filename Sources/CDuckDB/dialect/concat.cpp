@@ -28,7 +28,8 @@ static bool MayBeJsonb(const Expression &argument) {
 // Joined as the text that PostgreSQL writes of it.
 static bool IsWritten(const Expression &argument) {
 	auto id = argument.return_type.id();
-	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL || id == LogicalTypeId::STRUCT || IsOpen(argument.return_type);
+	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL || id == LogicalTypeId::STRUCT || id == LogicalTypeId::DECIMAL ||
+	       IsOpen(argument.return_type);
 }
 
 // Types that lbx_join_<type> joins.

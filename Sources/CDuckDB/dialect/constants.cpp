@@ -231,22 +231,22 @@ static bool ShapeIntervalFields(Tree &expression) {
 }
 
 // ARRAY['a', 1]::text[]: elements are cast one by one, and need no type in common. A text among arrays is an array.
-static void CastElements(ParsedExpression &array, const LogicalType &type) {
+// Whether any was cast.
+static bool CastElements(ParsedExpression &array, const LogicalType &type) {
 	auto items = ItemsOf(array);
 	if (!items || type.id() != LogicalTypeId::LIST) {
-		return;
+		return false;
 	}
 	auto &element = ListType::GetChildType(type);
 	bool has_texts = std::any_of(items->begin(), items->end(), [](const Tree &item) { return ConstantText(*item); });
-	bool has_others = std::any_of(items->begin(), items->end(), [](const Tree &item) { return !ConstantText(*item); });
+	bool is_mixed = has_texts && std::any_of(items->begin(), items->end(), [](const Tree &item) { return !ConstantText(*item); });
 	for (auto &item : *items) {
-		if (ItemsOf(*item)) {
-			CastElements(*item, element);
-		}
-		if (has_texts && has_others) {
-			item = make_uniq<CastExpression>(element, std::move(item));
-		}
+		is_mixed = CastElements(*item, element) || is_mixed;
 	}
+	for (idx_t i = 0; is_mixed && i < items->size(); i++) {
+		(*items)[i] = make_uniq<CastExpression>(element, std::move((*items)[i]));
+	}
+	return is_mixed;
 }
 
 // bit(n): the engine's type has no length. Its parser makes bit(1) of a plain BIT, which is what any bit string is cast to.
@@ -311,7 +311,8 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 			type = LogicalType::LIST(type);
 			cast.cast_type = type;
 		}
-		return CastElements(*cast.child, type);
+		CastElements(*cast.child, type);
+		return;
 	}
 	if (auto text = ConstantText(*cast.child); text && NamedType(cast.cast_type) && StringUtil::CIEquals(NamedType(cast.cast_type)->GetTypeName(), "json")) {
 		Json::Parse(*text); // The engine takes NaN, and a comma before a bracket.

@@ -104,6 +104,9 @@ public:
 		ShapeQuery(node);
 		ParsedExpressionIterator::EnumerateQueryNodeChildren(
 		    node, [&](unique_ptr<ParsedExpression> &child) { Visit(child); }, [&](TableRef &ref) { Visit(ref); });
+		if (is_postgres && !keeps_sets) {
+			ShapeSortedSets(node);
+		}
 	}
 
 private:

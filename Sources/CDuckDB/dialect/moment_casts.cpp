@@ -43,7 +43,7 @@ struct MomentCast final : public BoundCastData {
 
 	// The text as the engine reads it; as it is where neither knows it.
 	string Plain(std::string_view text) const {
-		auto word = kind == MomentKind::TIME ? string() : MomentWord(text);
+		auto word = kind == MomentKind::TIME || kind == MomentKind::TIME_TZ ? string() : MomentWord(text);
 		auto now = word.empty() || !context ? string() : Now(*context);
 		if (!now.empty()) {
 			auto date = Date::FromString(now.substr(0, 10));
@@ -103,23 +103,23 @@ BoundCastInfo BindMomentCast(BindCastInput &input, const LogicalType &source, co
 	return BoundCastInfo(CastMoment, make_uniq<MomentCast>(std::move(inner), kind, order, input.context.get()));
 }
 
-// Casts to timestamps with a zone are an extension's, and cannot be registered again: they are wrapped where they stand in a plan.
+// Casts to times and timestamps with a zone are an extension's, and cannot be registered again: they are wrapped where they stand in a plan.
 class ZonedCasts final : public LogicalOperatorVisitor {
 public:
 	explicit ZonedCasts(ClientContext &context) : context(context) {}
 
 	unique_ptr<Expression> VisitReplace(BoundCastExpression &cast, unique_ptr<Expression> *) override {
 		auto type = cast.return_type.id();
-		if (!cast.try_cast && IsZonedDay(cast.child->return_type.id(), type)) {
+		if (!cast.try_cast && NeedsZone(cast.child->return_type.id(), type)) {
 			VisitExpression(&cast.child);
 			return CastTo(context, CastTo(context, std::move(cast.child), LogicalType::TIMESTAMP), cast.return_type);
 		}
 		bool is_moment = type == LogicalTypeId::DATE || type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ;
-		if (!is_moment || cast.child->return_type.id() != LogicalTypeId::VARCHAR || !DialectState::Of(context)->IsPostgres(context)) {
+		if ((!is_moment && type != LogicalTypeId::TIME_TZ) || cast.child->return_type.id() != LogicalTypeId::VARCHAR || !DialectState::Of(context)->IsPostgres(context)) {
 			return nullptr;
 		}
 		// Plans are kept: 'today' beside a column must not become a constant.
-		auto word = MomentWord(KnownText(context, *cast.child).value_or(""));
+		auto word = is_moment ? MomentWord(KnownText(context, *cast.child).value_or("")) : string();
 		if (!word.empty()) {
 			auto moment = EngineCall(context, "now", {});
 			if (word != "now") {
@@ -128,17 +128,19 @@ public:
 			}
 			return CastTo(context, std::move(moment), type);
 		}
-		if (type == LogicalTypeId::TIMESTAMP_TZ) {
-			cast.bound_cast =
-				BoundCastInfo(CastSpelled, make_uniq<MomentCast>(std::move(cast.bound_cast), MomentKind::TIMESTAMP_TZ, DialectState::Of(context)->order, &context));
+		if (type == LogicalTypeId::TIMESTAMP_TZ || type == LogicalTypeId::TIME_TZ) {
+			auto kind = is_moment ? MomentKind::TIMESTAMP_TZ : MomentKind::TIME_TZ;
+			cast.bound_cast = BoundCastInfo(CastSpelled, make_uniq<MomentCast>(std::move(cast.bound_cast), kind, DialectState::Of(context)->order, &context));
 		}
 		return nullptr;
 	}
 
 private:
 	// The optimizer casts the least and the greatest date of a column as if the zone were UTC, and decides comparisons by them. Of timestamps it knows better.
-	bool IsZonedDay(LogicalTypeId from, LogicalTypeId to) {
-		if (!(from == LogicalTypeId::DATE && to == LogicalTypeId::TIMESTAMP_TZ) && !(from == LogicalTypeId::TIMESTAMP_TZ && to == LogicalTypeId::DATE)) {
+	// The cast that it puts on the rows of IN (SELECT …) knows no zone at all.
+	bool NeedsZone(LogicalTypeId from, LogicalTypeId to) {
+		bool is_local = from == LogicalTypeId::DATE || from == LogicalTypeId::TIMESTAMP;
+		if (!(is_local && to == LogicalTypeId::TIMESTAMP_TZ) && !(from == LogicalTypeId::TIMESTAMP_TZ && to == LogicalTypeId::DATE)) {
 			return false;
 		}
 		Value zone;

@@ -215,7 +215,12 @@ private:
 			return Date::FromString(spelling).days;
 		}
 		if (kind == MomentKind::TIMESTAMP_TZ && session.context && !StringUtil::EndsWith(spelling, "+00")) {
-			return Value(spelling).CastAs(*session.context, LogicalType::TIMESTAMP_TZ).GetValueUnsafe<int64_t>();
+			// This cast tells of a failure by a NULL alone.
+			auto moment = Value(spelling).CastAs(*session.context, LogicalType::TIMESTAMP_TZ);
+			if (moment.IsNull()) {
+				Fail(failures::INVALID_VALUE, "22007", "invalid input syntax for type timestamp with time zone: \"" + spelling + "\"\nWrite 2026-01-31 12:00+01.");
+			}
+			return moment.GetValueUnsafe<int64_t>();
 		}
 		return Timestamp::FromString(spelling, kind == MomentKind::TIMESTAMP_TZ).value;
 	}

@@ -77,6 +77,11 @@ Tree Places(Tree list) {
 
 } // namespace
 
+bool IsSetFunction(const string &name) {
+	// One that the rewriter has not put into unnest() gives a list.
+	return (SetFunctionOf(name) && name != "generate_series") || name == "jsonb_path_query";
+}
+
 string ShapeSet(TableRef &ref, idx_t number) {
 	auto &join = ref.Cast<JoinRef>();
 	bool is_true = join.ref_type == JoinRefType::REGULAR && join.using_columns.empty() && join.condition && IsTrue(*join.condition);

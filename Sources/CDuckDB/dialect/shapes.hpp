@@ -98,6 +98,10 @@ string ShapeSet(duckdb::TableRef &join, idx_t number);
 void HideColumns(duckdb::SelectNode &node, const vector<string> &names);
 // nextval() in the list of a sorted query: it counts the sorted rows.
 void ShapeNumbering(duckdb::SelectNode &node);
+// unnest(a) in the list of a sorted query: the rows of one array stay together, in its order. Once all expressions were visited.
+void ShapeSortedSets(duckdb::QueryNode &node);
+// Whether a function gives several rows of one column.
+bool IsSetFunction(const string &name);
 // f(..) WITH ORDINALITY
 void ShapeOrdinality(duckdb::unique_ptr<duckdb::TableRef> &ref);
 bool HasColumns(const duckdb::ParsedExpression &expression);

@@ -377,6 +377,8 @@ void AddText(Functions &functions) {
 	                "'[ \t\r\n]', '', 'g')) WHEN 'escape' THEN t::BYTEA ELSE error('LBX-1009/22023: unrecognized encoding: \"' || f || '\"')::BLOB END");
 	functions.Macro("normalize(s) AS nfc_normalize(s)");
 	functions.Macro("sha256(b) AS unhex(system.main.sha256(b))");
+	functions.Macro("pg_sleep(s) AS coalesce(CAST(sleep_ms(CAST(s::DOUBLE * 1000 AS BIGINT)) AS VARCHAR), '')");
+	functions.Macro("pg_sleep_for(i) AS pg_sleep(epoch(i::INTERVAL))");
 	functions.Macro("chr(n) AS system.main.chr(n::INTEGER)");
 	functions.Macro("btrim(s) AS trim(s, ' '), (s, letters) AS trim(s, letters)");
 }

@@ -133,8 +133,16 @@ string Leaf(const Values &values, idx_t place) {
 	}
 }
 
-// A character(n) is shown with its blanks.
+// The engine writes 0.5 as .500 in a numeric(3,3).
+bool LacksZero(const LogicalType &type) {
+	return type.id() == LogicalTypeId::DECIMAL && DecimalType::GetWidth(type) == DecimalType::GetScale(type);
+}
+
+// With the blanks of a character(n), or that zero.
 string Filled(const LogicalType &type, string text) {
+	if (LacksZero(type)) {
+		return text.insert(text[0] == '-', "0");
+	}
 	auto length = CharType::LengthOf(type);
 	return length ? text.append(std::max<int64_t>(*length - CountCharacters(text), 0), ' ') : text;
 }
@@ -485,7 +493,7 @@ static unique_ptr<FunctionData> BindText(ClientContext &context, ScalarFunction 
 	bool is_vector = type.HasAlias() && StringUtil::EndsWith(type.GetAlias(), "vector");
 	bool is_ours = !is_vector && !IsOpen(type) &&
 	               (id == LogicalTypeId::LIST || id == LogicalTypeId::STRUCT || id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::BLOB ||
-	                id == LogicalTypeId::INTERVAL || HasEra(type));
+	                id == LogicalTypeId::INTERVAL || HasEra(type) || LacksZero(type));
 	if (is_ours) {
 		return Bind<Shown>(context, function, arguments);
 	}

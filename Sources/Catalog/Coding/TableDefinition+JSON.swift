@@ -36,7 +36,7 @@ extension TableDefinition {
             "indexes": .array(indexes.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "temporary": .bool(isTemporary), "derived": .array(derived.map(\.coded)),
             "constraintComments": .array(constraintComments.sorted { $0.key.rawValue < $1.key.rawValue }.map { ["id": $0.key.coded, "text": .string($0.value)] }),
-            "triggers": .array(triggers.map(\.coded)), "partitioning": partitioning?.coded ?? .null,
+            "triggers": .array(triggers.map(\.coded)), "partitioning": partitioning?.coded ?? .null, "ignoresForeignKeys": .bool(ignoresForeignKeys),
         ]
     }
 
@@ -55,6 +55,7 @@ extension TableDefinition {
             comment: json["comment"]?.string, isTemporary: json.flag("temporary"))
         self.derived = derived
         self.triggers = triggers
+        ignoresForeignKeys = json.flag("ignoresForeignKeys")
         partitioning = json["partitioning"].flatMap { Partitioning(coded: $0) }
         for comment in json["constraintComments"]?.array ?? [] {
             if let id = comment.id("id") { constraintComments[id] = comment["text"]?.string }

@@ -23,6 +23,8 @@ public struct TableDefinition: Sendable, Hashable {
     public var constraintComments: [TableID: String] = [:]
     /// By name, which is the order in which they run.
     public var triggers: [TriggerDefinition] = []
+    /// After DISABLE TRIGGER ALL: changes of this table are not checked against foreign keys, and cascade to no other.
+    public var ignoresForeignKeys = false
     /// Of a session, gone with it.
     public var isTemporary: Bool
     /// PARTITION BY

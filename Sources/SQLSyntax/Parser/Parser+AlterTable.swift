@@ -98,8 +98,8 @@ extension Parser {
             throw refusal(of: "CLUSTER ON", "Rows are found by the index wherever they lie.", at: start)
         case let word where ["enable", "disable"].contains(word) && isAt("trigger"):
             advance()
-            let isAll = accept("all") || accept("user")
-            return .setTrigger(isAll ? nil : try identifier("a trigger"), isEnabled: word == "enable")
+            let isAll = accept("all")
+            return .setTrigger(isAll || accept("user") ? nil : try identifier("a trigger"), isEnabled: word == "enable", withForeignKeys: isAll)
         default: throw refusal(of: "this form of ALTER TABLE", "There are no rules, row policies or replicas.", at: start)
         }
     }

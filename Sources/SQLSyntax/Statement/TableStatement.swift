@@ -135,7 +135,7 @@ public enum AlterTableAction: Sendable, Hashable {
     case setSchema(Identifier)
     case owner(Identifier)
     /// ENABLE and DISABLE TRIGGER; nil is all.
-    case setTrigger(Identifier?, isEnabled: Bool)
+    case setTrigger(Identifier?, isEnabled: Bool, withForeignKeys: Bool)
     case attachPartition(ObjectName, PartitionBoundSyntax)
     case detachPartition(ObjectName)
     /// SET (fillfactor = …), RESET (…), CLUSTER ON and the like, which have no meaning here.

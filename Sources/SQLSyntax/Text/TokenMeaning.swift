@@ -1,6 +1,6 @@
 /// What the engine would not find out by itself about a token, and is told in its text.
 public enum TokenMeaning: Sendable, Hashable {
-    /// A text or NULL has this type.
+    /// A constant or parameter has this type.
     case cast(String)
     /// A column is one of this relation.
     case column(of: String)
@@ -14,10 +14,14 @@ extension SQLText {
         var text = self
         text.meanings = [:]
         for (start, meaning) in meanings {
-            let place = firstToken(from: start)
+            var place = firstToken(from: start)
             guard place < tokens.count, tokens[place].start == start else { continue }
-            // The grammar makes constants of some words, too: EXTRACT(year FROM …).
-            if case .cast = meaning, !tokens[place].isString, !isWord(tokens[place], "null") { continue }
+            if case .cast = meaning {
+                // To the grammar the sign belongs to the number.
+                if isSymbol(tokens[place], "-"), token(at: place + 1).kind == .integer { place += 1 }
+                // And it makes constants of some words: EXTRACT(year FROM …).
+                guard tokens[place].isString || [.parameter, .integer].contains(tokens[place].kind) || isWord(tokens[place], "null") else { continue }
+            }
             text.meanings[place] = meaning
         }
         return text

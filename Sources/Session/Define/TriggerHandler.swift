@@ -127,7 +127,20 @@ struct TriggerHandler: StatementWork {
         return try await write(owner, control)
     }
 
-    func noTrigger(_ name: Identifier, _ table: String) -> LeibrixError {
+    /// ENABLE and DISABLE TRIGGER; nil is all. To PostgreSQL foreign keys are triggers, and loaders of fixtures and dumps count on that.
+    func set(_ name: Identifier?, of table: inout TableDefinition, isEnabled: Bool, withForeignKeys: Bool) throws(LeibrixError) {
+        if let name, !table.triggers.contains(where: { $0.name == name.name }) { throw noTrigger(name, table.name) }
+        for place in table.triggers.indices where name == nil || table.triggers[place].name == name?.name { table.triggers[place].isEnabled = isEnabled }
+        guard withForeignKeys else { return }
+        let hasKeys = !table.foreignKeys.isEmpty || !context.tableCatalog.foreignKeys(referencing: table.id).isEmpty
+        guard isEnabled || !hasKeys || context.settings.value("is_superuser") == "on" else {
+            throw LeibrixError(
+                .permissionDenied, "permission denied: only administrators turn off the foreign keys of \"\(table.name)\"", hint: "DISABLE TRIGGER USER leaves them on.")
+        }
+        table.ignoresForeignKeys = hasKeys && !isEnabled
+    }
+
+    private func noTrigger(_ name: Identifier, _ table: String) -> LeibrixError {
         LeibrixError(.undefinedObject, "trigger \"\(name.name)\" for table \"\(table)\" does not exist", hint: "Name a trigger of the table.", position: name.position)
     }
 }

@@ -20,7 +20,8 @@ extension Analysis {
 
 extension SQLType {
     fileprivate func refines(_ held: DataType) -> Bool {
-        held == .varchar ? [PostgresOID.varchar, PostgresOID.bpchar, PostgresOID.name].contains(oid) : held == .list(.varchar) && oid == PostgresOID.varcharArray
+        held == .varchar
+            ? [PostgresOID.varchar, PostgresOID.bpchar, PostgresOID.name, PostgresOID.void].contains(oid) : held == .list(.varchar) && oid == PostgresOID.varcharArray
     }
 }
 

@@ -73,7 +73,7 @@ import Testing
         let servers = try Servers()
         let agreement = try servers.connect()
         var answered = 0
-        for seed in [52, 69] as [UInt64] { #expect(try differences(seed, agreement, answered: &answered) == []) }
+        for seed in [52, 69, 1_010, 1_075, 1_120, 1_122, 1_129] as [UInt64] { #expect(try differences(seed, agreement, answered: &answered) == []) }
     }
 
     @Test func parametersHaveTheTypesOfTheirPlaces() throws {

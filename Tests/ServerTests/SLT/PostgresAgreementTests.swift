@@ -9,7 +9,7 @@ import Testing
             "tables_errors", "tables_views", "tables_ddl", "applications", "written_changes", "as_postgres", "programs", "kinds", "partitions", "numeric", "numeric_keys",
             "moments", "calls", "search", "gin", "edges", "routines", "triggers", "ranges", "forms", "scales", "view_changes", "definitions", "styles", "values",
             "cascades", "coercions", "dependents", "digits", "namesakes", "reflected", "few_rows", "interval_fields", "hstore", "citext",
-            "trigrams", "key_options", "met_numbers", "quotes", "accents", "rare_calls",
+            "trigrams", "key_options", "met_numbers", "quotes", "accents", "rare_calls", "sorted_sets", "small_values",
         ]
         .map {
             "tables/\($0).slt"

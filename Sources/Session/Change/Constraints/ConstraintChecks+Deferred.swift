@@ -74,6 +74,20 @@ extension ConstraintChecks {
         for id in open.keys { context.work.deferred.values[id] = nil }
     }
 
+    /// Those of the first schema that has any of this name.
+    private func constraints(named name: SQLSyntax.ObjectName) -> [(id: TableID, isDeferrable: Bool)] {
+        let wanted = name.last.name
+        for schema in name.parts.dropLast().last.map({ [$0.name] }) ?? context.searchSchemas {
+            let found = context.tableCatalog.tables.filter { $0.schema == schema }.flatMap { table -> [(TableID, Bool)] in
+                let references = table.foreignKeys.filter { $0.name == wanted }.map { ($0.id, $0.isDeferrable) }
+                let keys = table.keys.filter { $0.name == wanted }.map { ($0.id, $0.isDeferrable) }
+                return references + keys + table.checks.filter { $0.name == wanted }.map { ($0.id, false) }
+            }
+            if !found.isEmpty { return found }
+        }
+        return []
+    }
+
     func setConstraints(_ names: [SQLSyntax.ObjectName], isDeferred: Bool) async throws(LeibrixError) -> SQLExecution {
         guard context.transaction.isBlock else {
             let warning = LeibrixError(.noActiveTransaction, "SET CONSTRAINTS can only be used in transaction blocks")
@@ -81,18 +95,12 @@ extension ConstraintChecks {
         }
         var chosen: Set<TableID> = []
         for name in names {
-            let keys = context.tableCatalog.tables.flatMap { table in
-                table.foreignKeys.filter { $0.name == name.last.name }.map { ($0.id, $0.isDeferrable) }
-                    + table.keys.filter { $0.name == name.last.name && $0.isDeferrable }.map { ($0.id, true) }
-            }
-            let others = context.tableCatalog.tables.contains { table in
-                table.keys.contains { $0.name == name.last.name } || table.checks.contains { $0.name == name.last.name }
-            }
-            guard !keys.isEmpty || others else {
+            let keys = constraints(named: name)
+            guard !keys.isEmpty else {
                 throw LeibrixError(
                     .undefinedObject, "constraint \"\(name.text)\" does not exist", hint: "Name a constraint that is DEFERRABLE.", position: name.position)
             }
-            guard !keys.isEmpty, keys.allSatisfy(\.1) else {
+            guard !isDeferred || keys.allSatisfy(\.isDeferrable) else {
                 throw LeibrixError(
                     .readOnlyRelation, "constraint \"\(name.text)\" is not deferrable", hint: "Define it as DEFERRABLE.", position: name.position, sqlState: "42809")
             }

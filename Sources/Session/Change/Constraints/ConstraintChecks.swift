@@ -52,7 +52,8 @@ struct ConstraintChecks: StatementWork {
         }
         // What the statement has done is to be seen here.
         tables.beginStatement()
-        for key in table.foreignKeys where !TriggerFiring(context).isReplica {
+        let followsKeys = !table.ignoresForeignKeys && !TriggerFiring(context).isReplica
+        for key in table.foreignKeys where followsKeys {
             guard let values = work.written[key.id], !values.isEmpty else { continue }
             if isDeferred(key) {
                 context.work.deferred.values[key.id, default: []].formUnion(values)
@@ -70,7 +71,7 @@ struct ConstraintChecks: StatementWork {
             let outcome = try requireAlone(values, key, table, tables)
             if outcome != .done { return outcome }
         }
-        guard !work.gone.isEmpty, !TriggerFiring(context).isReplica else { return .done }
+        guard !work.gone.isEmpty, followsKeys else { return .done }
         for (child, key) in tables.catalog.foreignKeys(referencing: table.id) {
             // MERGE may have done both.
             for (action, gone) in [(key.onDelete, work.gone.filter { $0.new == nil }), (key.onUpdate, work.gone.filter { $0.new != nil })] where !gone.isEmpty {

@@ -44,11 +44,8 @@ extension AlterTableHandler {
         case .rename(let new): try renameTable(new, alteration.table.schema, &alteration)
         case .setSchema(let schema): try setSchema(schema, &alteration)
         case .owner(let owner): alteration.table.owner = try context.privileges.existingUser(owner)
-        case .setTrigger(let name, let isEnabled):
-            if let name, !alteration.table.triggers.contains(where: { $0.name == name.name }) { throw TriggerHandler(context).noTrigger(name, alteration.table.name) }
-            for place in alteration.table.triggers.indices where name == nil || alteration.table.triggers[place].name == name?.name {
-                alteration.table.triggers[place].isEnabled = isEnabled
-            }
+        case .setTrigger(let name, let isEnabled, let withForeignKeys):
+            try TriggerHandler(context).set(name, of: &alteration.table, isEnabled: isEnabled, withForeignKeys: withForeignKeys)
         case .attachPartition(let name, _), .detachPartition(let name):
             throw LeibrixError(.notSupported, "ATTACH and DETACH PARTITION stand alone", hint: "Write a statement of its own.", position: name.position)
         case .storage: break
