@@ -93,11 +93,14 @@ extension DataType {
     package var isSpelledByEngine: Bool {
         switch self {
         case .alias(let name, _): ["inet", "cidr", "macaddr", "tsvector", "tsquery", "hstore"].contains(name) || Self.rangeElements[name] != nil
-        case .list(let element): element.isSpelledByEngine
-        case .structure(let fields): fields.contains(where: \.type.isSpelledByEngine)
+        case .list(let element): element.isSpelledByEngineInside
+        case .structure(let fields): fields.contains(where: \.type.isSpelledByEngineInside)
         default: false
         }
     }
+
+    /// Who stores a jsonb makes it canonical, but does not look into arrays and rows.
+    private var isSpelledByEngineInside: Bool { isSpelledByEngine || self == .alias("jsonb", .varchar) }
 
     /// The types of the bounds, by the names of the range and multirange types.
     package static let rangeElements: [String: DataType] = Dictionary(

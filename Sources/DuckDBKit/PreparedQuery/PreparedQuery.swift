@@ -62,7 +62,7 @@ public struct PreparedQuery: ~Copyable {
     /// Binds the parameter at `index`, counted from 0 in the order of `parameterTypes`. `type` is what the statement was
     /// planned for, if known: bound in it, the statement need not be planned again.
     public func bind(_ index: Int, _ value: Value, as type: DataType? = nil) throws(LeibrixError) {
-        let made = type.map { BoundValue(value, as: $0) } ?? BoundValue(value)
+        let made = if let type { try BoundValue(value, as: type) } else { try BoundValue(value) }
         guard unsafe duckdb_bind_value(handle, idx_t(index + 1), made.handle) == DuckDBSuccess else {
             let message = unsafe duckdb_prepare_error(handle).map { unsafe String(cString: $0) }
             if let message { throw .duckDB(message, sql: sql) }

@@ -1,3 +1,4 @@
+package import Base
 internal import CDuckDB
 package import Columnar
 
@@ -6,8 +7,8 @@ extension BoundValue {
     ///
     /// DuckDB plans a statement again when a parameter arrives in another type than it was planned for, so an INTEGER
     /// parameter should not be bound as BIGINT.
-    package init(_ value: Value, as type: DataType) {
-        unsafe self.init(taking: Self.make(value, type) ?? BoundValue.make(value))
+    package init(_ value: Value, as type: DataType) throws(LeibrixError) {
+        try unsafe self.init(taking: Self.make(value, type) ?? BoundValue.make(value))
     }
 
     private static func make(_ value: Value, _ type: DataType) -> duckdb_value? {

@@ -1,3 +1,4 @@
+package import Base
 package import CDuckDB
 public import Columnar
 
@@ -6,16 +7,22 @@ public import Columnar
 package struct BoundValue: ~Copyable {
     package let handle: duckdb_value
 
-    package init(_ value: Value) { unsafe handle = Self.make(value) }
+    package init(_ value: Value) throws(LeibrixError) { try unsafe self.init(taking: Self.make(value)) }
 
-    init(taking handle: duckdb_value) { unsafe self.handle = unsafe handle }
+    /// DuckDB makes none of items that have no type in common, or of a map with a key twice.
+    init(taking handle: duckdb_value?) throws(LeibrixError) {
+        guard let handle = unsafe handle else {
+            throw LeibrixError(.invalidValue, "the parts of a parameter's value do not fit together", hint: "Give the elements of an array one type.")
+        }
+        unsafe self.handle = unsafe handle
+    }
 
     deinit {
         var handle: duckdb_value? = unsafe handle
         unsafe duckdb_destroy_value(&handle)
     }
 
-    static func make(_ value: Value) -> duckdb_value {
+    static func make(_ value: Value) -> duckdb_value? {
         switch value {
         case .null: unsafe duckdb_create_null_value()
         case .boolean(let value): unsafe duckdb_create_bool(value)
@@ -44,19 +51,19 @@ package struct BoundValue: ~Copyable {
         }
     }
 
-    private static func makeList(_ items: [Value]) -> duckdb_value {
+    private static func makeList(_ items: [Value]) -> duckdb_value? {
         let element = LogicalType(Value.elementType(items))
         return unsafe withHandles(items) { handles in
             unsafe duckdb_create_list_value(element.handle, handles, idx_t(items.count))
         }
     }
 
-    private static func makeStruct(_ fields: [Value.Field]) -> duckdb_value {
+    private static func makeStruct(_ fields: [Value.Field]) -> duckdb_value? {
         let type = LogicalType(Value.structure(fields).naturalType)
         return unsafe withHandles(fields.map(\.value)) { handles in unsafe duckdb_create_struct_value(type.handle, handles) }
     }
 
-    private static func makeMap(_ entries: [Value.Entry]) -> duckdb_value {
+    private static func makeMap(_ entries: [Value.Entry]) -> duckdb_value? {
         let type = LogicalType(Value.map(entries).naturalType)
         return unsafe withHandles(entries.map(\.key)) { keys in
             unsafe withHandles(entries.map(\.value)) { values in
@@ -67,11 +74,12 @@ package struct BoundValue: ~Copyable {
 
     private static func withHandles(
         _ values: [Value], _ body: (UnsafeMutablePointer<duckdb_value?>) -> duckdb_value?
-    ) -> duckdb_value {
+    ) -> duckdb_value? {
         var handles: [duckdb_value?] = unsafe values.map { unsafe make($0) }
         unsafe handles.append(nil)
         defer { for index in values.indices { unsafe duckdb_destroy_value(&handles[index]) } }
-        return unsafe handles.withUnsafeMutableBufferPointer { unsafe body($0.baseAddress!)! }
+        guard values.indices.allSatisfy({ unsafe handles[$0] != nil }) else { return nil }
+        return unsafe handles.withUnsafeMutableBufferPointer { unsafe body($0.baseAddress!) }
     }
 }
 
@@ -123,14 +131,24 @@ extension Value {
 }
 
 extension DataType {
-    /// The type with what is NULL in it taken from the other.
+    /// The type with what is NULL in it taken from the other, and with room for the other's digits.
     fileprivate func filled(by other: DataType) -> DataType {
         switch (self, other) {
         case (.null, _): other
+        case (.decimal(let width, let scale), .decimal(let otherWidth, let otherScale)):
+            .decimal(whole: max(Int(width) - Int(scale), Int(otherWidth) - Int(otherScale)), scale: Int(max(scale, otherScale)))
+        case (.decimal, .bigInt): filled(by: .decimal(width: 19, scale: 0))
+        case (.bigInt, .decimal): other.filled(by: self)
+        case (.bigInt, .double), (.decimal, .double), (.real, .double), (.decimal, .varchar): other
         case (.list(let a), .list(let b)): .list(a.filled(by: b))
         case (.structure(let a), .structure(let b)) where a.map(\.name) == b.map(\.name):
             .structure(zip(a, b).map { .init($0.name, $0.type.filled(by: $1.type)) })
         default: self
         }
+    }
+
+    /// Texts where no decimal has that many digits: the statement's cast reads them.
+    private static func decimal(whole: Int, scale: Int) -> DataType {
+        whole + scale <= 38 ? .decimal(width: UInt8(whole + scale), scale: UInt8(scale)) : .varchar
     }
 }

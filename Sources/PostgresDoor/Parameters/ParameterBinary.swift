@@ -68,15 +68,16 @@ struct ParameterBinary {
     private func temporal(_ bytes: [UInt8], _ oid: UInt32) throws(LeibrixError) -> Value {
         switch oid {
         case 1082:
-            let days = Int32(truncatingIfNeeded: try integer(bytes, 4, "date"))
-            return .date(days == .max ? .max : days == .min ? -.max : days &+ PostgresEpoch.days)
-        case 1083: return .time(try integer(bytes, 8, "time"))
-        case 1114: return .timestamp(fromEpoch(try integer(bytes, 8, "timestamp")))
-        case 1184: return .timestampTZ(fromEpoch(try integer(bytes, 8, "timestamp with time zone")))
+            let days = try integer(bytes, 4, "date")
+            if days == Int32.max || days == Int32.min { return .date(days > 0 ? .max : -.max) }
+            return .date(Int32(try Self.within(days, Self.days, "date")) + PostgresEpoch.days)
+        case 1083: return .time(try time(bytes))
+        case 1114: return .timestamp(try timestamp(bytes))
+        case 1184: return .timestampTZ(try timestamp(bytes))
         case 1266:
             guard bytes.count == 12 else { throw .invalidBinary("time with time zone", "12 bytes are wanted") }
-            let west = Int32(truncatingIfNeeded: try integer(Array(bytes[8...]), 4, "time with time zone"))
-            return .timeTZ(try integer(Array(bytes[..<8]), 8, "time with time zone"), offset: -west)
+            let west = try Self.within(try integer(Array(bytes[8...]), 4, "time with time zone"), -57_599...57_599, "time zone displacement")
+            return .timeTZ(try time(Array(bytes[..<8])), offset: Int32(-west))
         default:
             guard bytes.count == 16 else { throw .invalidBinary("interval", "16 bytes are wanted") }
             return .interval(
@@ -86,10 +87,21 @@ struct ParameterBinary {
         }
     }
 
-    private func fromEpoch(_ micros: Int64) -> Int64 {
-        if micros == .max { return .max }
-        if micros == .min { return -.max }
-        return micros.addingReportingOverflow(PostgresEpoch.micros).overflow ? .max : micros + PostgresEpoch.micros
+    /// From 2000: PostgreSQL's first day, up to its last one or the last moment that there is here.
+    private static let days: ClosedRange<Int64> = -2_451_545...2_145_031_948
+    private static let micros = days.lowerBound * 86_400_000_000...Int64.max - PostgresEpoch.micros - 86_400_000_000
+
+    private static func within(_ number: Int64, _ range: ClosedRange<Int64>, _ what: String) throws(LeibrixError) -> Int64 {
+        guard range.contains(number) else { throw LeibrixError(.outOfRange, "\(what) out of range", hint: "Check the value.", sqlState: "22008") }
+        return number
+    }
+
+    private func time(_ bytes: [UInt8]) throws(LeibrixError) -> Int64 { try Self.within(try integer(bytes, 8, "time"), 0...86_400_000_000, "time") }
+
+    private func timestamp(_ bytes: [UInt8]) throws(LeibrixError) -> Int64 {
+        let micros = try integer(bytes, 8, "timestamp")
+        if micros == .max || micros == .min { return micros > 0 ? .max : -.max }
+        return try Self.within(micros, Self.micros, "timestamp") + PostgresEpoch.micros
     }
 
     private func bits(_ bytes: [UInt8]) throws(LeibrixError) -> String {
@@ -116,13 +128,16 @@ struct ParameterBinary {
             guard (0..<10_000).contains(short(4 + index)) else { throw .invalidBinary("numeric", "a digit is out of range") }
             let dropped = index == count - 1 ? filling : 0
             let (scaled, overflow) = digits.multipliedReportingOverflow(by: Int128(Digits.power(4 - dropped)))
-            guard !overflow else { throw .outOfRange("numeric(38)", "numeric of \(count) groups") }
-            digits = scaled + Int128(short(4 + index)) / Int128(Digits.power(dropped))
+            let (sum, isBeyond) = scaled.addingReportingOverflow(Int128(short(4 + index)) / Int128(Digits.power(dropped)))
+            guard !overflow, !isBeyond else { throw .outOfRange("numeric(38)", "numeric of \(count) groups") }
+            digits = sum
         }
         while scale > shown && digits % 10 == 0 && scale > 0 {
             digits /= 10
             scale -= 1
         }
+        // Integers that PostgreSQL has not travel as numerics.
+        if case .decimal = type.base {} else if scale > 0 { throw .invalidBinary(type.description, "a whole number is wanted") }
         // A hugeint has 39 digits, one more than any decimal.
         if scale == 0, type.base == .hugeInt { return .hugeInt(sign == 0x4000 ? -digits : digits) }
         return try DecimalInput.value(sign == 0x4000 ? -digits : digits, scale: scale, "numeric of \(count) groups")

@@ -19,14 +19,14 @@ package enum DecimalInput {
                 continue
             }
             let (next, overflow) = digits.multipliedReportingOverflow(by: 10)
-            guard !overflow else { throw .outOfRange("numeric(38)", text) }
+            guard !overflow, next <= .max - 9 else { throw .outOfRange("numeric(38)", text) }
             digits = next + Int128(byte - 48)
             count += 1
             if seenPoint { scale += 1 }
         }
         guard count > 0 else { throw text.lowercased() == "nan" ? .outOfRange("numeric", text) : .invalidText("numeric", text) }
         if rest.first == "e" || rest.first == "E" {
-            guard let exponent = Int(rest.dropFirst()), abs(exponent) < 1_000 else { throw .invalidText("numeric", text) }
+            guard let exponent = Int(rest.dropFirst()), exponent.magnitude < 1_000 else { throw .invalidText("numeric", text) }
             scale -= exponent
             rest = ""
         }

@@ -152,6 +152,7 @@ extension PointPlanner {
 
     /// A value that reads no column, in the key's type or in another integer type.
     private func part(_ expression: Expression, _ type: DataType) -> KeyPart? {
+        guard type.isKeyAsGiven else { return nil }
         let outer = ScalarScope(parameterTypes: parameterTypes)
         if type == .uuid, case .constant = expression.kind { return part(Expression(.cast(expression, type, isTry: false)), type) }
         guard let program = ScalarProgram.bind(expression, in: outer) else { return nil }
@@ -167,7 +168,9 @@ extension PointPlanner {
 
     /// Whether elements of an array can be keys of a column as they are.
     private func isSameKey(_ element: DataType, _ column: DataType) -> Bool {
-        if element == column { return true }
+        // Each decimal of an array comes with a scale of its own.
+        if case .decimal = column { return false }
+        if element == column { return column.isKeyAsGiven }
         guard let a = ScalarType(element), let b = ScalarType(column) else { return false }
         return a.isInteger && b.isInteger
     }
@@ -197,4 +200,9 @@ extension ScalarProgram {
         else { return nil }
         return binder.program(cast)
     }
+}
+
+extension DataType {
+    /// Not where an index has a value in one spelling, and a client may send another.
+    fileprivate var isKeyAsGiven: Bool { !isSpelledByEngine && self != .alias("jsonb", .varchar) }
 }

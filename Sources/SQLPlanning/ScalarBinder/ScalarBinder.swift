@@ -3,6 +3,7 @@
 // what it is compared with.
 
 internal import Base
+internal import Catalog
 public import Columnar
 
 extension ScalarProgram {
@@ -111,7 +112,7 @@ struct ScalarBinder {
     }
 
     private mutating func parameter(_ name: String) -> Operand? {
-        guard let number = Int(name), scope.parameterTypes.indices.contains(number - 1), let type = scope.parameterTypes[number - 1]
+        guard let number = Int(name), scope.parameterTypes.indices.contains(number - 1), let type = scope.parameterTypes[number - 1], !type.isSpelledByEngine
         else { return nil }
         code.append(.parameter(number - 1))
         return Operand(register: code.count - 1, type: ScalarType(type), dataType: type)

@@ -11,7 +11,8 @@ import Testing
 
     @Test(arguments: [
         ("venv-clients", "tables_psycopg3.py"), ("venv-clients", "tables_asyncpg.py"), ("venv-clients", "tables_pg8000.py"),
-        ("venv-clients", "tables_sqlalchemy.py"), ("venv-sa14", "tables_sqlalchemy.py"), ("venv-clients", "tables_sessions.py"), ("venv-clients", "tables_definitions.py"),
+        ("venv-clients", "tables_sqlalchemy.py"), ("venv-sa14", "tables_sqlalchemy.py"), ("venv-clients", "tables_sessions.py"), ("venv-clients", "tables_values.py"),
+        ("venv-clients", "tables_definitions.py"),
         ("venv-clients", "tables_databases.py"), ("venv-clients", "tables_pgdump.py"),
     ])
     func python(environment: String, script: String) throws {
