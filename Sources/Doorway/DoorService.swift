@@ -94,14 +94,10 @@ public protocol DoorSession: AnyObject, Sendable {
     /// Parses and plans. `parameterTypes` are the client's; nil where it leaves the type to the server.
     func prepare(_ statement: StatementText, parameterTypes: [DataType?]) async throws(LeibrixError) -> PreparedStatement
     /// Runs a prepared statement with one value a parameter, already converted to its type.
-    func execute(_ statement: PreparedStatement, parameters: [Value]) async throws(LeibrixError) -> Execution
-    /// As `execute` for what is done without waiting and without another thread; nil, with nothing done, for all else.
-    func executeNow(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Execution?
-    /// As `endImplicitTransaction` where there is nothing to commit; false, with nothing done, where it has to be called.
-    func endImplicitTransactionNow(failed: Bool) -> Bool
+    func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<Execution>
     /// PostgreSQL's Sync, and the end of a simple query: commits the implicit transaction, or rolls it back after an error.
-    /// Throws when what was to be committed was not.
-    func endImplicitTransaction(failed: Bool) async throws(LeibrixError)
+    /// Its rest throws when what was to be committed was not.
+    func endImplicitTransaction(failed: Bool) -> Step<Void>
     /// DISCARD ALL and DEALLOCATE reach the door's named statements and portals through this: names to forget since the last call.
     func takeForgotten() -> Forgotten
     /// Statements made by SQL's PREPARE, which the extended protocol may bind by name.
@@ -113,8 +109,8 @@ public protocol DoorSession: AnyObject, Sendable {
     func note(portal name: String, _ statement: PreparedStatement?)
     /// The columns of a cursor made by SQL's DECLARE, which the extended protocol may describe as a portal.
     func cursorColumns(_ name: String) -> [ResultColumn]?
-    /// The number of a user's composite type with just these fields, or of the array of one.
-    func compositeOID(_ type: DataType) -> UInt32?
+    /// The number of a user's composite type with just these fields, or enumeration with just these labels, or of the array of one.
+    func userTypeOID(_ type: DataType) -> UInt32?
     /// Of a MOVE FORWARD: the cursor, which may be a portal of the door's, and how many rows; nil is all.
     func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)?
     /// What functions have raised and no result has carried, since their statement failed.
@@ -129,12 +125,10 @@ public protocol DoorSession: AnyObject, Sendable {
 }
 
 extension DoorSession {
-    public func executeNow(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Execution? { nil }
-    public func endImplicitTransactionNow(failed: Bool) -> Bool { false }
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {}
     public func note(portal name: String, _ statement: PreparedStatement?) {}
     public func cursorColumns(_ name: String) -> [ResultColumn]? { nil }
-    public func compositeOID(_ type: DataType) -> UInt32? { nil }
+    public func userTypeOID(_ type: DataType) -> UInt32? { nil }
     public func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)? { nil }
     public func takeFunctionNotices() -> [LeibrixError] { [] }
     public var isTerminated: Bool { false }
@@ -296,9 +290,7 @@ public protocol DoorExecution: AnyObject, Sendable {
     /// The client's data is complete. A COPY that fails is closed instead.
     func endCopy() async throws(LeibrixError)
     /// Releases the engine behind an execution that is not drained. Idempotent.
-    func close() async
-    /// As `close` where nothing has to be waited for; false, with nothing done, where it has to be called.
-    func closeNow() -> Bool
+    func close() -> Closing
 }
 
 /// What an execution has at hand.
@@ -313,7 +305,6 @@ public enum PolledRows: Sendable {
 extension DoorExecution {
     public var mayWait: Bool { false }
     public func poll() throws(LeibrixError) -> PolledRows { .unknown }
-    public func closeNow() -> Bool { false }
     public func copy(_ rows: [[Value]]) async throws(LeibrixError) {
         throw LeibrixError(.notSupported, "this statement takes no COPY data")
     }

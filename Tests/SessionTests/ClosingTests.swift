@@ -33,7 +33,7 @@ internal import Testing
         let (session, watcher) = (try fixture.session(), try fixture.session())
         let statement = try await session.prepare(StatementText(sql: Self.endless), parameterTypes: [])
         fixture.server.abandon(session.cancelKey)
-        await #expect(throws: LeibrixError.self) { _ = try await session.execute(statement, parameters: []) }
+        await #expect(throws: LeibrixError.self) { _ = try await session.execute(statement, parameters: []).finished() }
         #expect(try await running(watcher) == 0)
         await session.close()
     }
@@ -51,13 +51,13 @@ internal import Testing
                         let statement = try await session.prepare(
                             StatementText(sql: "SELECT count(*), max(n), max(random()) < 2 FROM numbers WHERE n > -\(round)"), parameterTypes: [])
                         for _ in 0..<4 {
-                            let execution = try await session.execute(statement, parameters: [])
+                            let execution = try await session.execute(statement, parameters: []).finished()
                             while let batch = try await execution.next() {
                                 let row = batch.row(0)
                                 // n runs from 1 to the publication's number of rows.
                                 #expect(row[0] == row[1] && row[2] == .boolean(true))
                             }
-                            try? await session.endImplicitTransaction(failed: false)
+                            try? await session.endImplicitTransaction(failed: false).finished()
                         }
                     }
                     await session.close()

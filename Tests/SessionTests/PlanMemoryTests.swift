@@ -30,10 +30,10 @@ import Testing
         for number in 0..<12 {
             let statement = try await session.prepare(
                 StatementText(sql: "SELECT hash(range + \(number)) AS h, list(range) FROM range(300000) GROUP BY h ORDER BY h"), parameterTypes: [])
-            let execution = try await session.execute(statement, parameters: [])
+            let execution = try await session.execute(statement, parameters: []).finished()
             #expect(try await execution.next()?.rowCount ?? 0 > 0)
-            await execution.close()
-            try await session.endImplicitTransaction(failed: false)
+            await execution.close().finished()
+            try await session.endImplicitTransaction(failed: false).finished()
         }
         #expect(try await held(session) < before + 64 << 20)
     }

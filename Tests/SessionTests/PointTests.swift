@@ -121,10 +121,10 @@ import Testing
         let text = try #require(try session.split("SELECT * FROM t WHERE id = 1").first)
         let statement = try await session.prepare(text, parameterTypes: [])
         try await session.run("CREATE INDEX t_v ON t (v)")
-        let execution = try await session.execute(statement, parameters: [])
+        let execution = try await session.execute(statement, parameters: []).finished()
         #expect(try await execution.next()?.rowCount == 1)
         try await session.run("DROP TABLE t")
-        await #expect(throws: LeibrixError.self) { try await session.execute(statement, parameters: []) }
+        await #expect(throws: LeibrixError.self) { try await session.execute(statement, parameters: []).finished() }
     }
 
     @Test func declaredLengthsAreKept() async throws {
@@ -161,9 +161,9 @@ import Testing
         let statement = try await session.prepare(text, parameterTypes: [])
         server.server.cancel(session.cancelKey)
         var state: String?
-        do throws(LeibrixError) { _ = try await session.execute(statement, parameters: []) } catch { state = error.sqlState }
+        do throws(LeibrixError) { _ = try await session.execute(statement, parameters: []).finished() } catch { state = error.sqlState }
         #expect(state == "57014")
-        try await session.endImplicitTransaction(failed: true)
+        try await session.endImplicitTransaction(failed: true).finished()
         // Between statements there is nothing to cancel.
         server.server.cancel(session.cancelKey)
         #expect(try await session.run("SELECT count(*) FROM range(10)") == [[10]])

@@ -47,9 +47,9 @@ internal import Testing
         let statement = try await session.prepare(StatementText(sql: "SELECT count(*) FROM numbers"), parameterTypes: [])
         for rows in [10, 20, 30] {
             try fixture.publish(rows)
-            let execution = try await session.execute(statement, parameters: [])
+            let execution = try await session.execute(statement, parameters: []).finished()
             #expect(try await execution.next()?.row(0) == [.integer(Int64(rows))])
-            await execution.close()
+            await execution.close().finished()
         }
     }
 

@@ -102,9 +102,9 @@ internal import Testing
         #expect(try await session.run(query, [1], types: [.smallInt]) == [[1]])
         try await session.run("BEGIN; INSERT INTO t VALUES (1, 7)")
         let statement = try await session.prepare(StatementText(sql: query), parameterTypes: [.smallInt])
-        let execution = try await session.execute(statement, parameters: [1])
+        let execution = try await session.execute(statement, parameters: [1]).finished()
         #expect(try await execution.next()?.rowCount == 2)
-        await execution.close()
+        await execution.close().finished()
         try await session.run("ROLLBACK")
     }
 

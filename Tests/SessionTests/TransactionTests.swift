@@ -130,9 +130,9 @@ internal import Testing
         let session = try fixture.session()
         for _ in 0..<5 {
             let statement = try await session.prepare(StatementText(sql: "SELECT n FROM numbers"), parameterTypes: [])
-            let execution = try await session.execute(statement, parameters: [])
+            let execution = try await session.execute(statement, parameters: []).finished()
             #expect(try await execution.next() != nil)
-            await execution.close()
+            await execution.close().finished()
             #expect(try await session.run("SELECT random() < 2") == [[true]])
         }
     }

@@ -140,6 +140,21 @@ def status():
     return equal((state["ready"], state["reasons"]), (True, []))
 
 
+def rows_of_any_type():
+    equal(query("CREATE TABLE rest_kinds (id uuid PRIMARY KEY, tags text[], prices numeric(5,2)[], wait interval, details jsonb)")[0], 200)
+    first, second = (f"00000000-0000-0000-0000-00000000000{n}" for n in (1, 2))
+
+    def post(kind, *lines):
+        return ask("POST", "/sources/rest_kinds", headers={"Content-Type": kind}, raw="\n".join(lines))[0].status
+
+    equal(post("application/x-ndjson", json.dumps({"id": second}), json.dumps({"id": "none"})), 400)
+    equal(post("application/x-ndjson", json.dumps({"id": first, "tags": ["a", None], "prices": [1, 2.5], "wait": "2 days", "details": {"b": 1}})), 202)
+    equal(post("text/csv", "id,tags", second + ',"{x,y}"', ""), 202)
+    equal(query("SELECT id, tags, prices, wait, details FROM rest_kinds ORDER BY id")[1]["rows"],
+          [[first, ["a", None], [1, 2.5], "2 days", {"b": 1}], [second, ["x", "y"], None, None, None]])
+    equal(query("DROP TABLE rest_kinds")[0], 200)
+
+
 def streams(user):
     """What a view shows, and a source takes, is for those who were granted it."""
     for sql in (
@@ -183,6 +198,7 @@ def users():
 
 
 check("rows", rows)
+check("rows of any type", rows_of_any_type)
 check("parameters", parameters)
 check("exact answers", exact)
 check("errors", errors)

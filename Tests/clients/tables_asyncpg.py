@@ -150,6 +150,37 @@ async def copy_where(connection):
     equal(await connection.fetchval("SELECT array_agg(id ORDER BY id) FROM t"), [0, 3, 9])
 
 
+async def labels_in_rows(connection):
+    equal(tuple(await connection.fetchval("SELECT ROW(1, 'busy')::worker")), (1, "busy"))
+    equal(tuple(await connection.fetchval("SELECT $1::worker", (2, "calm"))), (2, "calm"))
+    equal(await connection.fetchval("SELECT $1::mood[]", ["calm"]), ["calm"])
+
+
+async def one_set_of_names(connection):
+    kept = await connection.prepare("SELECT $1::int + 1", name="successor")
+    equal(await connection.fetchval("EXECUTE successor(1)"), 2)
+    equal(await state_of(connection.execute("PREPARE successor AS SELECT 1")), "42P05")
+    equal(await kept.fetchval(2), 3)
+
+
+async def portal_of_a_failed_block(connection):
+    transaction = connection.transaction()
+    await transaction.start()
+    cursor = await connection.cursor("SELECT generate_series(1, 5)")
+    await cursor.fetch(1)
+    equal(await state_of(connection.execute("SELECT 1 / 0")), "22012")
+    equal(await state_of(cursor.fetch(1)), "25P02")
+    await transaction.rollback()
+    equal(await connection.fetchval("SELECT pg_sleep(0)"), None)
+
+
+async def state_of(work):
+    try:
+        await work
+    except asyncpg.PostgresError as error:
+        return error.sqlstate
+
+
 HALF = """CREATE FUNCTION half(n int) RETURNS int LANGUAGE plpgsql AS $$
     BEGIN IF n % 2 = 1 THEN RAISE NOTICE '% is odd', n; RAISE 'no half'; END IF; RETURN n / 2; END $$"""
 
@@ -159,6 +190,8 @@ for name, function in [
     ("ranges and rows", run(ranges_and_rows, "CREATE TYPE guest AS (name text, adults int)", "CREATE TABLE t (nights daterange, who guest, others guest[])")),
     ("functions", run(functions, HALF)), ("cursor forward", run(cursor_forward)), ("copy where", run(copy_where, "CREATE TABLE t (id int, name text)")),
     ("declared in a transaction", run(declared_in_a_transaction, "CREATE TABLE t (name varchar(9))")),
+    ("labels in rows", run(labels_in_rows, "CREATE TYPE mood AS ENUM ('calm', 'busy')", "CREATE TYPE worker AS (id int, mood mood)")),
+    ("one set of names", run(one_set_of_names)), ("portal of a failed block", run(portal_of_a_failed_block)),
     ("pool", lambda: asyncio.run(pool())),
 ]:
     check(name, function)

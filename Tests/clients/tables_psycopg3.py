@@ -1,13 +1,14 @@
 """psycopg 3 writing: inserts, COPY both ways, pipelines, cursors, transactions, types. Needs a server of its own."""
 import datetime as dt
 import decimal
+import ipaddress
 import sys
 import uuid
 
 import psycopg
 from check import check, done, equal
 from psycopg.rows import dict_row
-from psycopg.types.json import Json
+from psycopg.types.json import Json, Jsonb
 
 dsn = f"host=127.0.0.1 port={sys.argv[1]} user=admin dbname=leibrix"
 
@@ -315,8 +316,42 @@ def changing_ctes():
         equal(rows(c, "WITH u AS (UPDATE t SET v = v * 10 RETURNING id, v), n AS (SELECT count(*) AS n FROM t) SELECT u.id, u.v, n FROM u, n ORDER BY 1"), [(3, 30, 2), (4, 40, 2)])
 
 
+def parameters_keep_their_types():
+    with fresh(["CREATE TABLE t (id int PRIMARY KEY, documents jsonb[])", "INSERT INTO t VALUES (1, NULL)"]) as connection:
+        document, written = Jsonb({"b": 1, "a": [2]}), '{"a": [2], "b": 1}'
+        equal(rows(connection, "SELECT %s, jsonb_build_object('k', %s), %s || %s", [document, document, document, Jsonb({"c": 3})]),
+              [(document.obj, {"k": document.obj}, {**document.obj, "c": 3})])
+        equal(connection.execute("SELECT %b", [ipaddress.ip_address("1.2.3.4")]).pgresult.get_value(0, 0), b"1.2.3.4")
+        connection.execute("UPDATE t SET documents = %s WHERE id = 1", [[document]])
+        connection.execute("INSERT INTO t VALUES (2, %s)", [[document]])
+        for number, options in [(3, ""), (4, " (FORMAT binary)")]:
+            with connection.cursor().copy("COPY t FROM STDIN" + options) as copy:
+                copy.set_types(["int4", "jsonb[]"])
+                copy.write_row((number, [document]))
+        equal(rows(connection, "SELECT documents[1]::text FROM t"), [(written,)] * 4)
+
+
+def parameters_are_compared_as_given():
+    with fresh(["CREATE TABLE prices (price numeric(7,2) PRIMARY KEY)", "INSERT INTO prices VALUES (1.01)", "CREATE TABLE keyed (key jsonb PRIMARY KEY)"]) as connection:
+        equal(rows(connection, "DELETE FROM prices WHERE price = %s RETURNING 1", [decimal.Decimal("1.005")]), [])
+        equal(rows(connection, "SELECT 1 FROM prices WHERE price < %s", [decimal.Decimal("1e20")]), [(1,)])
+        equal(rows(connection, "DELETE FROM prices WHERE price < %s RETURNING 1", [decimal.Decimal("1e20")]), [(1,)])
+        connection.execute("INSERT INTO keyed VALUES (%s)", [Jsonb({"b": 1, "a": 2})])
+        equal(rows(connection, "DELETE FROM keyed WHERE key = %s RETURNING 1", [Jsonb({"b": 1, "a": 2})]), [(1,)])
+
+
+def notices_have_their_levels():
+    with fresh(["SET client_min_messages = debug"]) as connection:
+        heard = []
+        connection.add_notice_handler(lambda notice: heard.append((notice.severity, notice.sqlstate)))
+        connection.execute("""DO $$ BEGIN RAISE WARNING 'a' USING ERRCODE = '99999'; RAISE NOTICE 'b' USING ERRCODE = '01004'; RAISE INFO 'c'; RAISE LOG 'd';
+                              RAISE DEBUG 'e'; END $$""")
+        equal(heard, [("WARNING", "99999"), ("NOTICE", "01004"), ("INFO", "00000"), ("LOG", "00000"), ("DEBUG", "00000")])
+
+
 for name, function in [
-    ("inserts", inserts), ("every type", every_type), ("declared types", declared_types),
+    ("parameters keep their types", parameters_keep_their_types), ("notices have their levels", notices_have_their_levels),
+    ("parameters are compared as given", parameters_are_compared_as_given), ("inserts", inserts), ("every type", every_type), ("declared types", declared_types),
     ("returned as stored", returned_as_stored), ("numbers", numbers_keep_their_digits), ("copy text", copy_text), ("copy binary", copy_binary), ("copy fails whole", copy_fails_whole),
     ("pipeline", pipeline), ("transactions", transactions), ("server cursors", server_cursors), ("prepared", prepared), ("errors", errors_are_named),
     ("temporary tables", temporary), ("enums", enums), ("changing ctes", changing_ctes),

@@ -11,7 +11,11 @@ public struct LeibrixError: Error, Sendable, Hashable {
         var position: Int?
         var exactState: String?
         var subject: Subject?
+        var level: Level?
     }
+
+    /// How much a notice matters.
+    public enum Level: String, Sendable { case debug, log, notice, warning, info }
 
     /// One word: a typed error is copied at every `try`, in code and in the frames of async functions, whether it is thrown or not.
     private indirect enum Box: Hashable { case of(Fields) }
@@ -48,6 +52,12 @@ public struct LeibrixError: Error, Sendable, Hashable {
     public var position: Int? {
         get { fields.position }
         set { fields.position = newValue }
+    }
+
+    /// When it is sent as a notice.
+    public var level: Level {
+        get { fields.level ?? (sqlState.hasPrefix("01") ? .warning : .notice) }
+        set { fields.level = newValue }
     }
 
     @inline(never)

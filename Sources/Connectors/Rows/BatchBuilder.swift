@@ -23,7 +23,7 @@ public final class BatchBuilder {
         columns = types.map { ColumnBuilder($0, capacity: max(capacity, 1)) }
     }
 
-    static func holds(_ type: DataType) -> Bool {
+    package static func holds(_ type: DataType) -> Bool {
         switch type.base {
         case .boolean, .tinyInt, .smallInt, .integer, .bigInt, .hugeInt, .unsignedTinyInt, .unsignedSmallInt, .unsignedInteger,
             .unsignedBigInt, .real, .double, .decimal, .varchar, .date, .time, .timestamp, .timestampTZ: true

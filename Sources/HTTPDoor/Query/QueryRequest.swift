@@ -61,7 +61,7 @@ struct QueryRequest {
         return values
     }
 
-    private static func value(_ json: JSON, _ type: DataType) throws(LeibrixError) -> Value {
+    static func value(_ json: JSON, _ type: DataType) throws(LeibrixError) -> Value {
         switch (json, type.base) {
         case (.null, _): return .null
         case (.array(let items), .list(let element)):

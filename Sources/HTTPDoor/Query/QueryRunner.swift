@@ -143,7 +143,7 @@ final class QueryRunner<Service: HTTPService> {
             return result
         } catch {
             socket.whenPeerCloses(nil)
-            try? await session.endImplicitTransaction(failed: true)
+            try? await session.endImplicitTransaction(failed: true).finished()
             await session.close()
             throw error
         }
@@ -176,14 +176,14 @@ final class QueryRunner<Service: HTTPService> {
         case .empty, .command: columns = []
         case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Use psql or a driver.")
         }
-        let execution = try await session.execute(statement, parameters: parameters)
+        let execution = try await session.execute(statement, parameters: parameters).finished()
         do throws(LeibrixError) {
             try await rows(execution, columns, query.exactTexts, body)
         } catch {
-            await execution.close()
+            await execution.close().finished()
             throw error
         }
-        try await session.endImplicitTransaction(failed: false)
+        try await session.endImplicitTransaction(failed: false).finished()
     }
 
     /// {"columns": [..], "rows": [[..]], "rows_affected": n}

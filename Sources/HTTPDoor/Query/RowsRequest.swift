@@ -1,5 +1,4 @@
-// What POST /sources/NAME takes: rows as JSON, an object a line, or as CSV. All are read before the first is given away: a
-// request is taken whole or not at all.
+// What POST /sources/NAME takes: rows as JSON, an object a line, or as CSV. A request is taken whole or not at all.
 internal import Base
 internal import Columnar
 internal import Connectors
@@ -84,18 +83,31 @@ struct RowsRequest {
     func push<Session: DoorSession>(into session: Session) async throws(LeibrixError) -> (rows: Int, ignored: [String]) {
         let statement = try await session.prepare(StatementText(sql: "COPY \(sqlIdentifier(name)) FROM STDIN"), parameterTypes: [])
         guard case .copyIn(_, let columns) = statement.outcome else { throw LeibrixError(.notSupported, "\"\(name)\" takes no rows") }
-        let (batches, ignored) = try rows(columns.map { DataType.Field($0.name, $0.type) })
-        let execution = try await session.execute(statement, parameters: [])
+        let (batches, ignored) = try rows(columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) })
+        let execution = try await session.execute(statement, parameters: []).finished()
         do throws(LeibrixError) {
-            for batch in batches { try await execution.copy((0..<batch.rowCount).map { batch.row($0) }) }
+            for batch in batches { try await execution.copy(try Self.values(batch, columns)) }
             try await execution.endCopy()
         } catch {
-            await execution.close()
+            await execution.close().finished()
             throw error
         }
-        await execution.close()
-        try await session.endImplicitTransaction(failed: false)
+        await execution.close().finished()
+        try await session.endImplicitTransaction(failed: false).finished()
         return (batches.reduce(0) { $0 + $1.rowCount }, ignored)
+    }
+
+    /// Tables have more types than sources. Those were read as texts, and are now what they would be as parameters.
+    private static func values(_ batch: Batch, _ columns: [ResultColumn]) throws(LeibrixError) -> [[Value]] {
+        var rows = (0..<batch.rowCount).map { batch.row($0) }
+        for (place, column) in columns.enumerated() where !BatchBuilder.holds(column.type) {
+            for row in rows.indices {
+                guard case .string(let text) = rows[row][place] else { continue }
+                let array = text.hasPrefix("[") ? try? JSON.parse(text) : nil
+                rows[row][place] = try QueryRequest.value(array ?? .string(text), column.type)
+            }
+        }
+        return rows
     }
 
     private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (batches: [Batch], ignored: [String]) {

@@ -65,10 +65,10 @@ public final class LeibrixSession: Sendable {
             case .empty, .command: columns = []
             case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Push into a source, or INSERT.")
             }
-            let execution = try await session.execute(statement, parameters: parameters)
+            let execution = try await session.execute(statement, parameters: parameters).finished()
             return QueryRows(columns.map { DataType.Field($0.name, $0.type) }, execution, session, closesSession ? self : nil)
         } catch {
-            try? await session.endImplicitTransaction(failed: true)
+            try? await session.endImplicitTransaction(failed: true).finished()
             throw error
         }
     }
@@ -118,8 +118,8 @@ public final class QueryRows: AsyncSequence, AsyncIteratorProtocol, @unchecked S
         guard !isOver else { return }
         let (execution, session, owner) = (execution, session, owner)
         Task {
-            await execution.close()
-            try? await session.endImplicitTransaction(failed: true)
+            await execution.close().finished()
+            try? await session.endImplicitTransaction(failed: true).finished()
             await owner?.close()
         }
     }
@@ -135,8 +135,8 @@ public final class QueryRows: AsyncSequence, AsyncIteratorProtocol, @unchecked S
                 return batch
             }
             tag = execution.commandTag(rows: count)
-            await execution.close()
-            try await session.endImplicitTransaction(failed: false)
+            await execution.close().finished()
+            try await session.endImplicitTransaction(failed: false).finished()
         } catch {
             await end(failed: true)
             throw error
@@ -172,8 +172,8 @@ public final class QueryRows: AsyncSequence, AsyncIteratorProtocol, @unchecked S
         if isOver { return }
         isOver = true
         batch = nil
-        await execution.close()
-        try? await session.endImplicitTransaction(failed: failed)
+        await execution.close().finished()
+        try? await session.endImplicitTransaction(failed: failed).finished()
         await owner?.close()
     }
 }

@@ -2,6 +2,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Doorway
 internal import PostgresInput
 internal import Reactor
 
@@ -122,7 +123,7 @@ struct ValueBinary {
     private func appendRecord(_ fields: [Column], _ row: Int, to out: ByteBuffer) throws(LeibrixError) {
         out.append(integer: Int32(fields.count))
         for field in fields {
-            out.append(integer: field.type.postgres.oid)
+            out.append(integer: (field.type.mayBeUsers ? context.userTypes?.userTypeOID(field.type) : nil) ?? field.type.postgres.oid)
             try appendSized(field, row, to: out)
         }
     }
@@ -218,6 +219,16 @@ extension DataType {
         switch type.name {
         case "oid", "xid", "cid", "xid8", "pg_lsn": return Int(type.length)
         default: return type.name.hasPrefix("reg") ? Int(type.length) : nil
+        }
+    }
+}
+
+extension DataType {
+    fileprivate var mayBeUsers: Bool {
+        switch self {
+        case .enumeration, .structure: true
+        case .list(let element): element.mayBeUsers
+        default: false
         }
     }
 }

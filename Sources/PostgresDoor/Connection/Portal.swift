@@ -23,24 +23,20 @@ final class Portal<Session: DoorSession> {
         self.formats = formats
     }
 
-    /// As `close`; false, with nothing done, where something has to be waited for.
-    func closeNow() -> Bool {
-        if let running = execution, !running.closeNow() { return false }
-        execution = nil
+    /// Releases the engine behind it.
+    func close() -> Closing {
         batch = nil
         encoder = nil
         isFinished = true
-        return true
+        return execution.take()?.close() ?? .done
     }
 
-    /// Releases the engine behind it.
-    func close() async {
-        batch = nil
-        encoder = nil
-        isFinished = true
-        guard let running = execution else { return }
-        execution = nil
-        await running.close()
+    /// Closes it, and gives the error at its place in the client's text.
+    func failed(_ error: LeibrixError) async -> LeibrixError {
+        await close().finished()
+        var placed = error
+        placed.position = error.position.map { $0 + statement.text.offset }
+        return placed
     }
 }
 

@@ -10,6 +10,7 @@ struct PortalTable<Session: DoorSession> {
         set { if name.isEmpty { unnamed = newValue } else { named[name] = newValue } }
     }
 
+    var hasNamed: Bool { !named.isEmpty }
     var count: Int { named.count + (unnamed == nil ? 0 : 1) }
 
     mutating func remove(_ name: String) -> Portal<Session>? {

@@ -6,13 +6,18 @@ internal import Doorway
 internal import Reactor
 
 extension PostgresConnection {
-    /// Runs one message's work. What goes wrong is reported, and all that follows is skipped until Sync.
-    func extended(_ body: () async throws(LeibrixError) -> Void) async throws(LeibrixError) {
-        do throws(LeibrixError) {
-            try await body()
-        } catch {
-            try await extendedFailed(error)
+    /// One message's work. After what it throws, all that follows is skipped until Sync.
+    func extended(_ action: ConnectionMachine.Action) throws(LeibrixError) -> Step<Void> {
+        switch action {
+        case .parse(let name, let sql, let types): return .goesOn { [self] () async throws(LeibrixError) in try await parse(name, sql, types) }
+        case .bind(let message): return try bind(message)
+        case .describe(let target): try describe(target)
+        case .execute(let name, let rowsMax): return try execute(try portal(name), rowsMax)
+        case .close(let target): return .goesOn { [self] () async throws(LeibrixError) in await close(target) }
+        case .sync(let failed): return sync(failed: failed)
+        default: break
         }
+        return .done
     }
 
     func extendedFailed(_ error: LeibrixError) async throws(LeibrixError) {
@@ -21,7 +26,7 @@ extension PostgresConnection {
         await absorb()
     }
 
-    func parse(_ name: String, _ sql: String, _ types: [UInt32]) async throws(LeibrixError) {
+    private func parse(_ name: String, _ sql: String, _ types: [UInt32]) async throws(LeibrixError) {
         guard let session else { return }
         if !name.isEmpty, statements[name] != nil || session.namedStatement(name) != nil {
             throw LeibrixError(.duplicateStatement, "prepared statement \"\(name)\" already exists", hint: "Close it first, or use another name.")
@@ -46,52 +51,55 @@ extension PostgresConnection {
         throw LeibrixError(.undefinedStatement, "prepared statement \"\(name)\" does not exist")
     }
 
-    func portal(_ name: String) throws(LeibrixError) -> Portal<Session> {
+    private func portal(_ name: String) throws(LeibrixError) -> Portal<Session> {
         guard let portal = portals[name] else { throw LeibrixError(.undefinedCursor, "portal \"\(name)\" does not exist") }
         return portal
     }
 
-    func bind(_ bind: BindMessage) async throws(LeibrixError) {
-        if let old = portals[bind.portal], bind.portal.isEmpty {
-            portals[""] = nil
-            await old.close()
+    private func bind(_ bind: BindMessage) throws(LeibrixError) -> Step<Void> {
+        guard let session else { return .done }
+        if bind.portal.isEmpty, case .goesOn(let closing)? = portals.remove("")?.close() {
+            return .goesOn { [self] () async throws(LeibrixError) in
+                await closing()
+                try await self.bind(bind).finished()
+            }
         }
-        guard try !bindNow(bind), let session else { return }
-        // To PostgreSQL an array's dimensions belong to the value, and to the engine to its type.
         let statement = try statement(bind.statement)
-        let values = try ParameterDecoder(context: context).values(bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
-        _ = try open(bind, try await session.prepare(statement.text, parameterTypes: zip(statement.parameterTypes, values).map { $0.holding($1) }))
+        let values = try parameters(bind, statement)
+        // To PostgreSQL an array's dimensions belong to the value, and to the engine to its type.
+        let isOfOtherTypes = zip(statement.parameterTypes, values).contains { type, value in
+            if case .list = value { type.holding(value) != type } else { false }
+        }
+        guard isOfOtherTypes else { return .done(try open(bind, statement, values)) }
+        return .goesOn { [self] () async throws(LeibrixError) in
+            let fitting = try await session.prepare(statement.text, parameterTypes: zip(statement.parameterTypes, values).map { $0.holding($1) })
+            try open(bind, fitting, try parameters(bind, fitting))
+        }
     }
 
-    /// As `bind`; false, with nothing done, where the portal before it has to be waited for, or the statement planned for other types.
-    func bindNow(_ bind: BindMessage) throws(LeibrixError) -> Bool { try open(bind, try statement(bind.statement), mayDecline: true) }
+    private func parameters(_ bind: BindMessage, _ statement: PreparedStatement) throws(LeibrixError) -> [Value] {
+        try ParameterDecoder(context: context).values(bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
+    }
 
-    private func open(_ bind: BindMessage, _ statement: PreparedStatement, mayDecline: Bool = false) throws(LeibrixError) -> Bool {
+    private func open(_ bind: BindMessage, _ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) {
         if !bind.portal.isEmpty, portals[bind.portal] != nil {
             throw LeibrixError(.duplicateCursor, "cursor \"\(bind.portal)\" already exists", hint: "Close it first, or use another name.")
         }
         guard portals.count < DoorLimits.portalsMax else {
             throw LeibrixError(.limitExceeded, "too many open portals: \(portals.count)", hint: "Close those that are no longer used, or send Sync.")
         }
-        let decoder = ParameterDecoder(context: context)
-        let parameters = try decoder.values(bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
-        for place in parameters.indices where mayDecline {
-            if case .list = parameters[place], statement.parameterTypes[place].holding(parameters[place]) != statement.parameterTypes[place] { return false }
-        }
         let formats = try WireFormat.expand(bind.resultFormats, count: statement.columns.count, of: "result")
-        if bind.portal.isEmpty, let old = portals[""], !old.closeNow() { return false }
         portals[bind.portal] = Portal(statement: statement, parameters: parameters, formats: formats)
         if !bind.portal.isEmpty { session?.note(portal: bind.portal, statement) }
         output.bindComplete()
-        return true
     }
 
-    func describe(_ target: FrontendMessage.Target) throws(LeibrixError) {
+    private func describe(_ target: FrontendMessage.Target) throws(LeibrixError) {
         switch target {
         case .statement(let name):
             let statement = try statement(name)
             output.parameterDescription(statement.parameterTypes, declared: statements.declared(of: name), found: statement.declaredParameters) {
-                session?.compositeOID($0)
+                if case .enumeration = $0 { nil } else { session?.userTypeOID($0) }
             }
             describe(statement, [WireFormat](repeating: .text, count: statement.columns.count))
         case .portal(let name):
@@ -108,23 +116,24 @@ extension PostgresConnection {
         if statement.describesRows { descriptions.append(statement, formats, to: output) } else { output.noData() }
     }
 
-    func execute(_ name: String, _ rowsMax: Int) async throws(LeibrixError) {
-        guard let session else { return }
-        let portal = try portal(name)
+    private func execute(_ portal: Portal<Session>, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {
+        guard let session else { return .done }
         let before = session.transactionStatus
+        // Of a portal that has begun the session hears no more.
+        if before == .failed, portal.execution != nil || portal.isFinished { throw .failedTransaction }
         do throws(LeibrixError) {
-            try await run(portal, rowsMax: rowsMax, describes: false)
+            guard case .goesOn(let rest) = try run(portal, rowsMax: rowsMax, describes: false) else { return .done }
+            return .goesOn { [self] () async throws(LeibrixError) in
+                do throws(LeibrixError) { try await rest() } catch { throw await portal.failed(error) }
+                // COMMIT and ROLLBACK take the transaction's portals with them.
+                if before != .idle, session.transactionStatus == .idle { await closePortals(except: portal).finished() }
+            }
         } catch {
-            await portal.close()
-            var placed = error
-            placed.position = error.position.map { $0 + portal.statement.text.offset }
-            throw placed
+            return .goesOn { () async throws(LeibrixError) in throw await portal.failed(error) }
         }
-        // COMMIT and ROLLBACK take the transaction's portals with them.
-        if before != .idle, session.transactionStatus == .idle { await closePortals(except: portal) }
     }
 
-    func close(_ target: FrontendMessage.Target) async {
+    private func close(_ target: FrontendMessage.Target) async {
         switch target {
         case .statement(let name):
             statements[name] = nil
@@ -132,16 +141,8 @@ extension PostgresConnection {
             session?.note(protocolStatement: name, nil)
         case .portal(let name):
             session?.note(portal: name, nil)
-            if let portal = portals.remove(name) { await portal.close() }
+            if let portal = portals.remove(name) { await portal.close().finished() }
         }
         output.closeComplete()
-    }
-
-    func sync(failed: Bool) async throws(LeibrixError) {
-        guard let session else { return }
-        if session.transactionStatus == .idle { await closePortals() }
-        await endImplicitTransaction(session, failed: failed)
-        await absorb()
-        ready()
     }
 }

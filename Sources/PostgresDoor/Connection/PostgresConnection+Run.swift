@@ -6,28 +6,76 @@ internal import Reactor
 
 extension PostgresConnection {
     /// Runs a portal, or goes on with it. `rowsMax` 0 is all rows; `describes` sends RowDescription first.
-    func run(_ portal: Portal<Session>, rowsMax: Int, describes: Bool) async throws(LeibrixError) {
+    func run(_ portal: Portal<Session>, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Step<Void> {
+        guard let session else { return .done }
         switch portal.statement.outcome {
-        case .empty: return output.emptyQueryResponse()
+        case .empty: return .done(output.emptyQueryResponse())
         case .command:
-            if portal.execution == nil || portal.isFinished { try refuseRerun(portal) }
-            if let (name, rows) = session?.movement(portal.statement), let moved = portals[name], case .rows = moved.statement.outcome {
+            try refuseRerun(portal)
+            guard !portals.hasNamed || session.movement(portal.statement) == nil else { break }
+            return try answer(portal, session, rowsMax: 0, describes: false)
+        case .rows where portal.execution == nil && !portal.isFinished: return try answer(portal, session, rowsMax: rowsMax, describes: describes)
+        default: break
+        }
+        return .goesOn { [self] () async throws(LeibrixError) in try await transfer(portal, rowsMax: rowsMax) }
+    }
+
+    /// The first run of a command or a query. Where the answer is at hand and small it is written at once.
+    private func answer(_ portal: Portal<Session>, _ session: Session, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Step<Void> {
+        switch try session.execute(portal.statement, parameters: portal.parameters) {
+        case .done(let execution):
+            if try writeFew(portal, execution, rowsMax: rowsMax, describes: describes) { return .done(writeEnd(portal)) }
+            return .goesOn { [self] () async throws(LeibrixError) in try await sendRest(portal, rowsMax: rowsMax) }
+        case .goesOn(let rest):
+            return .goesOn { [self] () async throws(LeibrixError) in
+                if try writeFew(portal, try await rest(), rowsMax: rowsMax, describes: describes) { return await complete(portal) }
+                try await sendRest(portal, rowsMax: rowsMax)
+            }
+        }
+    }
+
+    /// Gives a portal its execution. True where that has ended; otherwise the first batch may be left in the portal.
+    private func writeFew(_ portal: Portal<Session>, _ execution: Session.Execution, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Bool {
+        portal.execution = execution
+        if describes, case .rows(let columns) = portal.statement.outcome { output.rowDescription(columns, portal.formats) }
+        while rowsMax == 0 {
+            switch try execution.poll() {
+            case .end:
+                portal.isFinished = true
+                return true
+            case .unknown: return false
+            case .batch(let batch):
+                if batch.rowCount == 0 || !portal.statement.describesRows { continue }
+                let isSmall = batch.rowCount <= DirectRows.rowsMax && output.count < DoorLimits.outputBytes
+                guard isSmall, context.isUsual, DirectRows.append(batch, portal.formats, to: output) else {
+                    (portal.batch, portal.row) = (batch, 0)
+                    return false
+                }
+                portal.rowsSent += batch.rowCount
+            }
+        }
+        return false
+    }
+
+    private func sendRest(_ portal: Portal<Session>, rowsMax: Int) async throws(LeibrixError) {
+        if !portal.statement.describesRows {
+            try await drain(portal)
+        } else if try await sendRows(portal, rowsMax: rowsMax, layout: .dataRows) {
+            return output.portalSuspended()
+        }
+        await complete(portal)
+    }
+
+    /// More rows of a portal that has begun, MOVE, and COPY.
+    private func transfer(_ portal: Portal<Session>, rowsMax: Int) async throws(LeibrixError) {
+        switch portal.statement.outcome {
+        case .empty, .command, .rows:
+            if let (name, rows) = session?.movement(portal.statement), let moved = portals[name], moved.statement.describesRows {
                 portal.isFinished = true
                 return output.commandComplete("MOVE \(try await skip(rows ?? .max, of: moved))")
             }
             _ = try await begin(portal)
-            try await drain(portal)
-            await complete(portal)
-        case .rows(let columns):
-            let isNew = portal.execution == nil
-            let execution = try await begin(portal)
-            if describes { output.rowDescription(columns, portal.formats) }
-            if isNew, rowsMax == 0, let execution, try writeNow(portal, execution) {
-                portal.isFinished = true
-            } else if try await sendRows(portal, rowsMax: rowsMax, layout: .dataRows) {
-                return output.portalSuspended()
-            }
-            await complete(portal)
+            try await sendRest(portal, rowsMax: rowsMax)
         case .copyOut(let format, let columns):
             try refuseRerun(portal)
             if let arrow = format.arrow { return try await copyOut(portal, arrow, columns) }
@@ -46,12 +94,7 @@ extension PostgresConnection {
 
     private func begin(_ portal: Portal<Session>) async throws(LeibrixError) -> Session.Execution? {
         if portal.execution == nil, !portal.isFinished {
-            guard let session else { return nil }
-            if let answer = try session.executeNow(portal.statement, parameters: portal.parameters) {
-                portal.execution = answer
-            } else {
-                portal.execution = try await session.execute(portal.statement, parameters: portal.parameters)
-            }
+            portal.execution = try await session?.execute(portal.statement, parameters: portal.parameters).finished()
         }
         return portal.execution
     }
@@ -62,10 +105,14 @@ extension PostgresConnection {
         portal.isFinished = true
     }
 
-    /// Notices and the command tag.
     private func complete(_ portal: Portal<Session>) async {
-        output.report(notices: portal.execution?.takeNotices() ?? [])
         await absorb()
+        writeEnd(portal)
+    }
+
+    /// Notices and the command tag.
+    private func writeEnd(_ portal: Portal<Session>) {
+        output.report(notices: portal.execution?.takeNotices() ?? [])
         let rows = portal.rowsSent
         portal.rowsSent = 0
         output.commandComplete(portal.execution?.commandTag(rows: rows) ?? "SELECT \(rows)")

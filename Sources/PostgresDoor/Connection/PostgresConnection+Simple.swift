@@ -7,7 +7,7 @@ extension PostgresConnection {
     func simpleQuery(_ sql: String) async throws(LeibrixError) {
         guard let session else { return }
         statements[""] = nil
-        if let portal = portals.remove("") { await portal.close() }
+        if let portal = portals.remove("") { await portal.close().finished() }
         var failed = false
         do throws(LeibrixError) {
             let texts = try session.split(sql)
@@ -17,11 +17,7 @@ extension PostgresConnection {
             try await report(failure: error)
             failed = true
         }
-        if !failed, syncNow() { return }
-        if session.transactionStatus == .idle { await closePortals() }
-        await endImplicitTransaction(session, failed: failed)
-        await absorb()
-        ready()
+        if case .goesOn(let rest) = sync(failed: failed) { try await rest() }
     }
 
     /// False when the statement failed, which the client has been told.
@@ -35,11 +31,11 @@ extension PostgresConnection {
             let formats = [WireFormat](repeating: .text, count: statement.columns.count)
             let portal = Portal<Session>(statement: statement, parameters: [], formats: formats)
             running = portal
-            try await run(portal, rowsMax: 0, describes: true)
-            if !portal.closeNow() { await portal.close() }
+            if case .goesOn(let rest) = try run(portal, rowsMax: 0, describes: true) { try await rest() }
+            if case .goesOn(let closing) = portal.close() { await closing() }
             return true
         } catch {
-            await running?.close()
+            await running?.close().finished()
             try await report(failure: error, offset: text.offset)
             await absorb()
             return false

@@ -22,7 +22,9 @@ final class PostgresConnection<Service: DoorService> {
     let output = ByteBuffer()
     var machine = ConnectionMachine()
     var context = FormatContext()
-    var session: Session?
+    var session: Session? {
+        didSet { context.userTypes = session }
+    }
     var statements = StatementTable()
     var portals = PortalTable<Session>()
     var descriptions = RowDescriptions()
@@ -47,7 +49,7 @@ final class PostgresConnection<Service: DoorService> {
         } catch {
             Log.debug("postgres.lost", .text("peer", socket.peer.description), .text("reason", error.message))
         }
-        await closePortals()
+        await closePortals().finished()
         await session?.close()
         session = nil
         socket.close()
@@ -103,16 +105,22 @@ final class PostgresConnection<Service: DoorService> {
             } else {
                 return
             }
-            do throws(LeibrixError) {
-                if try performNow(action) {
-                    if output.count >= DoorLimits.outputBytes { try await flush() }
-                    continue
+            switch action {
+            case .simpleQuery(let sql): try await simpleQuery(sql)
+            case .flush: try await flush()
+            case .refuse(let error, let thenReady):
+                output.report(error, .error)
+                if thenReady { ready() }
+            case .terminate: return
+            case .fail(let error): return try await fail(error)
+            default:
+                do throws(LeibrixError) {
+                    if case .goesOn(let rest) = try extended(action) { try await rest() }
+                } catch {
+                    try await extendedFailed(error)
                 }
-            } catch {
-                try await extendedFailed(error)
-                continue
             }
-            guard try await perform(action) else { return }
+            if output.count >= DoorLimits.outputBytes { try await flush() }
         }
     }
 
@@ -155,75 +163,4 @@ final class PostgresConnection<Service: DoorService> {
     }
 
     private var idleState: String { session?.transactionStatus == .idle ? "57P05" : "25P03" }
-
-    /// False ends the connection.
-    private func perform(_ action: ConnectionMachine.Action) async throws(LeibrixError) -> Bool {
-        switch action {
-        case .simpleQuery(let sql): try await simpleQuery(sql)
-        case .parse(let name, let sql, let types): try await extended { () async throws(LeibrixError) in try await parse(name, sql, types) }
-        case .bind(let bind): try await extended { () async throws(LeibrixError) in try await self.bind(bind) }
-        case .describe(let target): try await extended { () async throws(LeibrixError) in try describe(target) }
-        case .execute(let name, let rowsMax): try await extended { () async throws(LeibrixError) in try await execute(name, rowsMax) }
-        case .close(let target): try await extended { () async throws(LeibrixError) in await close(target) }
-        case .flush: try await flush()
-        case .sync(let failed): try await sync(failed: failed)
-        case .refuse(let error, let thenReady):
-            output.report(error, .error)
-            if thenReady { ready() }
-        case .terminate: return false
-        case .fail(let error):
-            try await fail(error)
-            return false
-        case .reply, .replyThenStartTLS, .cancel, .authenticate, .continueAuthentication, .copyData, .copyDone, .copyFail, .ignore: break
-        }
-        try await flushIfFull()
-        return true
-    }
-
-    // MARK: - After statements
-
-    /// Reports settings that changed, and forgets what DISCARD and DEALLOCATE named.
-    func absorb() async {
-        guard let session else { return }
-        report(session.takeParameterStatus())
-        if forget(session.takeForgotten()) { await closePortals() }
-    }
-
-    /// Commits what the statements since the last Sync have written. The client is told when that fails, in place of its being ready.
-    func endImplicitTransaction(_ session: Session, failed: Bool) async {
-        do throws(LeibrixError) {
-            try await session.endImplicitTransaction(failed: failed)
-        } catch {
-            output.report(error, .error)
-        }
-    }
-
-    func ready() {
-        sendNotifications()
-        output.readyForQuery(session?.transactionStatus ?? .idle)
-    }
-
-    /// What NOTIFY has for the client, where it is not inside a transaction.
-    private func sendNotifications() {
-        guard let session else { return }
-        for notification in session.takeNotifications() { output.notificationResponse(notification) }
-    }
-
-    func closePortals(except kept: Portal<Session>? = nil) async {
-        while let (name, portal) = portals.first(except: kept) {
-            portals[name] = nil
-            session?.note(portal: name, nil)
-            await portal.close()
-        }
-    }
-
-    /// As `closePortals`; false when it is left with one that has to be waited for.
-    func closePortalsNow() -> Bool {
-        while let (name, portal) = portals.first() {
-            guard portal.closeNow() else { return false }
-            portals[name] = nil
-            if !name.isEmpty { session?.note(portal: name, nil) }
-        }
-        return true
-    }
 }

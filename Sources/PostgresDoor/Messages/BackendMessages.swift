@@ -11,6 +11,9 @@ package enum Severity: String, Sendable {
     case fatal = "FATAL"
     case notice = "NOTICE"
     case warning = "WARNING"
+    case info = "INFO"
+    case log = "LOG"
+    case debug = "DEBUG"
 }
 
 extension ByteBuffer {
@@ -28,7 +31,7 @@ extension ByteBuffer {
         append(UInt8(0))
     }
 
-    func report(notices: [LeibrixError]) { for notice in notices { report(notice, notice.sqlState.hasPrefix("01") ? .warning : .notice) } }
+    func report(notices: [LeibrixError]) { for notice in notices { report(notice, Severity(rawValue: notice.level.rawValue.uppercased()) ?? .notice) } }
 
     package func authenticationOK() { message("R") { $0.append(integer: Int32(0)) } }
 
@@ -143,7 +146,7 @@ extension ByteBuffer {
 
     /// ErrorResponse or NoticeResponse. `offset` characters came before the statement the error is about.
     package func report(_ error: LeibrixError, _ severity: Severity, offset: Int = 0) {
-        let isNotice = severity == .notice || severity == .warning
+        let isNotice = severity != .error && severity != .fatal
         message(isNotice ? "N" : "E") { out in
             func field(_ code: Character, _ value: String?) {
                 guard let value else { return }

@@ -1,4 +1,5 @@
 internal import Columnar
+internal import Doorway
 internal import PostgresInput
 
 /// How a result column or a parameter travels.
@@ -12,6 +13,8 @@ struct FormatContext: Sendable {
     var dateStyle: DateStyle?
     /// Digits that floating-point numbers lose; nil writes those that they need.
     var floatDigitsLess: Int?
+    /// A row in the binary format names the type of each field.
+    var userTypes: (any DoorSession)?
 
     /// Whether the writers that know no settings of dates and numbers will do.
     var isUsual: Bool { dateStyle == nil && floatDigitsLess == nil }

@@ -190,7 +190,7 @@ public final class SQLExecution: DoorExecution {
             .limitExceeded, "the result has more than \(rowsMax) rows, the tenant's max_result_rows",
             hint: "Aggregate or LIMIT, or ask an administrator to raise the bound.")
         end(error: error, isPartial: true)
-        await close()
+        await close().finished()
         return error
     }
 
@@ -251,18 +251,18 @@ public final class SQLExecution: DoorExecution {
         }
     }
 
-    public func closeNow() -> Bool {
-        guard stream == nil, feed == nil, copy == nil else { return false }
+    public func close() -> Closing {
+        guard stream == nil, feed == nil, copy == nil else { return .goesOn { [self] in await stop() } }
         state.withLock { state in
             state.isClosed = true
             state.ready = []
         }
         end(error: nil, isPartial: false)
-        return true
+        return .done
     }
 
     /// Ends the query; a group on its way is stopped first, so that the executor is free when this returns.
-    public func close() async {
+    private func stop() async {
         await copy?.close()
         feed?.close()
         enum Action { case release, stop, none }
@@ -322,7 +322,7 @@ public final class SQLExecution: DoorExecution {
             let compact = batch.compacted()
             bytes += compact.bytes
             guard bytes <= bytesMax else {
-                await close()
+                await close().finished()
                 throw LeibrixError(
                     .limitExceeded, "the rows of an open cursor take more than \(bytesMax) bytes",
                     hint: "Read it to its end first, or read less.")

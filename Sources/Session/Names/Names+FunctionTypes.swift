@@ -38,9 +38,9 @@ extension Names {
         return (text.tokens.contains { $0.kind == .leftParen } ? written : name.name + dimensions, [])
     }
 
-    func compositeOID(_ type: DataType) -> UInt32? {
-        let composites = context.tableCatalog.types.filter { !$0.fields.isEmpty }
-        return composites.first { $0.storedType == type }?.id.rawValue ?? composites.first { .list($0.storedType) == type }?.arrayOID
+    func userTypeOID(_ type: DataType) -> UInt32? {
+        let types = context.tableCatalog.types.filter { $0.domain == nil }
+        return types.first { $0.storedType == type }?.id.rawValue ?? types.first { .list($0.storedType) == type }?.arrayOID
     }
 
     private func fields(of names: some Collection<String>) throws(LeibrixError) -> [DataType.Field]? {

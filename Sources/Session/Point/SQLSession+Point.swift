@@ -10,81 +10,67 @@ internal import SQLPlanning
 internal import SQLSyntax
 internal import TableEngine
 
-/// A point statement that was not run at once, and why: who runs it then need not find out again.
-struct GivenUpPoint {
-    enum Reason {
-        /// More rows than an index should fetch.
-        case rows
-        /// Another transaction is in the way; nil: it changed the rows.
-        case blocked(by: TransactionID?)
-    }
-
-    let statement: PointStatement
-    let reason: Reason
+/// What came of running a point statement without waiting. In all cases but the first nothing is changed.
+enum PointAttempt {
+    case answered(SQLExecution)
+    /// It was not begun.
+    case declined
+    /// More rows than an index should fetch.
+    case tooManyRows
+    /// Another transaction is in the way; nil: it changed the rows.
+    case blocked(by: TransactionID?)
 }
 
 extension SQLSession {
     /// `shown` is the client's text where the statement's own has its constants lifted.
     func point(_ statement: PointStatement, _ parameters: [Value], shown: String? = nil) async throws(LeibrixError) -> SQLExecution {
         if statement.version != planVersion { return try await pointAnew(statement, parameters) }
-        if let given = takeGivenUp(statement) { return try await goOn(given, statement, parameters, shown) }
         if case .select = statement.plan, tenant?.concurrency != nil { try await passGate() }
-        if let answer = try pointNow(statement, parameters, shown: shown, isAdmitted: true) { return answer }
-        guard let given = takeGivenUp(statement) else { return try await general(statement, parameters) }
-        return try await goOn(given, statement, parameters, shown)
+        return try await goOn(from: try attempt(statement, parameters, shown: shown, isAdmitted: true), statement, parameters, shown)
     }
 
-    private func goOn(
-        _ given: GivenUpPoint, _ statement: PointStatement, _ parameters: [Value], _ shown: String?
+    func goOn(
+        from attempt: PointAttempt, _ statement: PointStatement, _ parameters: [Value], _ shown: String?
     ) async throws(LeibrixError) -> SQLExecution {
-        guard case .blocked(let other) = given.reason, let scalars = statement.scalars(parameters) else {
+        if case .answered(let execution) = attempt { return execution }
+        guard case .blocked(let other) = attempt, let scalars = statement.scalars(parameters) else {
             return try await general(statement, parameters)
         }
         let context = ScalarContext(parameters: scalars, nowMicros: transaction.moment(server.clock.wallMicros()))
         return try await pointWrite(statement, context, parameters, shown, after: other)
     }
 
-    private func takeGivenUp(_ statement: PointStatement) -> GivenUpPoint? {
-        defer { givenUp = nil }
-        return givenUp.flatMap { $0.statement === statement ? $0 : nil }
-    }
-
-    /// Runs a point statement where it is called. nil, with nothing done, where the engine has to answer or something has to be waited
-    /// for; `givenUp` tells what, if that was found only in running it.
-    func pointNow(
+    /// Runs a point statement where it is called.
+    func attempt(
         _ statement: PointStatement, _ parameters: [Value], shown: String? = nil, isAdmitted: Bool = false
-    ) throws(LeibrixError) -> SQLExecution? {
-        givenUp = nil
-        guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC, !statement.readsAllRows || readsFewRows else { return nil }
+    ) throws(LeibrixError) -> PointAttempt {
+        guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC, !statement.readsAllRows || readsFewRows else { return .declined }
         // A block with a snapshot takes it with its first query, whatever that is.
-        if statement.plan.table == nil, transaction.holdsSnapshot { return nil }
+        if statement.plan.table == nil, transaction.holdsSnapshot { return .declined }
         if !user.isAdministrator { try context.privileges.requirePrivileges(statement) }
-        if parameters.contains(where: \.endsWithBlank), statement.plan.table?.hasFixedLengths == true { return nil }
-        guard let scalars = statement.scalars(parameters) else { return nil }
+        if parameters.contains(where: \.endsWithBlank), statement.plan.table?.hasFixedLengths == true { return .declined }
+        guard let scalars = statement.scalars(parameters) else { return .declined }
         let start = PointStart(micros: server.clock.wallMicros(), nanos: server.clock.monotonicNanos())
         let context = ScalarContext(parameters: scalars, nowMicros: transaction.moment(start.micros))
-        guard case .select(let plan) = statement.plan else { return try pointWriteNow(statement, context, start, shown) }
-        guard isAdmitted || tenant?.concurrency == nil else { return nil }
+        guard case .select(let plan) = statement.plan else { return try attemptWrite(statement, context, start, shown) }
+        guard isAdmitted || tenant?.concurrency == nil else { return .declined }
         let tables = try tablesForStatement()
         transaction.hasRead = true
         var run = PointRun(tables, context)
         do throws(LeibrixError) {
-            guard let batch = try run.select(plan, statement.layout), batch.rowCount <= tenant?.maxResultRows ?? .max else {
-                givenUp = GivenUpPoint(statement: statement, reason: .rows)
-                return nil
-            }
+            guard let batch = try run.select(plan, statement.layout), batch.rowCount <= tenant?.maxResultRows ?? .max else { return .tooManyRows }
             note(statement, shown, start, rows: batch.rowCount, bytes: batch.compactBytes)
-            return SQLExecution(columns: statement.columns, batches: [batch], tag: .rows("SELECT"))
+            return .answered(SQLExecution(columns: statement.columns, batches: [batch], tag: .rows("SELECT")))
         } catch {
             note(statement, shown, start, rows: 0, bytes: 0, error: error)
             throw error
         }
     }
 
-    private func pointWriteNow(
+    private func attemptWrite(
         _ statement: PointStatement, _ context: ScalarContext, _ start: PointStart, _ shown: String?
-    ) throws(LeibrixError) -> SQLExecution? {
-        guard case .change(let general) = statement.general, !isStopping else { return nil }
+    ) throws(LeibrixError) -> PointAttempt {
+        guard case .change(let general) = statement.general, !isStopping else { return .declined }
         try refuseReadOnly(general.statement.command)
         let tables = try tablesForStatement()
         transaction.hasRead = true
@@ -101,16 +87,15 @@ extension SQLSession {
         switch attempt {
         case .done(let change) where !change.isTooMany:
             note(statement, shown, start, rows: 0, bytes: 0)
-            return pointAnswer(statement, general, change)
-        case .done: givenUp = GivenUpPoint(statement: statement, reason: .rows)
+            return .answered(pointAnswer(statement, general, change))
+        case .done: return .tooManyRows
         case .blocked(let other):
             tables.rollBack(to: mark)
-            givenUp = GivenUpPoint(statement: statement, reason: .blocked(by: other))
+            return .blocked(by: other)
         case .changed:
             tables.rollBack(to: mark)
-            givenUp = GivenUpPoint(statement: statement, reason: .blocked(by: nil))
+            return .blocked(by: nil)
         }
-        return nil
     }
 
     private func pointAnswer(_ statement: PointStatement, _ general: ChangePlan, _ change: PointChange) -> SQLExecution {
@@ -208,12 +193,12 @@ extension PointStatement {
                 scalars.append(Scalar(value))
                 continue
             }
-            guard case .decimal(_, let wanted) = type.base, scale <= wanted else { return nil }
+            guard case .decimal(let width, let wanted) = type.base, scale <= wanted else { return nil }
             let (scaled, overflow) = (scale..<wanted).reduce((digits, false)) { result, _ in
                 let (next, overflow) = result.0.multipliedReportingOverflow(by: 10)
                 return (next, overflow || result.1)
             }
-            guard !overflow else { return nil }
+            guard !overflow, scaled.magnitude < (0..<width).reduce(UInt128(1), { power, _ in power * 10 }) else { return nil }
             scalars.append(.wide(scaled))
         }
         return scalars.count == parameters.count ? scalars : nil

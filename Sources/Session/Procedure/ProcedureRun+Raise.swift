@@ -22,7 +22,8 @@ extension ProcedureRun {
         if ["schema", "table", "column", "constraint"].contains(where: { options[$0] != nil }) {
             error = error.about(.init(schema: options["schema"] ?? "", table: options["table"] ?? "", column: options["column"], constraint: options["constraint"]))
         }
-        guard let level = Self.levels.firstIndex(of: raise.level) else { throw error }
+        guard let level = Self.levels.firstIndex(of: raise.level), let own = LeibrixError.Level(rawValue: raise.level) else { throw error }
+        error.level = own
         let least = session.settings.value("client_min_messages") ?? "notice"
         if level >= Self.levels.firstIndex(where: least.hasPrefix) ?? 0 { session.calls.withLock { $0.notices.append(error) } }
     }

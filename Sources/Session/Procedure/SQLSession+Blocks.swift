@@ -91,7 +91,7 @@ extension SQLSession {
         if hasRow { return execution }
         while try await execution.next() != nil {}
         let notices = execution.takeNotices()
-        await execution.close()
+        await execution.close().finished()
         return SQLExecution(tag: .fixed("CALL"), notices: notices)
     }
 
@@ -129,11 +129,11 @@ extension SQLSession {
         case .copyIn, .copyOut: throw LeibrixError(.notSupported, "cannot COPY to/from client in PL/pgSQL", hint: "INSERT … SELECT moves rows.")
         default: break
         }
-        let execution = try await execute(statement, parameters: [])
+        let execution = try await execute(statement, parameters: []).finished()
         var answer = ProcedureAnswer(columns: execution.columns)
         while let batch = try await execution.next() {
             guard answer.rows.count + batch.rowCount <= ProcedureAnswer.rowsMax else {
-                await execution.close()
+                await execution.close().finished()
                 throw ProcedureAnswer.tooMany
             }
             for row in 0..<batch.rowCount { answer.rows.append(batch.row(row)) }
@@ -142,7 +142,7 @@ extension SQLSession {
         (answer.command, answer.count) = (String(tag.first ?? ""), tag.last.flatMap { Int($0) } ?? 0)
         let notices = execution.takeNotices()
         calls.withLock { $0.notices += notices }
-        await execution.close()
+        await execution.close().finished()
         return answer
     }
 }

@@ -2,11 +2,13 @@
 struct NamedStatements {
     /// Those of PREPARE.
     var named: [String: PreparedStatement] = [:]
-    /// Names of the door's statements.
-    var protocolStatements: Set<String> = []
+    /// The door's. To a client both kinds are one.
+    var protocolStatements: [String: PreparedStatement] = [:]
     /// What pg_prepared_statements and pg_cursors say of all of them, and of the door's portals.
     var statementNotes: [String: StatementNote] = [:]
     var portalNotes: [String: StatementNote] = [:]
     /// What the door has not yet been told to forget.
     var forgotten = Forgotten.nothing
+
+    subscript(name: String) -> PreparedStatement? { named[name] ?? protocolStatements[name] }
 }

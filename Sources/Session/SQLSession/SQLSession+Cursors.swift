@@ -144,7 +144,7 @@ extension SQLSession {
 
     func closeCursors(_ names: Set<String>) async {
         for name in names {
-            if let cursor = cursors.removeValue(forKey: name) { await cursor.execution.close() }
+            if let cursor = cursors.removeValue(forKey: name) { await cursor.execution.close().finished() }
         }
     }
 

@@ -4,37 +4,44 @@ public import Columnar
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
+internal import PostgresInput
 internal import SQLSyntax
 internal import TableEngine
 
 extension SQLSession {
-    public func execute(_ statement: PreparedStatement, parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
-        status.withLock { $0.isBusy = true }
-        return try await guarded { () async throws(LeibrixError) in
-            try await run(try checkedPlan(statement, parameters), parameters)
-        }
-    }
-
-    /// What never waits, and what waits for other transactions only, as long as none is in the way.
-    public func executeNow(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> SQLExecution? {
+    /// Done at once: what never waits, and what waits for other transactions only, as long as none is in the way.
+    public func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
         do throws(LeibrixError) {
-            switch try checkedPlan(statement, parameters) {
-            case .point(let point):
-                try enterTransaction(point.parsed)
-                return try pointNow(point, parameters)
-            case .lifted(let point, let values, let sql):
-                try enterTransaction(point.parsed)
-                return try pointNow(point, values, shown: sql)
+            let plan = try checkedPlan(statement, parameters)
+            switch plan {
+            case .point(let point): return try step(point, parameters, shown: nil)
+            case .lifted(let point, let values, let sql): return try step(point, values, shown: sql)
             case .local(let parsed):
-                guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { return nil }
+                guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { break }
                 try refuseInFailedBlock(parsed.statement)
-                return begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN")
-            default: return nil
+                return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
+            default: break
             }
+            return later { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
         } catch {
             failed()
             throw error
         }
+    }
+
+    private func step(_ point: PointStatement, _ parameters: [Value], shown: String?) throws(LeibrixError) -> Step<SQLExecution> {
+        try enterTransaction(point.parsed)
+        let tried = try attempt(point, parameters, shown: shown)
+        if case .answered(let execution) = tried { return .done(execution) }
+        return later { [self] () async throws(LeibrixError) in
+            if case .declined = tried { return try await self.point(point, parameters, shown: shown) }
+            return try await goOn(from: tried, point, parameters, shown)
+        }
+    }
+
+    private func later(_ rest: @escaping () async throws(LeibrixError) -> SQLExecution) -> Step<SQLExecution> {
+        status.withLock { $0.isBusy = true }
+        return .goesOn { [self] () async throws(LeibrixError) in try await guarded(rest) }
     }
 
     private func checkedPlan(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) -> StatementPlan {
@@ -132,7 +139,7 @@ extension SQLSession {
                 throw LeibrixError(.internal, "an argument of EXECUTE has no value")
             }
             values.append(batch.value(row: 0, column: 0))
-            await execution.close()
+            await execution.close().finished()
         }
         guard let plan = statement.sessionPlan else {
             throw LeibrixError(.internal, "the statement was prepared by another server")
@@ -225,9 +232,16 @@ extension SQLSession {
         var bound: [Int: (value: Value, type: DataType)] = [:]
         for number in plan.rewritten.parameters where number <= parameters.count {
             let type = plan.description.bindTypes[number] ?? plan.description.parameterTypes[number - 1]
-            bound[plan.rewritten.engineNumber(number)] = (parameters[number - 1], type)
+            bound[plan.rewritten.engineNumber(number)] = Self.unrounded(parameters[number - 1], type)
         }
         return bound
+    }
+
+    /// A client's numeric is held as a text, which the engine would round to the decimal beside it before it compares.
+    private static func unrounded(_ value: Value, _ type: DataType) -> (value: Value, type: DataType) {
+        guard case .decimal = type, case .string(let text) = value else { return (value, type) }
+        if let decimal = try? DecimalInput.value(text) { return (decimal, type) }
+        return (try? NumericInput.text(text)).map { (.string($0), .numeric) } ?? (value, type)
     }
 
     private func cacheKey(

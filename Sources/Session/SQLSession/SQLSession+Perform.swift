@@ -124,7 +124,8 @@ extension SQLSession {
             try await prepareNamed(name, types, body, parsed)
             return SQLExecution(tag: .fixed("PREPARE"))
         case .deallocate(let name):
-            if statements.protocolStatements.remove(name.name) == nil { _ = try statement(name) }
+            _ = try statement(name)
+            statements.protocolStatements[name.name] = nil
             statements.named[name.name] = nil
             statements.statementNotes[name.name] = nil
             note(forgottenStatement: name.name)
@@ -139,7 +140,7 @@ extension SQLSession {
 
     private func forgetStatements() {
         statements.named = [:]
-        statements.protocolStatements = []
+        statements.protocolStatements = [:]
         statements.statementNotes = [:]
     }
 
@@ -154,7 +155,7 @@ extension SQLSession {
     private func prepareNamed(
         _ name: Identifier, _ types: [String], _ body: Range<Int>, _ parsed: ParsedQuery
     ) async throws(LeibrixError) {
-        guard statements.named[name.name] == nil else {
+        guard statements[name.name] == nil else {
             throw LeibrixError(
                 .duplicateStatement, "prepared statement \"\(name.name)\" already exists", hint: "DEALLOCATE it first.",
                 position: name.position)

@@ -27,10 +27,7 @@ extension SQLSession {
         guard transaction.isFailed else { return }
         switch statement {
         case .empty, .transaction(.commit), .transaction(.rollback), .transaction(.rollbackTo): return
-        default:
-            throw LeibrixError(
-                .failedTransaction, "current transaction is aborted, commands ignored until end of transaction block",
-                hint: "ROLLBACK, or ROLLBACK TO a savepoint.")
+        default: throw .failedTransaction
         }
     }
 
@@ -177,7 +174,7 @@ extension SQLSession {
     }
 
     func statement(_ name: Identifier) throws(LeibrixError) -> PreparedStatement {
-        guard let statement = statements.named[name.name] else {
+        guard let statement = statements[name.name] else {
             throw LeibrixError(
                 .undefinedStatement, "prepared statement \"\(name.name)\" does not exist",
                 hint: suggestion(for: name.name, among: Array(statements.named.keys), what: "statements"), position: name.position)

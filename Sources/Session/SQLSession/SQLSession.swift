@@ -26,8 +26,6 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     var tables: TableTransaction?
     /// One that has ended and may be begun again.
     var spareTables: TableTransaction?
-    /// Why the last point statement was not run at once.
-    var givenUp: GivenUpPoint?
     /// The tenant as of a version of the users' directory.
     private var knownTenant: (version: UInt64, record: TenantRecord?)?
     /// What the record of statements keeps of this session.
@@ -119,9 +117,9 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {
         if let statement {
-            statements.protocolStatements.insert(name)
+            statements.protocolStatements[name] = statement
             statements.statementNotes[name] = StatementNote(statement, server.clock.wallMicros(), isSQL: false)
-        } else if statements.protocolStatements.remove(name) != nil {
+        } else if statements.protocolStatements.removeValue(forKey: name) != nil {
             statements.statementNotes[name] = nil
         }
     }
@@ -130,31 +128,38 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         statements.portalNotes[name] = statement.map { StatementNote($0, server.clock.wallMicros(), isSQL: false) }
     }
 
-    public func compositeOID(_ type: DataType) -> UInt32? { context.names.compositeOID(type) }
+    public func userTypeOID(_ type: DataType) -> UInt32? { context.names.userTypeOID(type) }
 
     public func namedStatement(_ name: String) -> PreparedStatement? { statements.named[name] }
 
-    public func endImplicitTransactionNow(failed: Bool) -> Bool {
-        guard !failed else { return false }
-        if transaction.isBlock {
-            notBusy()
-            return true
+    public func endImplicitTransaction(failed: Bool) -> Step<Void> {
+        notBusy()
+        if failed { transaction.fail() }
+        if transaction.isBlock { return .done }
+        guard !failed, endReading() else {
+            return .goesOn { [self] () async throws(LeibrixError) in try await endImplicitWork(failed: failed) }
         }
+        endImplicitPhase(committed: true)
+        return .done
+    }
+
+    /// Ends a transaction that has nothing to commit; false, with nothing done, for any other.
+    private func endReading() -> Bool {
         guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty else {
             return false
         }
-        if let running = tables {
-            guard running.endReading() else { return false }
-            tables = nil
-            spareTables = running
-            work.definitions = 0
-        }
-        notBusy()
-        if transaction.phase == .implicit {
-            settings.endTransaction(committed: true)
-            transaction.end()
-        }
+        guard let running = tables else { return true }
+        guard running.endReading() else { return false }
+        tables = nil
+        spareTables = running
+        work.definitions = 0
         return true
+    }
+
+    private func endImplicitPhase(committed: Bool) {
+        guard transaction.phase == .implicit else { return }
+        settings.endTransaction(committed: committed)
+        transaction.end()
     }
 
     private func notBusy() {
@@ -165,22 +170,15 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         }
     }
 
-    public func endImplicitTransaction(failed: Bool) async throws(LeibrixError) {
-        notBusy()
-        if failed { transaction.fail() }
-        guard transaction.phase == .implicit || transaction.phase == .none else { return }
-        var failure: LeibrixError?
+    private func endImplicitWork(failed: Bool) async throws(LeibrixError) {
+        var isCommitted = false
+        defer { endImplicitPhase(committed: isCommitted) }
         if failed {
             rollBackTables()
-            await TypeHandler(context).restoreTypes()
-        } else {
-            do throws(LeibrixError) { try await commitTables() } catch { failure = error }
+            return await TypeHandler(context).restoreTypes()
         }
-        if transaction.phase == .implicit {
-            settings.endTransaction(committed: !failed && failure == nil)
-            transaction.end()
-        }
-        if let failure { throw failure }
+        try await commitTables()
+        isCommitted = true
     }
 
     public func close() async {
@@ -190,7 +188,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         }
         guard first else { return }
         abandon()
-        for cursor in cursors.values { await cursor.execution.close() }
+        for cursor in cursors.values { await cursor.execution.close().finished() }
         cursors = [:]
         await releaseHeld()
         rollBackTables()
@@ -281,7 +279,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     /// Lets the snapshot of the transaction go.
     func releaseHeld() async {
-        if let open = openOnHeld { await open.close() }
+        if let open = openOnHeld { await open.close().finished() }
         openOnHeld = nil
         guard let held else { return }
         self.held = nil

@@ -112,7 +112,11 @@ final class DuckSession: DoorSession {
         return PreparedStatement(text: statement, parameterTypes: [], outcome: .copyOut(format, columns), plan: inner)
     }
 
-    func execute(_ statement: PreparedStatement, parameters: [Value]) async throws(LeibrixError) -> DuckExecution {
+    func execute(_ statement: PreparedStatement, parameters: [Value]) -> Step<DuckExecution> {
+        .goesOn { [self] () async throws(LeibrixError) in try await run(statement, parameters) }
+    }
+
+    private func run(_ statement: PreparedStatement, _ parameters: [Value]) async throws(LeibrixError) -> DuckExecution {
         guard status.withLock({ $0 }) != .failed || ["ROLLBACK", "COMMIT"].contains(statement.text.sql.uppercased()) else {
             throw LeibrixError(.failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
         }
@@ -148,7 +152,7 @@ final class DuckSession: DoorSession {
         return DuckExecution([], tag, nil)
     }
 
-    func endImplicitTransaction(failed: Bool) async throws(LeibrixError) { ends.withLock { $0.append(failed) } }
+    func endImplicitTransaction(failed: Bool) -> Step<Void> { .done(ends.withLock { $0.append(failed) }) }
 
     func takeForgotten() -> Forgotten {
         forgotten.withLock { forgotten in
@@ -188,7 +192,10 @@ final class DuckExecution: DoorExecution {
     func takeNotices() -> [LeibrixError] { word == "CREATE" ? [LeibrixError(.notSupported, "a notice", sqlState: "00000")] : [] }
     func copy(_ rows: [[Value]]) async throws(LeibrixError) { copied.withLock { $0 += rows } }
     func endCopy() async throws(LeibrixError) {}
-    func close() async { holder.withLock { $0.result = nil } }
+    func close() -> Closing {
+        holder.withLock { $0.result = nil }
+        return .done
+    }
 }
 
 extension PreparedStatement {

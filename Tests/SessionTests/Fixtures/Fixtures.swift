@@ -86,13 +86,7 @@ extension SQLSession {
         do throws(LeibrixError) {
             for text in try split(sql) {
                 let statement = try await prepare(text, parameterTypes: types)
-                // As doors do: at once where that can be.
-                let execution: SQLExecution
-                if let answer = try executeNow(statement, parameters: parameters) {
-                    execution = answer
-                } else {
-                    execution = try await execute(statement, parameters: parameters)
-                }
+                let execution = try await execute(statement, parameters: parameters).finished()
                 var rows: [[Value]] = []
                 while let batch = try await execution.next() {
                     for row in 0..<batch.rowCount { rows.append(batch.row(row)) }
@@ -100,10 +94,10 @@ extension SQLSession {
                 last = (rows, execution.commandTag(rows: rows.count), execution.takeNotices())
             }
         } catch {
-            try await endImplicitTransaction(failed: true)
+            try await endImplicitTransaction(failed: true).finished()
             throw error
         }
-        if !endImplicitTransactionNow(failed: false) { try await endImplicitTransaction(failed: false) }
+        try await endImplicitTransaction(failed: false).finished()
         return last
     }
 
