@@ -28,10 +28,11 @@ extension StreamHost {
     /// What a sink is called in the log of the tables that it writes into.
     static func mark(of object: StreamObject) -> String { "stream.\(object.name).\(object.number)" }
 
-    /// Streams over tables that no record of the log has made members: they take their tables' rows as if they were made now.
+    /// Streams over tables that have had no row take their tables' rows as if they were made now. One that has had some and follows no more, or
+    /// was interrupted here, stays stopped until it is refreshed.
     func followMissing() {
-        let members = state.withLock { $0.following.members }
-        for object in objects where !object.tables.isEmpty && !members.contains(object.number) {
+        let begun = state.withLock { $0.following.begun.union($0.following.members) }
+        for object in objects where !object.tables.isEmpty && !begun.contains(object.number) {
             do throws(LeibrixError) { try followAgain(object) } catch {
                 Log.warning("streams.follow", .text("stream", object.name), .text("error", error.message))
             }

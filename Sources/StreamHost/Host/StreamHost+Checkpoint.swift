@@ -229,7 +229,7 @@ extension TableFollowing {
     var json: JSON {
         [
             "members": .array(members.sorted().map { .integer($0) }), "refused": .array(refused.sorted().map { .integer($0) }), "reader": .string(reader),
-            "position": .string(String(position)),
+            "begun": .array(begun.sorted().map { .integer($0) }), "position": .string(String(position)),
             "commit": .string(String(commit)), "tables": .array(tables.map { .integer(Int64($0)) }),
         ]
     }
@@ -237,6 +237,7 @@ extension TableFollowing {
     init(json: JSON) {
         members = Set(json["members"]?.array?.compactMap(\.integer) ?? [])
         refused = Set(json["refused"]?.array?.compactMap(\.integer) ?? [])
+        begun = Set(json["begun"]?.array?.compactMap(\.integer) ?? []).union(members).union(refused)
         reader = json["reader"]?.string ?? ""
         position = json["position"]?.string.flatMap { UInt64($0) } ?? 0
         commit = json["commit"]?.string.flatMap { UInt64($0) } ?? 0

@@ -369,6 +369,7 @@ extension StreamHost {
             state.withLock { state in
                 state.following.members.remove(object.number)
                 state.following.refused.remove(object.number)
+                state.following.begun.remove(object.number)
                 state.objects[object.name] = nil
                 state.intakes[object.name] = nil
             }

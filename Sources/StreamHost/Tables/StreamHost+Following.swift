@@ -121,7 +121,9 @@ extension StreamHost {
                 state.following.members.subtract(refusing)
                 state.following.refused.formUnion(refusing)
             }
-            return state.followers(record.object)
+            let targets = state.followers(record.object)
+            if record.object != 0, !targets.isEmpty { state.following.begun.insert(record.object) }
+            return targets
         }
         if record.object == 0 { follower.clock.mark(moment.position, record.commit) }
         for (handle, input) in targets {

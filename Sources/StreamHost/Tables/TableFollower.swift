@@ -16,6 +16,8 @@ struct TableFollowing: Sendable, Hashable {
     var members: Set<Int64> = []
     /// Those who were members until a commit had a number that they do not hold.
     var refused: Set<Int64> = []
+    /// Those that have had rows of a snapshot, all or some. Another one would come on top of them.
+    var begun: Set<Int64> = []
     /// The feed's name, tables, and where it goes on.
     var reader = ""
     var tables: [UInt32] = []

@@ -88,6 +88,9 @@ import Testing
         let counted = try value(connection, "SELECT c FROM v")
         #expect(counted == nil || counted == "0", "\(counted ?? "NULL")")
         let kept = Int(try value(connection, "SELECT count(*) FROM big") ?? "") ?? -1
+        let agrees = "SELECT (SELECT sum(total) FROM totals) = (SELECT sum(total) FROM orders)"
+        // It is refused until it has its table's rows.
+        while (try? value(connection, agrees)) == nil { usleep(10_000) }
         for _ in 0..<2 {
             _ = try restored.connect().query("INSERT INTO s VALUES (1000)")
             restored.kill()
@@ -96,7 +99,19 @@ import Testing
         let again = try restored.connect()
         #expect(try value(again, "SELECT n FROM v") == "2000")
         while try value(again, "SELECT count(*) FROM big") != String(kept + 2) { usleep(10_000) }
-        while try value(again, "SELECT (SELECT sum(total) FROM totals) = (SELECT sum(total) FROM orders)") != "t" { usleep(10_000) }
+        #expect(try value(again, agrees) == "t")
+
+        // A server that ends while a view takes those rows does not give them to it twice.
+        restored.kill()
+        try FileManager.default.removeItem(atPath: folder.path + "/old-data/streams")
+        try? restored.start(environment: ["LEIBRIX_FAULT": "tables-snapshot"])
+        restored.waitUntilExit()
+        try restored.start()
+        let last = try restored.connect()
+        let refusal = #expect(throws: ClientError.self) { try value(last, agrees) }
+        #expect("\(String(describing: refusal))".contains("REFRESH"))
+        _ = try last.query("REFRESH MATERIALIZED VIEW totals")
+        #expect(try value(last, agrees) == "t")
         #expect(restored.stop() == 0)
     }
 }
