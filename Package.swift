@@ -231,10 +231,10 @@ let package = Package(
             .library(name: "Leibrix", targets: ["Leibrix"]),
             .executable(name: "leibrix", targets: ["leibrix-cli"]),
         ],
-    targets: wantedRooms().map(target)
+    targets: wantedRooms().map(target) + [.target(name: "Waiting", path: "Tests/Waiting", swiftSettings: swiftSettings)]
         + wantedTests.map { test in
             .testTarget(
-                name: test.name, dependencies: test.uses.map { .target(name: $0) }, path: "Tests/\(test.name)",
+                name: test.name, dependencies: (test.uses + ["Waiting"]).map { .target(name: $0) }, path: "Tests/\(test.name)",
                 // The rules of the house read the whole tree, simulations live through hours, and some write columns of their own: unoptimised they take minutes.
                 swiftSettings: swiftSettings
                     + (["TidyTests", "CoordinationTests", "DuckDBKitTests"].contains(test.name) ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []))

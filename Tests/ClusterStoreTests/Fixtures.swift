@@ -50,12 +50,3 @@ final class TestEtcd: Sendable {
         Issue.record("etcd did not come up")
     }
 }
-
-/// Until `condition` holds; what is waited for is an event, and a test that waits for minutes has failed.
-func eventually(_ what: String, _ condition: () throws -> Bool) rethrows {
-    for _ in 0..<6_000 {
-        if try condition() { return }
-        Pause.milliseconds(10)
-    }
-    Issue.record("never: \(what)")
-}

@@ -5,6 +5,7 @@ import ControlStore
 import Coordination
 import Platform
 import Testing
+import Waiting
 
 @testable import ClusterStore
 @testable import EtcdClient
@@ -43,11 +44,11 @@ import Testing
         two.follow { change in if case .records(let writes) = change { heard.withLock { $0 += writes } } }
         one.follow { _ in }
         one.report(WorkerReport(name: "w1", address: "a"), published: [])
-        eventually("w1 holds the tenant") { one.mayLoad(TenantName("default", "d")) }
+        try eventually("w1 holds the tenant") { one.mayLoad(TenantName("default", "d")) }
 
         let definition = DatasetRecord(spec: DatasetSpec(tenant: "default", name: "d", source: ["lake", "d"]), createdMicros: 1)
         try one.commit([.put(.dataset(definition))])
-        eventually("w2 hears of the dataset") { heard.withLock { $0 == [.put(.dataset(definition))] } }
+        try eventually("w2 hears of the dataset") { heard.withLock { $0 == [.put(.dataset(definition))] } }
         one.willRefresh(TenantName("default", "d"))
         try one.commit(flip("a", 3))
         let ready = try ClusterView(etcd.client).datasets[TenantName("default", "d")]
@@ -68,13 +69,13 @@ import Testing
     @Test func aFrozenLeadersWritesAreRefused() async throws {
         let etcd = try TestEtcd()
         let first = master("m1", etcd)
-        eventually("m1 leads") { first.isLeading }
+        try eventually("m1 leads") { first.isLeading }
         let revision = try #require(try etcd.client.get(.key("leibrix/leader")).entries.first?.createRevision)
         let frozen = EtcdControlStore(etcd.client, right: Fence(generation: 1, revision: revision))
         _ = try frozen.nextVersion()
         await first.stop()
         let second = master("m2", etcd)
-        eventually("m2 leads") { second.isLeading }
+        try eventually("m2 leads") { second.isLeading }
         let refused = #expect(throws: LeibrixError.self) { try frozen.commit([.put(.setting(name: "late", value: ""))]) }
         #expect(refused?.code == .directoryLocked)
         await second.stop()
@@ -91,11 +92,11 @@ import Testing
             case .silent: break
             }
         }
-        eventually("everything") { heard.withLock { $0 == ["all 2"] } }
+        try eventually("everything") { heard.withLock { $0 == ["all 2"] } }
         _ = try etcd.client.transact([.put("leibrix/b", "1")])
-        eventually("the change") { heard.withLock { $0.last == "leibrix/b" } }
+        try eventually("the change") { heard.withLock { $0.last == "leibrix/b" } }
         #expect(try Self.keys.beginGeneration(etcd.client) == 2)
-        eventually("everything anew") { heard.withLock { $0.last == "all 3" } }
+        try eventually("everything anew") { heard.withLock { $0.last == "all 3" } }
         follower.stop()
     }
 
@@ -114,7 +115,7 @@ import Testing
         let again = try EtcdMember(etcd.configurations[index])
         etcd.members.withLock { $0[index] = again }
         let alone = EtcdClient([etcd.configurations[index].client], timeoutMS: 1_000)
-        eventually("it has joined anew") {
+        try eventually("it has joined anew") {
             if case .success(let found) = alone.attempt({ () throws(EtcdError) in try alone.get(.key("held")) }) { found.revision > 1 } else { false }
         }
     }
@@ -127,7 +128,7 @@ import Testing
         etcd.members.withLock { $0[1] = again }
         try etcd.wait()
         let alone = EtcdClient([etcd.configurations[1].client], timeoutMS: 1_000)
-        eventually("it takes writes") { if case .success = alone.attempt({ () throws(EtcdError) in try alone.transact([.put("a", "")]) }) { true } else { false } }
+        try eventually("it takes writes") { if case .success = alone.attempt({ () throws(EtcdError) in try alone.transact([.put("a", "")]) }) { true } else { false } }
     }
 
     @Test func anErrorThatNobodyKnowsIsNoOrder() throws {

@@ -4,6 +4,7 @@ import Columnar
 import DuckDBKit
 import Glibc
 import Testing
+import Waiting
 
 @testable import DatasetEngine
 
@@ -110,7 +111,7 @@ import Testing
         let (server, bench) = try await served("CREATE TABLE t (id INT); INSERT INTO t VALUES (1); CREATE VIEW v AS SELECT id FROM t")
         try await bench.create("v", from: ["v"], ["refresh": "1s"])
         try server.run("UPDATE t SET id = 2")
-        for _ in 0..<3_000 where try bench.rows("SELECT id FROM v") != [[2]] { usleep(10_000) }
+        try eventually { try bench.rows("SELECT id FROM v") == [[2]] }
         #expect(try bench.rows("SELECT id FROM v") == [[2]])
         // Nor has this engine; and a table's is the same for all changes of a second.
         try server.run("CREATE TABLE m ENGINE = MEMORY AS SELECT 1 AS id")

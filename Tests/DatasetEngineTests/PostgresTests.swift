@@ -4,6 +4,7 @@ import Columnar
 import DuckDBKit
 import Glibc
 import Testing
+import Waiting
 
 @testable import DatasetEngine
 
@@ -119,7 +120,7 @@ import Testing
         try server.psql("CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2); INSERT INTO p VALUES (2, 2)")
         for (name, sum) in [("p", 3), ("v", 30)] {
             let right: [[Value]] = [[.integer(Int64(sum))]]
-            for _ in 0..<3_000 where try bench.rows("SELECT sum(id)::BIGINT FROM \(name)") != right { usleep(10_000) }
+            try eventually { try bench.rows("SELECT sum(id)::BIGINT FROM \(name)") == right }
             #expect(try bench.rows("SELECT sum(id)::BIGINT FROM \(name)") == right)
         }
         let table = try #require(bench.engine.systemTables().first { $0.name == "datasets" })

@@ -3,6 +3,7 @@ import Catalog
 import Columnar
 import Platform
 import Testing
+import Waiting
 
 @testable import DatasetEngine
 

@@ -5,6 +5,7 @@ internal import Leibrix
 internal import Platform
 internal import Synchronization
 internal import Testing
+internal import Waiting
 
 /// Streams by the library: records in, changes out.
 @Suite(.serialized) struct StreamTests {
@@ -69,10 +70,10 @@ internal import Testing
         let ends = Mutex(0)
         let handle = try db.subscribe("dear", as: Trade.self, onEnd: { _ in ends.withLock { $0 += 1 } }) { change in prices.withLock { $0.append(change.record.price) } }
         for number in 80..<200 { try await trades.push(trade(number)) }
-        while prices.withLock({ $0.count }) < 110 { try await Task.sleep(for: .milliseconds(2)) }
+        try await eventually(awaiting: { prices.withLock({ $0.count }) >= 110 })
         #expect(prices.withLock { $0 } == (90..<200).map { Double($0) })
         handle.cancel()
-        while ends.withLock({ $0 }) == 0 { try await Task.sleep(for: .milliseconds(2)) }
+        try await eventually(awaiting: { ends.withLock({ $0 }) != 0 })
         try await trades.push(trade(500))
         #expect(prices.withLock { $0.count } == 110)
         await db.shutdown()

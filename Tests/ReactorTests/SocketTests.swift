@@ -3,6 +3,7 @@ import Glibc
 import Platform
 @testable import Reactor
 import Testing
+import Waiting
 
 @Suite struct SocketTests {
     @Test func echoesOverBothLoops() async throws {
@@ -19,7 +20,7 @@ import Testing
             #expect(back == bytes)
         }
         listener.close()
-        try await until { group.connections == 0 }
+        try await eventually(awaiting: { group.connections == 0 })
         group.shutdown()
     }
 
@@ -77,7 +78,7 @@ import Testing
         }
         #expect(late == total)
         listener.close()
-        try await until { group.connections == 0 }
+        try await eventually(awaiting: { group.connections == 0 })
         group.shutdown()
     }
 
@@ -99,16 +100,16 @@ import Testing
         }
         let port = listener.localPort
         let client = try await clients.run { () throws(LeibrixError) in try BlockingClient(port: port) }
-        try await until { seen.withLock { $0.count } == 1 }
+        try await eventually(awaiting: { seen.withLock { $0.count } == 1 })
         _ = client.write([1, 2, 3])
-        try await until { seen.withLock { $0.count } == 2 }
+        try await eventually(awaiting: { seen.withLock { $0.count } == 2 })
         sockets.withLock { $0 }.forEach { $0.interrupt() }
-        try await until { seen.withLock { $0.count } == 3 }
+        try await eventually(awaiting: { seen.withLock { $0.count } == 3 })
         #expect(seen.withLock { $0 } == [.timedOut, .bytes(3), .interrupted])
         client.close()
         listener.close()
         sockets.withLock { $0 = [] }
-        try await until { group.connections == 0 }
+        try await eventually(awaiting: { group.connections == 0 })
         group.shutdown()
     }
 
@@ -124,7 +125,7 @@ import Testing
         }
         #expect(back == [9, 8, 7])
         listener.close()
-        try await until { group.connections == 0 }
+        try await eventually(awaiting: { group.connections == 0 })
         group.shutdown()
     }
 
@@ -150,16 +151,7 @@ import Testing
         #expect(group.loops.map(\.connections) == [200, 200])
         held.forEach { $0.0.close() }
         listener.close()
-        try await until { group.connections == 0 }
+        try await eventually(awaiting: { group.connections == 0 })
         group.shutdown()
     }
-}
-
-/// Bounded waiting for a condition that other threads bring about.
-func until(_ condition: @Sendable () -> Bool) async throws {
-    for _ in 0..<4_000 {
-        if condition() { return }
-        try await Task.sleep(nanoseconds: 5_000_000)
-    }
-    Issue.record("the condition did not come about")
 }

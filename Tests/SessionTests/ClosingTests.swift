@@ -4,6 +4,7 @@ internal import DuckDBKit
 internal import Platform
 internal import Session
 internal import Testing
+internal import Waiting
 
 /// Sessions that end, and relations that are published, while statements run.
 @Suite struct ClosingTests {
@@ -19,7 +20,7 @@ internal import Testing
         let fixture = try Fixture(rows: 10)
         let (session, watcher) = (try fixture.session(), try fixture.session())
         let statement = Task { await session.failure(Self.endless) }
-        while try await running(watcher) == 0 { await Task.yield() }
+        try await eventually(awaiting: { try await running(watcher) != 0 })
         await session.close()
         #expect(await statement.value?.code == .cancelled)
         #expect(try await running(watcher) == 0)

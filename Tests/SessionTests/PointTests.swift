@@ -4,6 +4,7 @@ import Columnar
 import Platform
 import Session
 import Testing
+import Waiting
 
 @Suite struct PointTests {
     /// t: 500 rows; id 1…500, n = id % 7, v = 'v' || id, m NULL for every tenth.
@@ -205,7 +206,9 @@ import Testing
         try await first.run("BEGIN")
         try await first.run("UPDATE t SET v = v + 10 WHERE id = 1")
         let waiting = Task { try await second.run("UPDATE t SET v = v + 100 WHERE id = 1 RETURNING v") }
-        while try await first.run("SELECT count(*) FROM leibrix.queries WHERE state = 'running' AND query LIKE 'UPDATE t SET v = v + 100%'") != [[1]] {}
+        try await eventually(awaiting: {
+            try await first.run("SELECT count(*) FROM leibrix.queries WHERE state = 'running' AND query LIKE 'UPDATE t SET v = v + 100%'") == [[1]]
+        })
         try await first.run("COMMIT")
         #expect(try await waiting.value == [[111]])
     }

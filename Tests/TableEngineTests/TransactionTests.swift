@@ -2,6 +2,7 @@ import Base
 import Catalog
 import Columnar
 import Testing
+import Waiting
 
 @testable import TableEngine
 
@@ -125,7 +126,7 @@ import Testing
         let aID = a.id
         let bID = b.id
         async let first: Void = f.engine.wait(for: bID, by: a)
-        while f.engine.waits.waiting == 0 { await Task.yield() }
+        try await eventually(awaiting: { f.engine.waits.waiting != 0 })
         await #expect(performing: { try await f.engine.wait(for: aID, by: b) }, throws: { ($0 as? LeibrixError)?.sqlState == "40P01" })
         b.rollback()
         try await first

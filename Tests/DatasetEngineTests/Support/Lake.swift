@@ -131,14 +131,5 @@ func failure<T>(_ body: () async throws -> T) async -> LeibrixError? {
     } catch { return error as? LeibrixError }
 }
 
-/// Waits for what polls bring about by themselves.
-func eventually(sourceLocation: SourceLocation = #_sourceLocation, _ holds: () throws -> Bool) throws {
-    for _ in 0..<6_000 {
-        if try holds() { return }
-        usleep(50_000)
-    }
-    Issue.record("it never came to hold", sourceLocation: sourceLocation)
-}
-
 /// LEIBRIX_SOAK=1 runs the long forms.
 let isSoak = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] != nil

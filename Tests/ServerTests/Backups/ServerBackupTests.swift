@@ -2,6 +2,7 @@
 import Foundation
 import PostgresClient
 import Testing
+import Waiting
 
 @Suite(.serialized) struct ServerBackupTests {
     private func run(_ arguments: String...) throws -> String {
@@ -38,7 +39,7 @@ import Testing
         let taken = Int(try value(connection, "SELECT c FROM v") ?? "") ?? -1
         #expect(taken >= count)
         #expect(try value(connection, "SELECT n FROM v") == String((0..<taken).reduce(0, +)))
-        while try value(connection, "SELECT count(*) FROM big") != String(max(0, taken - 100)) { usleep(10_000) }
+        try eventually { try value(connection, "SELECT count(*) FROM big") == String(max(0, taken - 100)) }
         #expect(try value(connection, "SELECT count(*) = (SELECT count(DISTINCT n) FROM big) FROM big") == "t")
         #expect(try value(connection, "SELECT (SELECT sum(total) FROM totals) = (SELECT sum(total) FROM orders)") == "t")
         let orders = Int(try value(connection, "SELECT count(*) FROM orders") ?? "") ?? -1
@@ -46,7 +47,7 @@ import Testing
         #expect(try value(connection, "SELECT c FROM v") == String(taken + 1))
         #expect(try value(connection, "SELECT total FROM totals WHERE who = 'new'") == "7")
         #expect(try value(connection, "SELECT count(*) FROM orders") == String(orders + 1))
-        while try value(connection, "SELECT count(*) FROM big") != String(max(0, taken + 1 - 100)) { usleep(10_000) }
+        try eventually { try value(connection, "SELECT count(*) FROM big") == String(max(0, taken + 1 - 100)) }
     }
 
     @Test func streamsComeBackWithTheTables() async throws {
@@ -90,7 +91,7 @@ import Testing
         let kept = Int(try value(connection, "SELECT count(*) FROM big") ?? "") ?? -1
         let agrees = "SELECT (SELECT sum(total) FROM totals) = (SELECT sum(total) FROM orders)"
         // It is refused until it has its table's rows.
-        while (try? value(connection, agrees)) == nil { usleep(10_000) }
+        try eventually { (try? value(connection, agrees)) != nil }
         for _ in 0..<2 {
             _ = try restored.connect().query("INSERT INTO s VALUES (1000)")
             restored.kill()
@@ -98,7 +99,7 @@ import Testing
         }
         let again = try restored.connect()
         #expect(try value(again, "SELECT n FROM v") == "2000")
-        while try value(again, "SELECT count(*) FROM big") != String(kept + 2) { usleep(10_000) }
+        try eventually { try value(again, "SELECT count(*) FROM big") == String(kept + 2) }
         #expect(try value(again, agrees) == "t")
 
         // A server that ends while a view takes those rows does not give them to it twice.

@@ -3,6 +3,7 @@ import DuckDBKit
 import Foundation
 import PostgresClient
 import Testing
+import Waiting
 
 @Suite(.serialized) struct ClusterStoryTests {
     struct Stage {
@@ -36,11 +37,10 @@ import Testing
 
         /// Until all of it is answered again. Whatever else comes must be an error.
         func waitForAnswer() throws {
-            while true {
-                let answer = try ask()
-                if answer == Self.answer { return }
-                guard answer == nil else { throw HarnessError("a part was answered: \(answer ?? [])") }
-                usleep(50_000)
+            try eventually {
+                guard let answer = try ask() else { return false }
+                guard answer == Self.answer else { throw HarnessError("a part was answered: \(answer)") }
+                return true
             }
         }
     }
@@ -83,7 +83,7 @@ import Testing
         let admin = try stage.gateway.connect()
         let endless = "SELECT count(*) AS endless FROM orders a, orders b, orders c WHERE a.id % 7 = b.id % 5 + c.id % 3"
         let running = "SELECT count(*) FROM leibrix.queries WHERE state = 'running' AND query LIKE '%endless%' AND query NOT LIKE '%leibrix%'"
-        func wait(_ count: String) throws { while try admin.query(running)[0].text(0, 0) != count { usleep(5_000) } }
+        func wait(_ count: String) throws { try eventually { try admin.query(running)[0].text(0, 0) == count } }
         for leaves in [true, false] {
             let client = try stage.gateway.connect()
             // A simple query whose answer is not waited for.
@@ -111,7 +111,7 @@ import Testing
         try Database(DatabaseConfiguration(threads: 1)).connect().execute("COPY (\(few)) TO '\(lake).new' (FORMAT parquet)")
         _ = unsafe rename(lake + ".new", lake)
         let admin = try stage.gateway.connect()
-        while try admin.query("SELECT count(*) FROM orders")[0].text(0, 0) != "7" { usleep(20_000) }
+        try eventually { try admin.query("SELECT count(*) FROM orders")[0].text(0, 0) == "7" }
         #expect(try reader.query("FETCH ALL FROM c")[0].rows.count == Stage.rows - 1)
         _ = try reader.query("COMMIT")
     }

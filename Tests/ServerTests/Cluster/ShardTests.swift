@@ -3,6 +3,7 @@ import DuckDBKit
 import Foundation
 import PostgresClient
 import Testing
+import Waiting
 
 @Suite(.serialized, ShardedCluster.Scope()) struct ShardTests {
     let cluster: ShardedCluster
@@ -100,7 +101,7 @@ import Testing
                 .contains("timeout"))
         for worker in cluster.processes.workers {
             let arguments = ["-sS", "--noproxy", "*", "http://127.0.0.1:\(worker.httpPort)/metrics"]
-            while try !CommandResult.run("/usr/bin/curl", arguments).output.contains("leibrix_stages_running 0") { usleep(50_000) }
+            try eventually { try CommandResult.run("/usr/bin/curl", arguments).output.contains("leibrix_stages_running 0") }
         }
     }
 

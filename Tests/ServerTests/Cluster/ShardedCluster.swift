@@ -2,6 +2,7 @@
 import Foundation
 import PostgresClient
 import Testing
+import Waiting
 
 struct ShardedCluster: @unchecked Sendable {
     /// People, orders and events are co-located; events has keys that are NULL; depts stays whole.
@@ -36,10 +37,9 @@ struct ShardedCluster: @unchecked Sendable {
     }
 
     func wait(_ sql: String, gives value: String) throws {
-        let (admin, deadline) = (try connect(), Date().addingTimeInterval(600))
-        while try admin.query(sql)[0].text(0, 0) != value {
-            guard Date() < deadline else { throw HarnessError("\(sql) never gave \(value)\n\(processes.workers.map { $0.logTail(12) }.joined(separator: "\n\n"))") }
-            usleep(100_000)
+        let admin = try connect()
+        try eventually("\(sql) never gave \(value)\n\(processes.workers.map { $0.logTail(12) }.joined(separator: "\n\n"))") {
+            try admin.query(sql)[0].text(0, 0) == value
         }
     }
 

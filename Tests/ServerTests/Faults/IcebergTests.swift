@@ -2,6 +2,7 @@
 import Foundation
 import PostgresClient
 import Testing
+import Waiting
 
 @Suite(.serialized) struct IcebergTests {
     /// A server with the table as dataset `events`, refreshed every second unless told otherwise.
@@ -30,17 +31,13 @@ import Testing
             return LakeWriter.Table(rows: Int(row[0] ?? "") ?? -1, sum: Int(row[1] ?? "0") ?? -1)
         }
 
-        func waitUntilServed(_ wanted: LakeWriter.Table, seconds: Double = 600) throws {
-            let deadline = Date().addingTimeInterval(seconds)
-            while try served() != wanted {
-                guard Date() < deadline else { throw HarnessError("served \(try served()), not \(wanted): \(try Datasets.epochs(connection))") }
-                usleep(20_000)
-            }
+        func waitUntilServed(_ wanted: LakeWriter.Table) throws {
+            try eventually("served \(try served()), not \(wanted): \(try Datasets.epochs(connection))") { try served() == wanted }
         }
 
-        func waitForFailure(seconds: Double = 600) throws -> String {
+        func waitForFailure() throws -> String {
             var reason = ""
-            try Datasets.wait(seconds: seconds, connection) { epochs in
+            try Datasets.wait(connection) { epochs in
                 reason = epochs.last { $0.state == "FAILED" }?.reason ?? ""
                 return epochs.contains { $0.state == "FAILED" }
             }

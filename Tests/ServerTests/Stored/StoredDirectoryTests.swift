@@ -3,6 +3,7 @@
 import Foundation
 import PostgresClient
 import Testing
+import Waiting
 
 @Suite(.serialized) struct StoredDirectoryTests {
     static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent().path + "/stored"
@@ -95,7 +96,7 @@ import Testing
         #expect(try text(ana, "SELECT n FROM clicked") == "43")
         // Its window closes the one of the last row before.
         #expect(try text(admin, "SELECT n FROM bars WHERE sym = 'late'") == "1")
-        while try text(admin, "SELECT count(*) FROM dear_kept") != "101" { usleep(10_000) }
+        try eventually { try text(admin, "SELECT count(*) FROM dear_kept") == "101" }
         #expect(stage.server.stop() == 0)
         try stage.server.start()
         #expect(try text(try stage.connect(), "SELECT count(*) FROM dear_kept") == "101")

@@ -1,6 +1,7 @@
 // One server and one fixture lake for all tests that only read: made on first use, killed when the test process ends.
 import Foundation
 import PostgresClient
+import Waiting
 
 struct SharedServer: Sendable {
     let server: ServerProcess
@@ -42,8 +43,8 @@ enum Datasets {
     }
 
     /// Until each named dataset has a READY epoch and none under way; FAILED ends the wait with its reason.
-    static func waitUntilReady(_ connection: PostgresConnection, _ names: [String], seconds: Double = 600) throws {
-        try wait(seconds: seconds, connection) { epochs in
+    static func waitUntilReady(_ connection: PostgresConnection, _ names: [String]) throws {
+        try wait(connection) { epochs in
             if let failed = epochs.first(where: { names.contains($0.dataset) && $0.state == "FAILED" }) {
                 throw HarnessError("\(failed.dataset) FAILED: \(failed.reason ?? "no reason")")
             }
@@ -52,13 +53,7 @@ enum Datasets {
         }
     }
 
-    static func wait(seconds: Double = 600, _ connection: PostgresConnection, until done: ([EpochRow]) throws -> Bool) throws {
-        let deadline = Date().addingTimeInterval(seconds)
-        while true {
-            let rows = try epochs(connection)
-            if try done(rows) { return }
-            guard Date() < deadline else { throw HarnessError("epochs after \(seconds) s: \(rows)") }
-            usleep(20_000)
-        }
+    static func wait(_ connection: PostgresConnection, until done: ([EpochRow]) throws -> Bool) throws {
+        try eventually("epochs: \(try epochs(connection))") { try done(try epochs(connection)) }
     }
 }

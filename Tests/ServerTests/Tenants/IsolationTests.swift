@@ -3,6 +3,7 @@ import Foundation
 import PostgresClient
 import Reactor
 import Testing
+import Waiting
 
 @Suite(.serialized) struct IsolationTests {
     struct Stage {
@@ -60,7 +61,7 @@ import Testing
             let process = try #require(stage.process(of: "beta"))
             for load in loads {
                 let before = load.answers
-                while load.answers < before + 20 { usleep(1_000) }
+                try eventually { load.answers >= before + 20 }
             }
             #expect(kill(process, SIGKILL) == 0)
             let error = try #require(failure { () throws(ClientError) in while true { _ = try last.query("SELECT 1") } })
@@ -111,7 +112,7 @@ import Testing
             let thread = Thread {
                 guard let admin = try? PostgresConnection(host: "127.0.0.1", port: port, user: "admin", database: "leibrix") else { return }
                 let running = "SELECT 1 FROM leibrix.queries WHERE state = 'running' AND tenant = 'acme' AND query LIKE '%\(round) AS r%'"
-                while (try? admin.query(running)[0].rows.count) != 1 { usleep(5_000) }
+                try? eventually { (try? admin.query(running)[0].rows.count) == 1 }
                 guard let ender else {
                     _ = try? PostgresConnection.cancel(host: "127.0.0.1", port: port, processID: id, secret: secret)
                     return
@@ -126,7 +127,7 @@ import Testing
             #expect(error?.server?.sqlState == "57014", "\(ender ?? "protocol"): \(String(describing: error))")
             while !thread.isFinished { usleep(1_000) }
         }
-        while try value(stage.admin, "SELECT count(*) FROM leibrix.sessions WHERE tenant = 'acme'") != "2" { usleep(5_000) }
+        try eventually { try value(stage.admin, "SELECT count(*) FROM leibrix.sessions WHERE tenant = 'acme'") == "2" }
         _ = try stage.admin.query("SELECT pg_terminate_backend(\(other.processID))")
         #expect(failure { () throws(ClientError) in while true { _ = try other.query("SELECT 1") } }?.server?.sqlState == "57P01")
         #expect(stage.server.stop() == 0)
@@ -165,7 +166,7 @@ import Testing
             #expect(try value(ana, "SELECT count(*) FROM leibrix.tables") == "0")
             return try #require(stage.process(of: "acme"))
         }()
-        while stage.process(of: "acme") != nil { usleep(50_000) }
+        try eventually { stage.process(of: "acme") == nil }
         let ana = try stage.connect("ana")
         #expect(stage.process(of: "acme") != process)
         _ = try ana.query("CREATE TABLE kept (n int PRIMARY KEY); INSERT INTO kept VALUES (1); CREATE DATABASE second")

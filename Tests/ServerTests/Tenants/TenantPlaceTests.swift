@@ -3,6 +3,7 @@ import DuckDBKit
 import Foundation
 import PostgresClient
 import Testing
+import Waiting
 
 @Suite(.serialized) struct TenantPlaceTests {
     struct Stage {
@@ -132,7 +133,7 @@ import Testing
         }
         #expect(refusal("ana", "a") == "53300")
         // Who may take all that is open leaves the last places to administrators.
-        while refusal("bea", "b") == nil {}
+        try eventually { refusal("bea", "b") != nil }
         #expect(open.count < 11)
         for _ in open.count..<11 { open.append(try stage.server.connect()) }
         open.removeAll()
@@ -180,7 +181,7 @@ import Testing
             #expect(try value(one, "SELECT count(*) FROM leibrix.tables") == "0")
             #expect(try bytes(stage.folder.path + "/data/tenants") < 1_024)
         }
-        while try threads() > before + 8 { usleep(50_000) }
+        try eventually { try threads() <= before + 8 }
         #expect(try value(try stage.connect("u3", "p"), "SELECT count(*) FROM leibrix.tables") == "0")
         #expect(stage.server.stop() == 0)
         try stage.server.start()
