@@ -1,6 +1,7 @@
 internal import Base
 internal import Columnar
 @testable internal import Connectors
+internal import DuckDBKit
 internal import Platform
 internal import Testing
 
@@ -16,6 +17,11 @@ internal import Testing
         (.date, "1969-12-31", .date(-1)), (.time, "12:30:15.25", .time(45_015_250_000)), (.timestamp, "1970-01-01T00:00:01.5Z", .timestamp(1_500_000)),
         (.timestamp, "1970-01-02", .timestamp(86_400_000_000)), (.timestampTZ, "1970-01-01 02:00:00+02", .timestampTZ(0)),
         (.timestampTZ, "1970-01-01 00:00:00.1234567-01:30", .timestampTZ(5_400_123_456)),
+        (.date, "-infinity", .date(-.max)), (.timestamp, "infinity", .timestamp(.max)), (.date, "-0001-12-31", .date(-719_529)),
+        (.date, "0002-12-31 BC", .date(-719_529)),
+        (.time, "24:00", .time(86_400_000_000)), (.timestamp, "294247-01-10 04:00:54.775806", .timestamp(.max - 1)), (.double, "-Infinity", .double(-.infinity)),
+        (.json, " [1.50, {\"a\": \"\\u00e9\"}, -0e+1]", " [1.50, {\"a\": \"\\u00e9\"}, -0e+1]"), (.uuid, "00000000-0000-0000-0000-00000000001f", .uuid(31)),
+        (.blob, "\\x000102030405060708090a0b0c", .blob(Array(0...12))), (.interval, "1 mon -2 days", .interval(months: 1, days: -2, micros: 0)),
     ]
 
     @Test(arguments: fits.indices) func textsAreRead(_ index: Int) throws {
@@ -23,58 +29,29 @@ internal import Testing
         let builder = try BatchBuilder([.bigInt, type], capacity: 3)
         for _ in 0..<2 {
             builder.beginRow()
-            try builder.set(1, "x" == text ? "" : text)
+            try builder.set(1, text)
             builder.endRow()
         }
         builder.beginRow()
         builder.endRow()
         #expect(builder.isFull)
         let batch = try #require(builder.take())
-        #expect(batch.rowCount == 3)
-        #expect(read(batch.columns[1], 0) == value)
-        #expect(read(batch.columns[1], 1) == value)
-        #expect(read(batch.columns[1], 2) == .null)
-        #expect(read(batch.columns[0], 0) == .null)
+        #expect(batch.rowCount == 3 && batch.columns[1].type == type)
+        #expect(batch.columns[1].value(at: 0) == value)
+        #expect(batch.columns[1].value(at: 1) == value)
+        #expect(batch.columns[1].value(at: 2) == .null)
+        #expect(batch.columns[0].value(at: 0) == .null)
         #expect(builder.take() == nil)
-    }
-
-    private func read(_ column: Column, _ row: Int) -> Value {
-        if !column.isValid(row) { return .null }
-        switch column.type {
-        case .boolean: return .boolean(column.load(row, as: UInt8.self) == 1)
-        case .tinyInt: return .integer(Int64(column.load(row, as: Int8.self)))
-        case .smallInt: return .integer(Int64(column.load(row, as: Int16.self)))
-        case .integer: return .integer(Int64(column.load(row, as: Int32.self)))
-        case .bigInt: return .integer(column.load(row, as: Int64.self))
-        case .unsignedTinyInt: return .unsigned(UInt64(column.load(row, as: UInt8.self)))
-        case .unsignedBigInt: return .unsigned(column.load(row, as: UInt64.self))
-        case .hugeInt: return .hugeInt(column.load(row, as: Int128.self))
-        case .real: return .real(column.load(row, as: Float.self))
-        case .double: return .double(column.load(row, as: Double.self))
-        case .decimal(let width, let scale): return .decimal(digits(column, row), width: width, scale: scale)
-        case .varchar: return .string(column.text(at: row))
-        case .date: return .date(column.load(row, as: Int32.self))
-        case .time: return .time(column.load(row, as: Int64.self))
-        case .timestamp: return .timestamp(column.load(row, as: Int64.self))
-        default: return .timestampTZ(column.load(row, as: Int64.self))
-        }
-    }
-
-    private func digits(_ column: Column, _ row: Int) -> Int128 {
-        switch column.type.physicalWidth {
-        case 2: Int128(column.load(row, as: Int16.self))
-        case 4: Int128(column.load(row, as: Int32.self))
-        case 8: Int128(column.load(row, as: Int64.self))
-        default: column.load(row, as: Int128.self)
-        }
     }
 
     static let misfits: [(DataType, String, Misfit)] = [
         (.boolean, "maybe", .type), (.tinyInt, "128", .range), (.unsignedInteger, "-1", .range), (.bigInt, "9223372036854775808", .range),
         (.bigInt, "1.5", .range), (.bigInt, "", .type), (.bigInt, "-", .type), (.bigInt, "12x", .type), (.double, "1,5", .type),
         (.decimal(width: 4, scale: 2), "100", .range), (.decimal(width: 4, scale: 2), "1e", .type), (.date, "2026-02-29", .type),
-        (.date, "2026-13-01", .type), (.time, "24:00", .type), (.timestamp, "2026-01-01 10", .type), (.timestamp, "1767225600", .type),
-        (.timestamp, "2026-01-01 10:00:00 CET", .type),
+        (.date, "2026-13-01", .type), (.time, "24:00:01", .type), (.timestamp, "2026-01-01 10", .type), (.timestamp, "1767225600", .type),
+        (.timestamp, "2026-01-01 10:00:00 CET", .type), (.timestamp, "999999-01-01", .range), (.timestamp, "294247-01-10 04:00:54-01", .range),
+        (.timestamp, "-999999-01-01", .range), (.date, "9999999-01-01", .range), (.date, "0000-01-01 BC", .type), (.double, "1e400", .range), (.real, "1e39", .range),
+        (.json, "", .type), (.json, "a", .type), (.json, "007", .type), (.json, "[1.]", .type), (.json, "\"\\u12\"", .type), (.json, "{} {}", .type), (.uuid, "1", .type),
     ]
 
     @Test(arguments: misfits.indices) func othersAreRefused(_ index: Int) throws {
@@ -82,6 +59,16 @@ internal import Testing
         let builder = try BatchBuilder([type])
         builder.beginRow()
         #expect(throws: misfit) { try builder.set(0, text) }
+    }
+
+    @Test func aDateIsItsMidnight() throws {
+        let builder = try BatchBuilder([.timestamp, .timestamp])
+        builder.beginRow()
+        #expect(throws: Misfit.range) { try builder.set(0, Value.date(.max - 1)) }
+        try builder.set(0, Value.date(1))
+        try builder.set(1, Value.date(-.max))
+        builder.endRow()
+        #expect(builder.take()?.row(0) == [.timestamp(86_400_000_000), .timestamp(-.max)])
     }
 
     @Test func aRowGivenUpLeavesNothing() throws {
@@ -111,6 +98,5 @@ internal import Testing
 
     @Test func typesWithoutAVectorAreRefused() {
         #expect(throws: LeibrixError.self) { try BatchBuilder([.list(.bigInt)]) }
-        #expect(throws: LeibrixError.self) { try BatchBuilder([.uuid]) }
     }
 }

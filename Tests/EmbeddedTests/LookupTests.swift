@@ -127,7 +127,8 @@ internal import Testing
             try await db.execute(
                 """
                 CREATE SOURCE sales_\(name) (item BIGINT, n BIGINT);
-                CREATE LOOKUP TABLE items_\(name) (id BIGINT PRIMARY KEY, name VARCHAR, price DECIMAL(9,2)) FROM FILES (path = '\(path)') WITH (strategy = '\(strategy)');
+                CREATE LOOKUP TABLE items_\(name) (id BIGINT PRIMARY KEY, name VARCHAR, price DECIMAL(9,2)) FROM FILES (path = '\(path)')
+                  WITH (strategy = '\(strategy)', cache.ttl = '1000000000 weeks');
                 CREATE MATERIALIZED VIEW sold_\(name) AS SELECT s.item, i.name, i.price FROM sales_\(name) s JOIN items_\(name) i ON s.item = i.id AND s.n > i.price;
                 INSERT INTO sales_\(name) VALUES (2, 9), (1, 1), (3, 1), (1, 3)
                 """)

@@ -11,6 +11,7 @@ enum FileConnectors {
     static func makeSource(
         _ spec: ConnectorSpec, _ context: ConnectorContext, _ runner: RunnerSettings, _ options: inout OptionReader
     ) throws(LeibrixError) -> any SourceConnector {
+        if context.isNew { try BatchBuilder.checkRead(spec.columns) }
         let path = try path(&options, "source")
         let format = try RecordFormat.take(spec.format, path: path, isInput: true, from: &options)
         var settings = FileSource.Settings(

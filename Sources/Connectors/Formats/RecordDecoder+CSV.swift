@@ -80,7 +80,7 @@ extension RecordDecoder {
         }
         var hint = ""
         switch type {
-        case .varchar, .boolean, .time: break
+        case .varchar, .boolean, .time, .uuid, .blob, .interval: break
         case .date, .timestamp, .timestampTZ:
             let written = String(decoding: value, as: UTF8.self)
             if let iso = DateSpelling.iso(written, isDayFirst: csv.style.dates.map { $0 == .dayFirst }) {

@@ -17,6 +17,8 @@ struct FieldGenerator: Sendable {
         case text(prefix: String, count: Int64)
         /// True with that likelihood.
         case chance(Double)
+        /// Of version 4.
+        case uuid
         /// Microseconds: `start` and `step` a row, less up to `jitter`.
         case time(start: Int64, step: Int64, jitter: Int64)
     }
@@ -43,6 +45,9 @@ struct FieldGenerator: Sendable {
         case .constant(let text): try builder.set(column, text)
         case .text(let prefix, let count): try builder.set(column, prefix + String(generator.next() % UInt64(count)))
         case .chance(let likelihood): try builder.set(column, Self.unit(&generator) < likelihood)
+        case .uuid:
+            let bits = UInt128(generator.next() & ~0xF000 | 0x4000) << 64 | UInt128(generator.next() >> 2 | 1 << 63)
+            try builder.set(column, Value.uuid(bits))
         case .time(let start, let step, let jitter):
             let micros = start &+ step &* Int64(number) &- (jitter > 0 ? Int64(generator.next() % UInt64(jitter)) : 0)
             try builder.set(column, micros / Self.unitMicros(builder.types[column]))

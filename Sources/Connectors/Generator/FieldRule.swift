@@ -22,7 +22,8 @@ extension FieldGenerator.Rule {
         switch field.type.base {
         case .boolean: .chance(0.5)
         case .real, .double, .decimal: .uniform(0, 1)
-        case .varchar: .text(prefix: field.name + "-", count: 100)
+        case .varchar where field.type != .json, .blob: .text(prefix: field.name + "-", count: 100)
+        case .uuid: .uuid
         case .date, .timestamp, .timestampTZ: .time(start: 1_767_225_600_000_000, step: 1_000, jitter: 0)
         default: .sequence(start: 1, step: 1)
         }
@@ -90,7 +91,7 @@ extension FieldGenerator.Rule {
     private static func time(_ arguments: [String]) -> FieldGenerator.Rule? {
         let bytes = Array(arguments[0].utf8)
         var reader = TimeReader(bytes, bytes.indices)
-        guard let start = reader.timestamp(), let step = micros(arguments[1]), let jitter = arguments.count > 2 ? micros(arguments[2]) : 0 else { return nil }
+        guard let start = try? reader.timestamp(), let step = micros(arguments[1]), let jitter = arguments.count > 2 ? micros(arguments[2]) : 0 else { return nil }
         return .time(start: start, step: step, jitter: jitter)
     }
 
@@ -99,7 +100,7 @@ extension FieldGenerator.Rule {
         let lower = text.lowercased()
         if lower.hasSuffix("us") { return Int64(lower.dropLast(2).filter { $0 != " " }) }
         if lower == "0" || (lower.hasPrefix("0") && CalendarDuration("1" + lower.dropFirst()) != nil) { return 0 }
-        guard let duration = CalendarDuration(text), duration.months == 0 else { return nil }
+        guard let duration = CalendarDuration(text), duration.months == 0, duration.milliseconds <= ConnectorLimits.durationMaxMS else { return nil }
         return duration.milliseconds * 1_000
     }
 
@@ -109,9 +110,9 @@ extension FieldGenerator.Rule {
         case (.chance, .boolean), (.chance, .varchar): true
         case (.time, .timestamp), (.time, .timestampTZ), (.time, .bigInt), (.time, .date): true
         case (.choice, _), (.constant, _): true
-        case (.text, .varchar): true
+        case (.text, .varchar), (.text, .blob): type != .json
         case (.time, _), (.chance, _), (.text, _): false
-        case (_, .boolean), (_, .date), (_, .time), (_, .timestamp), (_, .timestampTZ): false
+        case (_, .uuid), (_, .blob), (_, .boolean), (_, .date), (_, .time), (_, .timestamp), (_, .timestampTZ): false
         case (.uniform, let base), (.normal, let base): base == .double || base == .real || base == .varchar || Self.isDecimal(base)
         default: true
         }

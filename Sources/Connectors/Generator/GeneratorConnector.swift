@@ -9,6 +9,7 @@ enum GeneratorConnector {
     static func make(
         _ spec: ConnectorSpec, _ context: ConnectorContext, _ runner: RunnerSettings, _ options: inout OptionReader
     ) throws(LeibrixError) -> any SourceConnector {
+        if context.isNew { try BatchBuilder.checkRead(spec.columns) }
         let rows = try options.integer("rows", in: 0...Int64(1) << 53).map { Int($0) }
         let seed = try options.integer("seed", in: Int64.min...Int64.max) ?? 1
         if let format = spec.format {

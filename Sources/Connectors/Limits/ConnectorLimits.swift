@@ -20,4 +20,6 @@ public enum ConnectorLimits {
     static let lookupTTLMicros: Int64 = 60_000_000
     /// Rows of an epoch in one file of a sink whose format is written whole (PARQUET).
     static let wholeFileRows = 122_880
+    /// Ten thousand years: as good as for ever, and safe to add to any time in microseconds.
+    static let durationMaxMS: Int64 = 10_000 * 366 * 86_400_000
 }

@@ -30,7 +30,7 @@ public struct LookupSettings: Sendable {
         if let bytes = try options.size("cache.memory") { settings.bytesMax = Int(clamping: bytes) }
         if let option = options.take("cache.ttl") {
             if case .string(let text) = option.value, let duration = CalendarDuration(text), duration.months == 0 {
-                settings.ttlMicros = duration.milliseconds * 1_000
+                settings.ttlMicros = min(duration.milliseconds, ConnectorLimits.durationMaxMS) * 1_000
             } else if case .integer(0) = option.value {
                 settings.ttlMicros = 0
             } else {

@@ -28,7 +28,9 @@ extension BatchBuilder {
         switch types[column].base {
         case .bigInt, .integer, .smallInt, .tinyInt, .date, .time, .timestamp, .timestampTZ: try? set(column, rows.integer(column, row))
         case .double: try? set(column, rows.double(column, row))
-        case .varchar: try? set(column, rows.text(column, row))
+        case .varchar:
+            let text = Array(rows.text(column, row).utf8)
+            columns[column].store(text, text.indices, count)
         case .decimal(let width, let scale): try? setDigits(column, rows.hugeInteger(column, row), from: scale, width: width, scale: scale)
         default: try? set(column, rows.value(column, row))
         }

@@ -1,4 +1,4 @@
-/// Rows one by one into batches, for every type that a source's column may have. A row is begun, its values are set in any
+/// Rows one by one into batches, for every type that a stream hands on. A row is begun, its values are set in any
 /// order (what is not set is NULL), and it is ended, or left to be written over. Used by one thread at a time.
 public import Base
 public import Columnar
@@ -11,12 +11,12 @@ public final class BatchBuilder {
     public private(set) var count = 0
     let columns: [ColumnBuilder]
 
-    /// Throws `streamNotSupported` for a type that sources cannot hold.
+    private static let typeNames = "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, JSON, UUID, BYTEA, DATE, TIME, TIMESTAMP and TIMESTAMPTZ"
+
+    /// Throws `streamNotSupported` for a type that streams do not hand on.
     public init(_ types: [DataType], capacity: Int = ConnectorLimits.batchRows) throws(LeibrixError) {
         for type in types where !Self.holds(type) {
-            throw LeibrixError(
-                .streamNotSupported, "rows of a source cannot hold \(type)",
-                hint: "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, DATE, TIME, TIMESTAMP and TIMESTAMPTZ can.")
+            throw LeibrixError(.streamNotSupported, "rows of a connector cannot hold \(type)", hint: "\(Self.typeNames) can.")
         }
         self.types = types
         self.capacity = max(capacity, 1)
@@ -26,8 +26,18 @@ public final class BatchBuilder {
     package static func holds(_ type: DataType) -> Bool {
         switch type.base {
         case .boolean, .tinyInt, .smallInt, .integer, .bigInt, .hugeInt, .unsignedTinyInt, .unsignedSmallInt, .unsignedInteger,
-            .unsignedBigInt, .real, .double, .decimal, .varchar, .date, .time, .timestamp, .timestampTZ: true
+            .unsignedBigInt, .real, .double, .decimal, .varchar, .date, .time, .timestamp, .timestampTZ, .uuid, .blob, .interval:
+            true
         default: false
+        }
+    }
+
+    /// Throws for a column whose values have a form that only a cast gives them, as jsonb and inet have.
+    static func checkRead(_ columns: [DataType.Field]) throws(LeibrixError) {
+        for column in columns where column.type != column.type.base && column.type != .json {
+            throw LeibrixError(
+                .streamNotSupported, "this connector cannot read column \"\(column.name)\" as \(column.type)",
+                hint: "Declare it as JSON or VARCHAR, and cast it in the stream.")
         }
     }
 
@@ -49,7 +59,7 @@ public final class BatchBuilder {
         let taken = columns.map { $0.take(count) }
         let rows = count
         count = 0
-        return Batch(rowCount: rows, columns: zip(types, taken).map { type, made in made.0 }, owner: Owners(taken.map(\.1)))
+        return Batch(rowCount: rows, columns: taken.map(\.0), owner: Owners(taken.map(\.1)))
     }
 
     private final class Owners {
@@ -90,7 +100,9 @@ extension BatchBuilder {
         let column = columns[index]
         switch column.type {
         case .double: column.store(value, count)
-        case .real: column.store(Float(value), count)
+        case .real:
+            guard Float(value).isFinite || !value.isFinite else { throw .range }
+            column.store(Float(value), count)
         case .varchar: try set(index, String(value))
         case .decimal(let width, let scale):
             let scaled = (value * Self.powers[Int(scale)]).rounded()
@@ -163,13 +175,19 @@ extension BatchBuilder {
         case .real(let number): try set(index, Double(number))
         case .string(let text): try set(index, text)
         case .decimal(let digits, _, let from): try setDecimal(index, digits, from)
-        case .date(let days): try setTime(index, Int64(days) * 86_400_000_000, isDate: true)
-        case .timestamp(let micros), .timestampTZ(let micros): try setTime(index, micros, isDate: false)
-        case .time(let micros):
-            guard columns[index].type == .time else { throw .type }
-            columns[index].store(micros, count)
+        case .date(let days): try setDate(index, days)
+        case .timestamp(let micros), .timestampTZ(let micros): try column(index, of: .timestamp, .timestampTZ).store(micros, count)
+        case .time(let micros): try column(index, of: .time).store(micros, count)
+        case .uuid: try column(index, of: .uuid).store(value.physicalBits(.uuid) ?? 0, count)
+        case .interval: try column(index, of: .interval).store(value.physicalBits(.interval) ?? 0, count)
+        case .blob(let bytes): try column(index, of: .blob).store(bytes, bytes.indices, count)
         default: throw .type
         }
+    }
+
+    private func column(_ index: Int, of types: DataType...) throws(Misfit) -> ColumnBuilder {
+        guard types.contains(columns[index].type) else { throw .type }
+        return columns[index]
     }
 
     /// A plain number is no date or time.
@@ -191,11 +209,9 @@ extension BatchBuilder {
         }
     }
 
-    private func setTime(_ index: Int, _ micros: Int64, isDate: Bool) throws(Misfit) {
-        switch columns[index].type {
-        case .timestamp, .timestampTZ: columns[index].store(micros, count)
-        case .date where isDate: columns[index].store(Int32(truncatingIfNeeded: micros / 86_400_000_000), count)
-        default: throw .type
-        }
+    private func setDate(_ index: Int, _ days: Int32) throws(Misfit) {
+        if columns[index].type == .date { return columns[index].store(days, count) }
+        let micros = try days.magnitude >= Int32.max ? Int64(days.signum()) * .max : Self.narrow(Int128(days) * 86_400_000_000, Int64.self)
+        try column(index, of: .timestamp, .timestampTZ).store(micros, count)
     }
 }

@@ -14,7 +14,7 @@ public enum Misfit: Error, Sendable, Hashable {
 final class ColumnBuilder {
     let type: DataType
     let width: Int
-    let isText: Bool
+    let isJSON: Bool
     private let capacity: Int
     private var values: UnsafeMutableRawPointer
     private var validity: UnsafeMutablePointer<UInt64>
@@ -26,7 +26,7 @@ final class ColumnBuilder {
         self.type = type.base
         self.capacity = capacity
         width = type.physicalWidth
-        isText = type.base == .varchar
+        isJSON = type == .json
         (unsafe values, unsafe validity) = unsafe Self.allocate(width, capacity)
     }
 
@@ -77,9 +77,9 @@ final class ColumnBuilder {
     /// The first `count` rows as a column, and the memory that holds it; begins anew.
     func take(_ count: Int) -> (Column, AnyObject) {
         let memory = unsafe ColumnMemory(values, validity, heap)
-        if isText, !heap.isEmpty { memory.placeTexts(count) }
+        if !heap.isEmpty { memory.placeTexts(count) }
         let column = unsafe Column(
-            type: type, count: count, validity: hasNulls ? UnsafePointer(validity) : nil, data: UnsafeRawPointer(values))
+            type: isJSON ? .json : type, count: count, validity: hasNulls ? UnsafePointer(validity) : nil, data: UnsafeRawPointer(values))
         heap = []
         hasNulls = false
         (unsafe values, unsafe validity) = unsafe Self.allocate(width, capacity)

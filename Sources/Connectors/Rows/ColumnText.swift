@@ -3,15 +3,16 @@ internal import Base
 internal import Columnar
 
 extension Column {
-    /// Appends the value at a row as JSON; NULL as `null`. Texts and times in quotes; whole numbers beyond 64 bits too.
+    /// Appends the value at a row as JSON; NULL as `null`. Texts and times in quotes; whole numbers beyond 64 bits, NaN and infinities too.
     func appendJSON(_ row: Int, to out: inout [UInt8]) {
         guard isValid(row) else { return out.append(contentsOf: "null".utf8) }
         switch type.base {
         case .varchar: Self.quote(bytes(at: row), &out)
         case .double, .real:
             let number = type.base == .double ? load(row, as: Double.self) : Double(load(row, as: Float.self))
-            out.append(contentsOf: (number.isFinite ? "\(number)" : "null").utf8)
-        case .date, .time, .timestamp, .timestampTZ, .decimal, .uuid, .blob:
+            out.append(contentsOf: (number.isFinite ? plain(row) : number.isNaN ? "\"NaN\"" : number < 0 ? "\"-Infinity\"" : "\"Infinity\"").utf8)
+        case .blob: out.append(contentsOf: "\"\\\(hexadecimal(row))\"".utf8)
+        case .date, .time, .timestamp, .timestampTZ, .decimal, .uuid, .interval:
             out.append(UInt8(ascii: "\""))
             appendPlain(row, to: &out)
             out.append(UInt8(ascii: "\""))
@@ -72,8 +73,13 @@ extension Column {
         case .timestamp, .timestampTZ: MomentText.timestamp(load(row, as: Int64.self), .signed)
         case .uuid: Value.uuidText(UInt128(bitPattern: load(row, as: Int128.self)) ^ 1 << 127)
         case .blob: hexadecimal(row)
+        case .interval: interval(load(row, as: UInt128.self)).shownText
         default: ""
         }
+    }
+
+    private func interval(_ bits: UInt128) -> Value {
+        .interval(months: Int32(truncatingIfNeeded: bits), days: Int32(truncatingIfNeeded: bits >> 32), micros: Int64(truncatingIfNeeded: bits >> 64))
     }
 
     private func hexadecimal(_ row: Int) -> String {

@@ -1,6 +1,7 @@
 // Values as JSON and CSV write them, from bytes, without a string in between for the common types.
 internal import Base
 internal import Columnar
+internal import PostgresInput
 
 enum ValueText {
     /// 10 to the power of `exponent`, which is at most 38.
@@ -69,8 +70,11 @@ enum ValueText {
         return (isNegative ? -digits : digits, scale)
     }
 
-    static func double(_ bytes: borrowing [UInt8], _ range: Range<Int>) -> Double? {
-        Double(String(decoding: bytes[range], as: UTF8.self))
+    /// A number beyond the type is no infinity.
+    static func double(_ bytes: borrowing [UInt8], _ range: Range<Int>) throws(Misfit) -> Double {
+        guard let number = Double(String(decoding: bytes[range], as: UTF8.self)) else { throw .type }
+        if number.isInfinite, bytes[range].contains(where: { $0 &- 48 < 10 }) { throw .range }
+        return number
     }
 
     static func boolean(_ bytes: borrowing [UInt8], _ range: Range<Int>) -> Bool? {
@@ -83,121 +87,30 @@ enum ValueText {
     }
 }
 
-/// Dates and times: `2026-01-31`, `12:30[:15[.25]]`, both with a space or `T` between, `Z` or `+02[:30]` after.
-struct TimeReader {
-    private let bytes: [UInt8]
-    private var at: Int
-    private let end: Int
-
-    init(_ bytes: [UInt8], _ range: Range<Int>) {
-        self.bytes = bytes
-        at = range.lowerBound
-        end = range.upperBound
-    }
-
-    private mutating func number(_ digits: ClosedRange<Int>) -> Int? {
-        var value = 0
-        var count = 0
-        while at < end, count < digits.upperBound, bytes[at] &- 48 < 10 {
-            value = value * 10 + Int(bytes[at] - 48)
-            at += 1
-            count += 1
-        }
-        return count >= digits.lowerBound ? value : nil
-    }
-
-    private mutating func take(_ byte: UInt8) -> Bool {
-        guard at < end, bytes[at] == byte else { return false }
-        at += 1
-        return true
-    }
-
-    /// Days since 1970-01-01.
-    private mutating func days() -> Int? {
-        guard let year = number(1...6), take(45), let month = number(1...2), take(45), let day = number(1...2),
-            (1...12).contains(month), day >= 1
-        else { return nil }
-        let date = CivilDate(year: year, month: month, day: day)
-        let count = date.daysSinceEpoch
-        return CivilDate(daysSinceEpoch: count) == date ? count : nil
-    }
-
-    /// Microseconds since midnight.
-    private mutating func clock() -> Int64? {
-        guard let hours = number(1...2), hours < 24, take(58), let minutes = number(2...2), minutes < 60 else { return nil }
-        var micros = Int64(hours * 60 + minutes) * 60_000_000
-        guard take(58) else { return micros }
-        guard let seconds = number(2...2), seconds < 60 else { return nil }
-        micros += Int64(seconds) * 1_000_000
-        guard take(46) else { return micros }
-        let start = at
-        guard let fraction = number(1...6) else { return nil }
-        var scaled = Int64(fraction)
-        for _ in (at - start)..<6 { scaled *= 10 }
-        while at < end, bytes[at] &- 48 < 10 { at += 1 }
-        return micros + scaled
-    }
-
-    /// Microseconds east of UTC; 0 for `Z` and for nothing.
-    private mutating func zone() -> Int64? {
-        if take(90) || take(122) || at == end { return 0 }
-        let isWest = at < end && bytes[at] == 45
-        guard isWest || (at < end && bytes[at] == 43) else { return nil }
-        at += 1
-        guard let hours = number(2...2), hours <= 15 else { return nil }
-        _ = take(58)
-        let minutes = at < end ? number(2...2) : 0
-        guard let minutes, minutes < 60 else { return nil }
-        let micros = Int64(hours * 60 + minutes) * 60_000_000
-        return isWest ? -micros : micros
-    }
-
-    mutating func date() -> Int32? {
-        guard let days = days(), at == end else { return nil }
-        return Int32(exactly: days)
-    }
-
-    mutating func time() -> Int64? {
-        guard let micros = clock(), at == end else { return nil }
-        return micros
-    }
-
-    /// Microseconds since 1970-01-01 00:00:00 UTC.
-    mutating func timestamp() -> Int64? {
-        guard let days = days() else { return nil }
-        let midnight = Int64(days) * 86_400_000_000
-        if at == end { return midnight }
-        guard take(32) || take(84) || take(116), let micros = clock() else { return nil }
-        _ = at < end && bytes[at] == 32 && take(32)
-        guard let zone = zone(), at == end else { return nil }
-        return midnight + micros - zone
-    }
-}
-
 extension BatchBuilder {
     /// The text `bytes[range]` as the column's type reads it.
     func set(_ index: Int, text bytes: [UInt8], _ range: Range<Int>) throws(Misfit) {
         let column = columns[index]
         switch column.type {
-        case .varchar: column.store(bytes, range, count)
+        case .varchar:
+            guard !column.isJSON || JSONLineReader.isValue(bytes, range) else { throw .type }
+            column.store(bytes, range, count)
         case .boolean:
             guard let flag = ValueText.boolean(bytes, range) else { throw .type }
             column.store(flag ? 1 as UInt8 : 0, count)
-        case .double, .real:
-            guard let number = ValueText.double(bytes, range) else { throw .type }
-            try set(index, number)
+        case .double, .real: try set(index, try ValueText.double(bytes, range))
         case .date:
             var reader = TimeReader(bytes, range)
-            guard let days = reader.date() else { throw .type }
-            column.store(days, count)
+            column.store(try reader.date(), count)
         case .time:
             var reader = TimeReader(bytes, range)
-            guard let micros = reader.time() else { throw .type }
-            column.store(micros, count)
+            column.store(try reader.time(), count)
         case .timestamp, .timestampTZ:
             var reader = TimeReader(bytes, range)
-            guard let micros = reader.timestamp() else { throw .type }
-            column.store(micros, count)
+            column.store(try reader.timestamp(), count)
+        case .uuid, .blob, .interval:
+            guard let value = try? ValueInput(zone: .utc).value(String(decoding: bytes[range], as: UTF8.self), column.type) else { throw .type }
+            try set(index, value)
         case .decimal(let width, let scale):
             guard let (digits, from) = ValueText.decimal(bytes, range) else { throw .type }
             try setScaled(index, digits, from, width, scale)

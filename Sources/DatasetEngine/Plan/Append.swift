@@ -53,7 +53,9 @@ struct Append: Sendable {
             var held = Survey.Epoch(rows: epoch.rows)
             if let recorded = epoch.timeBounds, let time = epoch.columns.firstIndex(where: { $0.foldedName == keys.timeColumn.map(ColumnDefinition.folded) }) {
                 let exact = EpochValidation.bounds(try segments(epoch), time, epoch.columns[time].type)
-                (held.minMicros, held.maxMicros) = (exact?.min ?? recorded.minMS * 1_000, exact?.max ?? recorded.maxMS * 1_000)
+                (held.minMicros, held.maxMicros) = (
+                    exact?.min ?? Int64(clamping: Int128(recorded.minMS) * 1_000), exact?.max ?? Int64(clamping: Int128(recorded.maxMS) * 1_000)
+                )
             }
             survey.epochs[key, default: Survey.Epoch(rows: 0)].add(held)
         }

@@ -114,7 +114,11 @@ private struct ValueEncoding: Encoder, SingleValueEncodingContainer {
     /// What Foundation's Date gives: seconds since 2001, where the column is a time.
     func encode(_ value: Double) throws {
         switch sink.names.columns[column].type.base {
-        case .timestamp, .timestampTZ: try integer(Int64((value * 1e6).rounded()) + ValueDecoding.referenceMicros)
+        case .timestamp, .timestampTZ:
+            try sink.set(column) { (builder) throws(Misfit) in
+                guard value.magnitude < 9e12 else { throw .range }
+                try builder.set(column, Int64((value * 1e6).rounded()) + ValueDecoding.referenceMicros)
+            }
         default: try number(value)
         }
     }

@@ -119,8 +119,8 @@ struct ValueDecoding: Decoder, SingleValueDecodingContainer {
     /// What Foundation's Date asks for: seconds since 2001, where the value is a time.
     func decode(_ type: Double.Type) throws -> Double {
         switch value {
-        case .timestamp(let micros), .timestampTZ(let micros): return Double(micros - Self.referenceMicros) / 1e6
-        case .date(let days): return Double(Int64(days) * 86_400_000_000 - Self.referenceMicros) / 1e6
+        case .timestamp(let micros), .timestampTZ(let micros): return Double(Int128(micros) - Int128(Self.referenceMicros)) / 1e6
+        case .date(let days): return Double(days) * 86_400 - Double(Self.referenceMicros) / 1e6
         default: return try number()
         }
     }

@@ -25,7 +25,8 @@ final class ParquetFiles: TableFileFormat {
 
     func open(_ path: String, columns: [DataType.Field], skip: Int) throws(LeibrixError) -> any TableFileReader {
         let connection = try connect()
-        let list = columns.map { "CAST(file.\(sqlIdentifier($0.name)) AS \($0.type.base)) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")
+        let list = columns.map { "CAST(file.\(sqlIdentifier($0.name)) AS \($0.type == .json ? .json : $0.type.base)) AS \(sqlIdentifier($0.name))" }.joined(
+            separator: ", ")
         // A pattern's characters in a file's name stand for themselves: the file is there under exactly this name.
         let names = "[\(sqlString(Self.escaped(path)))]"
         do throws(LeibrixError) {

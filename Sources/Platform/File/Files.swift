@@ -21,7 +21,8 @@ public enum Files {
     public static func status(_ path: String) -> Status? {
         var status = stat()
         guard unsafe stat(path, &status) == 0 else { return nil }
-        let modified = Int64(status.st_mtim.tv_sec) * 1_000_000_000 + Int64(status.st_mtim.tv_nsec)
+        // File systems hold years beyond 2262, and nanoseconds in 64 bits do not.
+        let modified = Int64(clamping: Int128(status.st_mtim.tv_sec) * 1_000_000_000 + Int128(status.st_mtim.tv_nsec))
         return Status(
             size: Int(status.st_size), modifiedNanos: modified, isDirectory: status.st_mode & S_IFMT == S_IFDIR,
             inode: UInt64(status.st_ino))

@@ -89,7 +89,7 @@ enum BackupText {
     static func micros(_ text: String) -> Int64? {
         let parts = text.split { !$0.isNumber }.compactMap { Int($0) }
         guard parts.count == 6, text.hasSuffix("Z") || text.last?.isNumber == true, (1...12).contains(parts[1]), (1...31).contains(parts[2]),
-            parts[3] < 24, parts[4] < 60, parts[5] < 60
+            parts[0] <= 9_999, parts[3] < 24, parts[4] < 60, parts[5] < 60
         else { return nil }
         let days = CivilDate(year: parts[0], month: parts[1], day: parts[2]).daysSinceEpoch
         return (Int64(days) * 86_400 + Int64(parts[3] * 3_600 + parts[4] * 60 + parts[5])) * 1_000_000
