@@ -1,3 +1,4 @@
+internal import Columnar
 internal import Foundation
 internal import Leibrix
 internal import PostgresClient
@@ -40,6 +41,31 @@ internal import Testing
             try await db.execute("CREATE LOOKUP TABLE wrong (id BIGINT PRIMARY KEY, nope BIGINT) FROM POSTGRES (host = '127.0.0.1', port = '${PG_PORT}', user = 'admin', database = 'leibrix', table = 'shop.items')")
         }
         #expect(error?.message.contains("nope") == true)
+        await db.shutdown()
+    }
+
+    /// The type at the server and here, the key of the row, and another that the server cannot read or has no row for.
+    @Test func findsKeysOfEveryType() async throws {
+        let cases = [
+            ("int", "bigint", "7", "5000000000"), ("uuid", "text", "00000000-0000-0000-0000-000000000007", "no\nuuid"), ("text", "text", "a\\b''c", "\\"),
+            ("bytea", "bytea", "\\x005c27", "\\x"), ("date", "date", "0044-03-15 BC", "infinity"), ("timestamptz", "timestamptz", "infinity", "2024-01-01"),
+            ("numeric", "bigint", "9007199254740993", "9007199254740992"), ("inet", "inet", "10.0.0.1", "::1"),
+        ]
+        let server = try PostgresServer()
+        let postgres = try server.connect()
+        let db = try await Leibrix.open()
+        for (n, (there, here, key, other)) in cases.enumerated() {
+            _ = try postgres.query("CREATE TABLE t\(n) (k \(there) PRIMARY KEY, v numeric); INSERT INTO t\(n) VALUES ('\(key)', 123456789012345.678901)")
+            try await db.execute(
+                """
+                CREATE SOURCE s\(n) (n int, k \(here));
+                CREATE LOOKUP TABLE t\(n) (k \(here) PRIMARY KEY, v numeric(24,6)) FROM POSTGRES (uri = 'postgres://admin@127.0.0.1:\(server.port)/leibrix');
+                CREATE MATERIALIZED VIEW m\(n) AS SELECT s.n, t.v FROM s\(n) s LEFT JOIN t\(n) t ON s.k = t.k;
+                INSERT INTO s\(n) VALUES (1, '\(other)'), (2, '\(key)'), (3, NULL)
+                """)
+            let found = try await db.query("SELECT v::text FROM m\(n) ORDER BY n").collect().map { $0[0] }
+            #expect(found == [.null, "123456789012345.678901", .null], "\(there) as \(here)")
+        }
         await db.shutdown()
     }
 }

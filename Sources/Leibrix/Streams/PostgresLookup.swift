@@ -1,0 +1,138 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import Connectors
+internal import DuckDBKit
+internal import Platform
+
+/// A table of a PostgreSQL server. Keys are asked by a query that the server runs, so that its indexes serve it.
+final class PostgresLookup: LookupConnector {
+    static let options = ["host", "port", "user", "username", "password", "database", "dbname", "sslmode", "uri", "connection", "schema", "table"]
+
+    private let columns: [DataType.Field]
+    private let connectionText: String
+    private let table: String
+    private let attached: String
+    private let extensions: String?
+    private let pool = ConnectionPool()
+    private let isAttached = Lock(false)
+
+    init(_ spec: ConnectorSpec, _ options: inout OptionReader, _ extensions: String?) throws(LeibrixError) {
+        columns = spec.columns
+        self.extensions = extensions
+        attached = "lookup_" + String(Random.integer(UInt64.self), radix: 16)
+        var parts = (try options.text("table") ?? spec.name).split(separator: ".", maxSplits: 1).map(String.init)
+        if let schema = try options.text("schema") { parts = [schema, parts[parts.count - 1]] }
+        table = (parts.count == 1 ? ["public"] + parts : parts).map(sqlIdentifier).joined(separator: ".")
+        var words: [String] = []
+        for (names, word) in [
+            (["host"], "host"), (["port"], "port"), (["user", "username"], "user"), (["password"], "password"), (["database", "dbname"], "dbname"),
+            (["sslmode"], "sslmode"),
+        ] {
+            for name in names { if let text = try options.text(name) { words.append("\(word)=\(Self.quoted(text))") } }
+        }
+        let uri = try options.text("uri")
+        let connection = try options.text("connection")
+        guard let whole = uri ?? connection else {
+            guard !words.isEmpty else {
+                throw LookupSources.refusal("a lookup table of PostgreSQL needs its server", "Say host = '…', database = '…', user = '…', or uri = 'postgres://…'.")
+            }
+            connectionText = words.joined(separator: " ")
+            return
+        }
+        guard words.isEmpty, uri == nil || connection == nil else {
+            throw LookupSources.refusal("the server is named twice", "Give uri, or host, port, user and the like.")
+        }
+        connectionText = whole
+    }
+
+    deinit {
+        if isAttached.withLock({ $0 }) { try? pool.run { [attached] (connection) throws(LeibrixError) in try connection.execute("DETACH \(attached)") } }
+    }
+
+    /// libpq reads single quotes and a backslash before one.
+    private static func quoted(_ text: String) -> String { text.enclosedWithBackslashes(in: "'") }
+
+    private func attach(_ connection: Connection) throws(LeibrixError) {
+        let result = isAttached.withLock { isAttached -> Result<Void, LeibrixError> in
+            if isAttached { return .success(()) }
+            do throws(LeibrixError) {
+                try connection.loadExtension(try ExtensionFolder.require(extensions) + "/postgres_scanner.duckdb_extension")
+                try connection.execute("ATTACH \(Value.string(connectionText).duckDBLiteral) AS \(attached) (TYPE postgres, READ_ONLY)")
+                isAttached = true
+                return .success(())
+            } catch { return .failure(error) }
+        }
+        try result.get()
+    }
+
+    private func detach(_ connection: Connection) {
+        isAttached.withLock { isAttached in
+            if isAttached { try? connection.execute("DETACH \(attached)") }
+            isAttached = false
+        }
+    }
+
+    func rows(columns wanted: [Int], keys: [[Value]]?) throws(LeibrixError) -> [[Value]] {
+        // No text of PostgreSQL has a byte 0.
+        let written = keys?.map { "(" + $0.map(Self.literal).joined(separator: ", ") + ")" }.filter { !$0.utf8.contains(0) }
+        do throws(LeibrixError) {
+            return try pool.run { (connection) throws(LeibrixError) in
+                try attach(connection)
+                do throws(LeibrixError) { return try rows(wanted, written?[...], connection) } catch {
+                    // The server may have started anew since: once more, on another connection to it.
+                    detach(connection)
+                    try attach(connection)
+                    return try rows(wanted, written?[...], connection)
+                }
+            }
+        } catch { throw LookupSources.told(error, "table \(table) of PostgreSQL") }
+    }
+
+    /// A key that the server's column cannot hold has no row, and must not cost the other keys theirs: the server refuses the whole question for it,
+    /// so the keys are asked for in halves until it stands alone.
+    private func rows(_ wanted: [Int], _ keys: ArraySlice<String>?, _ connection: Connection) throws(LeibrixError) -> [[Value]] {
+        do throws(LeibrixError) { return try connection.rows(query(wanted, keys)) } catch {
+            guard let keys, !keys.isEmpty, Self.isUnread(error) else { throw error }
+            if keys.count > 1 { return try rows(wanted, keys.prefix(keys.count / 2), connection) + rows(wanted, keys.dropFirst(keys.count / 2), connection) }
+            // The key is at fault if the question is answered without it, and then fails with it once more.
+            _ = try connection.rows(query(wanted, ["(" + wanted.map { _ in "NULL" }.joined(separator: ", ") + ")"]))
+            do throws(LeibrixError) { return try connection.rows(query(wanted, keys)) } catch {
+                guard Self.isUnread(error) else { throw error }
+                return []
+            }
+        }
+    }
+
+    /// Whether the server failed at the question's text, before it looked at any row.
+    private static func isUnread(_ error: LeibrixError) -> Bool { error.message.contains("Failed to prepare query") }
+
+    private func query(_ wanted: [Int], _ keys: ArraySlice<String>?) -> String {
+        var asked = "SELECT \(columns.map(Self.item).joined(separator: ", ")) FROM \(table)"
+        if let keys {
+            let names = wanted.map { sqlIdentifier(columns[$0].name) }.joined(separator: ", ")
+            asked += keys.isEmpty ? " WHERE false" : " WHERE (\(names)) IN (\(keys.joined(separator: ", ")))"
+        }
+        return "SELECT \(LookupSources.list(columns)) FROM postgres_query('\(attached)', \(Value.string(asked).duckDBLiteral)) t"
+    }
+
+    /// As text where the scanner would change the value: it reads a numeric without a precision as a double, and gives every address a mask.
+    private static func item(_ column: DataType.Field) -> String {
+        let name = sqlIdentifier(column.name)
+        switch column.type {
+        case .json: return name
+        case .decimal, .bigInt, .hugeInt, .alias(_, .varchar): return "CASE WHEN \(name) IS NOT NULL THEN concat(\(name)) END AS \(name)"
+        default: return name
+        }
+    }
+
+    /// Without a type, so that it takes the column's, and the same whatever the server makes of backslashes.
+    private static func literal(_ value: Value) -> String {
+        let text =
+            switch value {
+            case .blob, .date, .timestamp, .timestampTZ: value.shownText
+            default: value.plainText
+            }
+        return text.map { "E" + quoted($0) } ?? "NULL"
+    }
+}
