@@ -1,9 +1,10 @@
 internal import Base
 internal import Columnar
-@testable internal import Connectors
 internal import DuckDBKit
 internal import Platform
 internal import Testing
+
+@testable internal import Connectors
 
 /// Texts and values into columns of every type, and back out of the batch.
 @Suite struct RowTests {

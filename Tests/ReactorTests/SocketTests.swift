@@ -1,9 +1,10 @@
 import Base
 import Glibc
 import Platform
-@testable import Reactor
 import Testing
 import Waiting
+
+@testable import Reactor
 
 @Suite struct SocketTests {
     @Test func echoesOverBothLoops() async throws {
