@@ -20,7 +20,10 @@ final class ParquetFiles: TableFileFormat {
                 return .success(made)
             } catch { return .failure(error) }
         }
-        return try made.get().connect()
+        let connection = try made.get().connect()
+        // As in JSON and CSV, a time without a zone is UTC's, wherever the machine stands.
+        try connection.execute("SET TimeZone = 'UTC'")
+        return connection
     }
 
     func open(_ path: String, columns: [DataType.Field], skip: Int) throws(LeibrixError) -> any TableFileReader {
