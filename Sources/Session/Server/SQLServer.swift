@@ -104,6 +104,7 @@ public final class SQLServer: DoorService {
             publishGauges()
             metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
         }
+        streams?.runStatementsOfSinks(by: self)
     }
 
     /// Number of the next transaction block.

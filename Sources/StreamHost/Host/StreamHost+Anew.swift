@@ -19,7 +19,7 @@ extension StreamHost {
         }
         for object in objects {
             guard let tables, let table = object.table, tables.sinkEpoch(Self.mark(of: object)) != nil else { continue }
-            TableWriter(tables, table: table, columns: [], mark: Self.mark(of: object), fault: configuration.fault).forget()
+            TableWriter(tables, table: table, columns: [], mark: Self.mark(of: object), statements: SinkStatementsLink(), fault: configuration.fault).forget()
         }
         try store.commit(anew.map { .put(.setting(name: key($0), value: $0.json.text())) })
         return anew

@@ -27,11 +27,14 @@ extension StreamHost {
         }
     }
 
+    /// Before the host is opened.
+    package func runStatementsOfSinks(by target: any SinkStatements) { sinkStatements.withLock { $0.target = target } }
+
     private func writer(_ object: StreamObject, _ columns: [DataType.Field], _ changes: RowChanges) throws(LeibrixError) -> any SinkWriter {
         if let table = object.table {
             guard let tables else { throw LeibrixError(.notSupported, "this host has no tables", hint: "Write into files.") }
             let writer = TableWriter(
-                tables, table: table, columns: columns, mark: Self.mark(of: object), fault: configuration.fault)
+                tables, table: table, columns: columns, mark: Self.mark(of: object), statements: sinkStatements.withLock { $0 }, fault: configuration.fault)
             if !isRecovering { try writer.check(retracts: changes == .retract) }
             return writer
         }

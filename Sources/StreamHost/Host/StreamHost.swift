@@ -123,6 +123,7 @@ public final class StreamHost: @unchecked Sendable {
     /// Of sources with a connector.
     let runners = Lock<[String: SourceRunner]>([:])
     let relations = Lock<RelationCatalog?>(nil)
+    let sinkStatements = Lock(SinkStatementsLink())
     /// Where calls from event loops run: they wait for the log.
     public let pool = BlockingPool(name: "streams", threads: 8)
     let follower = TableFollower()

@@ -1,6 +1,6 @@
 // A sink into a table. Rows and the sink's position are one transaction of the table's own log: after a crash both are there or
 // neither. With a primary key a row takes the place of the one with its key, and a row that is taken back goes; without one
-// rows are added.
+// rows are added. Rows go straight into a table that asks nothing of them, and through statements into any other.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -13,40 +13,48 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
     private let name: [String]
     private let columns: [DataType.Field]
     private let mark: String
+    private let statements: SinkStatementsLink
     private let fault: @Sendable (String) -> Void
+    /// Whether the table has rules, as of a version of the catalog.
+    private var rules: (version: UInt64, areThere: Bool)?
 
     /// `mark` names the sink in the table's log.
     init(
-        _ engine: TableEngine, table name: [String], columns: [DataType.Field], mark: String, fault: @escaping @Sendable (String) -> Void
+        _ engine: TableEngine, table name: [String], columns: [DataType.Field], mark: String, statements: SinkStatementsLink,
+        fault: @escaping @Sendable (String) -> Void
     ) {
         self.engine = engine
         self.name = name
         self.columns = columns
         self.mark = mark
+        self.statements = statements
         self.fault = fault
     }
 
     /// Throws what makes a table no target for these columns.
     func check(retracts: Bool) throws(LeibrixError) {
         let table = try table(engine.catalog)
-        _ = try places(table)
-        func refuse(_ what: String, _ hint: String) -> LeibrixError {
-            LeibrixError(.streamNotSupported, "a sink cannot write into table \"\(table.name)\": \(what)", hint: hint)
+        let places = try places(table)
+        if table.keys.contains(where: { $0.kind == .primary && $0.isDeferrable }) {
+            throw refusal("it has a DEFERRABLE primary key", "Define the key without it.")
         }
-        if !table.checks.isEmpty || !table.foreignKeys.isEmpty {
-            throw refuse("it has CHECK or FOREIGN KEY constraints", "Write into a table without them, or filter in the stream.")
-        }
-        if table.columns.contains(where: { $0.generatedSQL != nil }) { throw refuse("it has generated columns", "Compute them in the stream.") }
-        if table.keys.contains(where: \.isDeferrable) { throw refuse("it has a DEFERRABLE key", "Define the key without it.") }
-        if !table.derived.isEmpty { throw refuse("it has indexes over expressions or with a WHERE", "Drop them, or index columns.") }
-        if retracts && table.primaryKey == nil {
-            throw refuse("the stream takes rows back, and the table has no primary key", "Give the table a PRIMARY KEY, or the stream EMIT ON WINDOW CLOSE.")
-        }
-        for column in table.columns where column.isNotNull || table.primaryKey?.columns.contains(column.attributeNumber) == true {
-            guard columns.contains(where: { $0.name.lowercased() == column.name.lowercased() }) else {
-                throw refuse("its column \"\(column.name)\" is NOT NULL and no column of the stream", "Select it in the stream, under that name.")
+        for (place, column) in table.columns.enumerated() {
+            if column.generatedSQL != nil, places.contains(place) {
+                throw refusal("its column \"\(column.name)\" is generated", "Leave it out of the stream.")
+            }
+            let isNeeded = column.isNotNull || table.primaryKey?.columns.contains(column.attributeNumber) == true
+            if isNeeded, !places.contains(place), !Self.fillsItself(column) {
+                throw refusal("its column \"\(column.name)\" is NOT NULL and no column of the stream", "Select it in the stream, under that name.")
             }
         }
+        if retracts && key(table, places).isEmpty {
+            throw refusal(
+                "the stream takes rows back, and the table has no primary key among its columns", "Give the table a PRIMARY KEY, or the stream EMIT ON WINDOW CLOSE.")
+        }
+    }
+
+    private func refusal(_ what: String, _ hint: String) -> LeibrixError {
+        LeibrixError(.streamNotSupported, "a sink cannot write into table \"\(name[1])\": \(what)", hint: hint)
     }
 
     private func table(_ catalog: TableCatalog) throws(LeibrixError) -> TableDefinition {
@@ -54,114 +62,55 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
         throw LeibrixError(.undefinedRelation, "relation \"\(name.joined(separator: "."))\" does not exist", hint: "CREATE TABLE it first.")
     }
 
-    /// The column of the stream for each of the table's; nil for NULL.
-    private func places(_ table: TableDefinition) throws(LeibrixError) -> [Int?] {
-        for column in columns {
+    /// The table's column for each of the stream's.
+    private func places(_ table: TableDefinition) throws(LeibrixError) -> [Int] {
+        try columns.map { (column) throws(LeibrixError) in
             guard let place = table.position(ofColumn: column.name) ?? table.position(ofColumn: column.name.lowercased()) else {
                 throw LeibrixError(
                     .streamSchema, "table \"\(table.name)\" has no column \"\(column.name)\"", hint: "Name the stream's columns as the table's: SELECT x AS \"…\".")
             }
-            let wanted = table.columns[place].type.base
-            guard Self.fits(column.type, table.columns[place].type) else {
+            let wanted = table.columns[place].type
+            guard SinkValues.fits(column.type, wanted) else {
+                let (here, there) = (column.type == .numeric ? "NUMERIC" : "\(column.type)", wanted == .numeric ? "NUMERIC" : "\(wanted)")
                 throw LeibrixError(
-                    .streamSchema, "column \"\(column.name)\" of table \"\(table.name)\" is \(wanted), the stream's is \(column.type)",
-                    hint: "CAST it in the stream.")
+                    .streamSchema, "column \"\(column.name)\" of table \"\(table.name)\" is \(there), the stream's is \(here)", hint: "CAST it in the stream.")
+            }
+            return place
+        }
+    }
+
+    /// The stream's columns that are the primary key; none unless it has all of them.
+    private func key(_ table: TableDefinition, _ places: [Int]) -> [Int] {
+        let parts = (table.primaryKey?.columns ?? []).map { table.position(ofAttribute: $0).flatMap(places.firstIndex) }
+        return parts.contains(nil) ? [] : parts.compactMap { $0 }
+    }
+
+    private static func fillsItself(_ column: TableColumn) -> Bool { column.defaultSQL != nil || column.generatedSQL != nil || column.identity != nil }
+
+    /// Whether the table asks more of a row than its engine sees to, which is keys and NOT NULL.
+    private func hasRules(_ table: TableDefinition, _ places: [Int], _ catalog: TableCatalog) -> Bool {
+        guard table.checks.isEmpty, table.foreignKeys.isEmpty, table.derived.isEmpty, table.triggers.isEmpty, table.partitioning == nil,
+            !table.keys.contains(where: \.isDeferrable)
+        else { return true }
+        for (place, column) in table.columns.enumerated() {
+            if column.userType != nil { return true }
+            if let own = places.firstIndex(of: place), column.generatedSQL == nil {
+                if !SinkValues.isStoredPlainly(columns[own].type, in: column) { return true }
+            } else if Self.fillsItself(column) {
+                return true
             }
         }
-        return table.columns.map { column in columns.firstIndex { $0.name.lowercased() == column.name.lowercased() } }
+        return catalog.tables.contains { $0.foreignKeys.contains { $0.referencedTable == table.id } }
     }
-
-    private static func fits(_ from: DataType, _ to: DataType) -> Bool {
-        if from == .numeric, case .decimal = to.base { return true }
-        if from == .numeric { return to.base == .varchar || to.base == .double }
-        return to == .numeric ? isExact(from) : from.base == to.base || widens(from.base, to.base)
-    }
-
-    private static func isExact(_ type: DataType) -> Bool { if case .decimal = type.base { true } else { wholeRange(type.base) != nil } }
-
-    /// Whether a column's values go into another type as they are, or are refused one by one.
-    private static func widens(_ from: DataType, _ to: DataType) -> Bool {
-        if case .decimal(_, let scale) = to {
-            if case .decimal(_, let own) = from { return own <= scale }
-            return wholeRange(from) != nil
-        }
-        if to == .double { return from == .real || wholeRange(from) != nil }
-        return wholeRange(from) != nil && wholeRange(to) != nil
-    }
-
-    /// The values of a type of whole numbers.
-    private static func wholeRange(_ type: DataType) -> ClosedRange<Int128>? {
-        func range<T: FixedWidthInteger>(_: T.Type) -> ClosedRange<Int128> { Int128(T.min)...Int128(T.max) }
-        return switch type {
-        case .tinyInt: range(Int8.self)
-        case .smallInt: range(Int16.self)
-        case .integer: range(Int32.self)
-        case .bigInt: range(Int64.self)
-        case .hugeInt: range(Int128.self)
-        default: nil
-        }
-    }
-
-    /// A value as the table's column holds it. Throws `outOfRange`: the sink says so, and waits for a table that can.
-    private static func stored(_ value: Value, _ column: TableColumn) throws(LeibrixError) -> Value {
-        if column.type == .numeric { return value.numericText.map { Value.string($0) } ?? value }
-        let number: Int128
-        var scale: UInt8 = 0
-        switch value {
-        case .real(let real): return column.type.base == .double ? .double(Double(real)) : value
-        case .string(let text): return try stored(numeric: text, column)
-        case .integer(let whole): number = Int128(whole)
-        case .hugeInt(let whole): number = whole
-        case .decimal(let digits, _, let own): (number, scale) = (digits, own)
-        default: return value
-        }
-        switch column.type.base {
-        case .double where scale == 0: return .double(Double(number))
-        case .decimal(let width, let wanted) where wanted >= scale:
-            let (digits, overflows) = number.multipliedReportingOverflow(by: scaled(1, wanted - scale))
-            guard !overflows, digits.magnitude < UInt128(scaled(1, min(width, 38))) else { throw outOfRange(number, column) }
-            return .decimal(digits, width: width, scale: wanted)
-        case let type:
-            guard let range = wholeRange(type) else { return value }
-            guard range.contains(number) else { throw outOfRange(number, column) }
-            return type == .hugeInt ? .hugeInt(number) : .integer(Int64(number))
-        }
-    }
-
-    /// A text as it is, unless the column is of numbers: then it is a numeric, which is rounded as an INSERT would.
-    private static func stored(numeric text: String, _ column: TableColumn) throws(LeibrixError) -> Value {
-        if column.type.base == .double { return .double(Double(text) ?? .nan) }
-        guard case .decimal(let width, let scale) = column.type.base else { return .string(text) }
-        guard let digits = OpenNumeric(text).decimal(width: Int(width), scale: Int(scale)) else { throw outOfRange(text, column) }
-        return .decimal(digits, width: width, scale: scale)
-    }
-
-    private static func outOfRange(_ number: some CustomStringConvertible, _ column: TableColumn) -> LeibrixError {
-        LeibrixError(
-            .outOfRange, "\(number) is out of range for column \"\(column.name)\" of type \(column.type)",
-            hint: "DROP the sink, and write into a table with a wider column.")
-    }
-
-    private static func scaled(_ number: Int128, _ scale: UInt8) -> Int128 { (0..<scale).reduce(number) { value, _ in value &* 10 } }
 
     func open() throws(LeibrixError) -> Int64? { engine.sinkEpoch(mark).map { Int64(bitPattern: $0) } }
 
     func write(_ entries: [OutputEntry], through position: Int64) throws(LeibrixError) {
         var attempts = 0
         while true {
-            let transaction = try engine.begin()
-            transaction.beginStatement()
             do throws(LeibrixError) {
-                if try apply(entries, transaction) {
-                    try transaction.setSinkEpoch(mark, UInt64(bitPattern: position))
-                    fault("table-written")
-                    try commit(transaction)
-                    fault("table-committed")
-                    return
-                }
-                transaction.rollback()
+                if try attempt(entries, UInt64(bitPattern: position)) { return fault("table-committed") }
             } catch {
-                transaction.rollback()
                 attempts += 1
                 // Somebody else changed the rows meanwhile: once more, on what there is now.
                 guard error.code == .serializationFailure || error.code == .deadlock, attempts < 100 else { throw error }
@@ -172,68 +121,75 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
     }
 
     /// False where another transaction is in the way.
-    private func apply(_ entries: [OutputEntry], _ transaction: TableTransaction) throws(LeibrixError) -> Bool {
+    private func attempt(_ entries: [OutputEntry], _ position: UInt64) throws(LeibrixError) -> Bool {
+        let transaction = try engine.begin()
+        var isEnded = false
+        defer { if !isEnded { transaction.rollback() } }
+        transaction.beginStatement()
         let table = try table(transaction.catalog)
         let places = try places(table)
-        func row(_ entry: OutputEntry, _ number: Int) throws(LeibrixError) -> [Value] {
-            var values: [Value] = []
-            values.reserveCapacity(places.count)
-            for (place, column) in zip(places, table.columns) {
-                values.append(try place.map { (place) throws(LeibrixError) in try Self.stored(entry.batch.columns[place].value(at: number), column) } ?? .null)
-            }
-            return values
-        }
-        guard let key = table.primaryKey, let index = table.index(of: key) else {
-            var rows: [[Value]] = []
-            for entry in entries { for number in 0..<entry.batch.rowCount { rows.append(try row(entry, number)) } }
-            guard case .done = try transaction.insert(table.id, rows: rows) else { return false }
+        if rules?.version != transaction.catalogVersion { rules = (transaction.catalogVersion, hasRules(table, places, transaction.catalog)) }
+        let isShort = entries.allSatisfy { zip($0.batch.columns, places).allSatisfy { SinkValues.isShort($0, for: table.columns[$1]) } }
+        guard rules?.areThere == false, isShort else {
+            transaction.rollback()
+            isEnded = true
+            try run(try SinkChange(entries, to: table, places: places, key: key(table, places)) { value, _ in value }, position)
             return true
         }
-        // The last word on each key counts.
-        let handle = try transaction.index(index.id, of: table.id)
-        let keyPlaces = handle.index.columns
-        var last: [[Value]: [Value]?] = [:]
-        var order: [[Value]] = []
-        for entry in entries {
-            for number in 0..<entry.batch.rowCount {
-                let values = try row(entry, number)
-                let keyValues = keyPlaces.map { values[$0] }
-                if last[keyValues] == nil { order.append(keyValues) }
-                last[keyValues] = .some(entry.weight(number) > 0 ? values : nil)
-            }
-        }
-        var gone: [RowID] = []
-        var replaced: [RowID] = []
-        var replacements: [[Value]] = []
-        var added: [[Value]] = []
-        for keyValues in order {
-            let found = try handle.index.key(keyValues).flatMap { transaction.lookup(handle, $0) }
-            switch (found, last[keyValues] ?? nil) {
-            case (let found?, let values?):
-                replaced.append(found)
-                replacements.append(values)
-            case (let found?, nil): gone.append(found)
-            case (nil, let values?): added.append(values)
-            case (nil, nil): break
-            }
-        }
-        if !gone.isEmpty, try transaction.delete(table.id, gone) != .done { return false }
-        if !replaced.isEmpty,
-            try transaction.update(table.id, replaced, columns: Array(table.columns.indices), values: replacements) != .done
-        {
-            return false
-        }
-        if !added.isEmpty { guard case .done = try transaction.insert(table.id, rows: added) else { return false } }
+        guard try apply(try SinkChange(entries, to: table, places: places, key: key(table, places), SinkValues.stored), transaction) else { return false }
+        try transaction.setSinkEpoch(mark, position)
+        fault("table-written")
+        try commit(transaction)
+        isEnded = true
         return true
     }
 
-    /// Commits on this thread, which may wait.
+    private func run(_ change: SinkChange, _ position: UInt64) throws(LeibrixError) {
+        guard let target = statements.target else { throw refusal("it has rules, and this host runs no statements", "Write into a table of plain columns and keys.") }
+        let (types, mark) = (columns.map(\.type), mark)
+        try Self.wait { () async throws(LeibrixError) in try await target.commit(change, types: types, mark: mark, position: position) }
+    }
+
+    /// False where another transaction is in the way. Columns that the stream lacks are NULL in a new row, and stay in one that is there.
+    private func apply(_ change: SinkChange, _ transaction: TableTransaction) throws(LeibrixError) -> Bool {
+        let table = change.table
+        let sources = table.columns.indices.map(change.places.firstIndex)
+        var added = change.rows
+        if !change.key.isEmpty, let key = table.primaryKey, let index = table.index(of: key) {
+            let handle = try transaction.index(index.id, of: table.id)
+            func find(_ key: [Value]) throws(LeibrixError) -> RowID? { try handle.index.key(key).flatMap { transaction.lookup(handle, $0) } }
+            let gone = try change.removed.map(find).compactMap { $0 }
+            var replaced: [RowID] = []
+            var replacements: [[Value]] = []
+            added = []
+            for row in change.rows {
+                guard let found = try find(change.key.map { row[$0] }) else {
+                    added.append(row)
+                    continue
+                }
+                replaced.append(found)
+                replacements.append(sources.compactMap { $0.map { row[$0] } })
+            }
+            if !gone.isEmpty, try transaction.delete(table.id, gone) != .done { return false }
+            let given = sources.indices.filter { sources[$0] != nil }
+            if !replaced.isEmpty, try transaction.update(table.id, replaced, columns: given, values: replacements) != .done { return false }
+        }
+        if added.isEmpty { return true }
+        guard case .done = try transaction.insert(table.id, rows: added.map { row in sources.map { $0.map { row[$0] } ?? .null } }) else { return false }
+        return true
+    }
+
     private func commit(_ transaction: TableTransaction) throws(LeibrixError) {
+        let boxed = SendableBox(transaction)
+        try Self.wait { () async throws(LeibrixError) in try await boxed.value.commit() }
+    }
+
+    /// Blocks this thread, which may wait.
+    private static func wait(for work: @escaping @Sendable () async throws(LeibrixError) -> Void) throws(LeibrixError) {
         let bell = Doorbell()
         let failure = Lock<LeibrixError?>(nil)
-        let boxed = SendableBox(transaction)
         Task {
-            do throws(LeibrixError) { try await boxed.value.commit() } catch { failure.withLock { $0 = error } }
+            do throws(LeibrixError) { try await work() } catch { failure.withLock { $0 = error } }
             bell.ring()
         }
         bell.wait()
