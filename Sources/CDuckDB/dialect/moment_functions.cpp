@@ -106,10 +106,12 @@ void AddMoments(ClientContext &context, Functions &functions) {
 		}
 		return year + (year < 0);
 	}));
+	// Here alone an offset without a name before it counts to the east.
+	functions.Macro("lbx_made_zone(z) AS lbx_zone(CASE left(z, 1) WHEN '+' THEN '-' || substr(z, 2) WHEN '-' THEN '+' || substr(z, 2) ELSE z END)");
 	// The engine's own takes the 30th of February for a day in March.
 	functions.Macro("make_timestamptz(y, m, d, h, i, s) AS system.main.make_timestamp(lbx_year(y), m, d, h, i, s)::TIMESTAMPTZ, "
 	                "(y, m, d, h, i, s, zone) AS CASE WHEN isfinite(system.main.make_timestamp(lbx_year(y), m, d, h, i, s)) "
-	                "THEN system.main.make_timestamptz(y, m, d, h, i, s, zone) END, (micros) AS system.main.make_timestamptz(micros)");
+	                "THEN system.main.make_timestamptz(y, m, d, h, i, s, lbx_made_zone(zone)) END, (micros) AS system.main.make_timestamptz(micros)");
 }
 
 } // namespace lbx

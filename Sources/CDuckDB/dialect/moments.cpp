@@ -376,8 +376,8 @@ string MomentWord(std::string_view text) {
 
 std::optional<int> FixedOffset(std::string_view text) {
 	auto word = StringUtil::Lower(string(Trimmed(text)));
-	auto sign = word.find_first_not_of("abcdefghijklmnopqrstuvwxyz");
-	if (sign == string::npos) {
+	auto sign = word[0] == '<' ? word.find('>') + 1 : word.find_first_not_of("abcdefghijklmnopqrstuvwxyz");
+	if (sign >= word.size()) {
 		return OffsetOf(word);
 	}
 	if (!strchr("+-", word[sign]) || !IsDigit(word[sign + 1])) {
@@ -398,8 +398,11 @@ string ZoneNamed(std::string_view text) {
 	if (minutes == 0) {
 		return "UTC";
 	}
-	// There are zones of whole hours, whose names count to the west.
-	return minutes % 60 == 0 && std::abs(minutes) <= 720 ? "Etc/GMT" + string(minutes < 0 ? "+" : "-") + std::to_string(std::abs(minutes) / 60) : string();
+	// There are zones of whole hours, whose names count to the west. offset_zones.cpp has the others.
+	if (minutes % 60 == 0 && std::abs(minutes) <= 720) {
+		return "Etc/GMT" + string(minutes < 0 ? "+" : "-") + std::to_string(std::abs(minutes) / 60);
+	}
+	return "<" + OffsetText(minutes) + ">" + OffsetText(-minutes);
 }
 
 } // namespace lbx

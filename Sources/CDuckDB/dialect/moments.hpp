@@ -25,7 +25,7 @@ string MomentWord(std::string_view text);
 
 // Minutes ahead of UTC of an abbreviation (EDT) or an offset in POSIX's sense (+05, UTC+5), which counts to the west.
 std::optional<int> FixedOffset(std::string_view text);
-// The zone of such an offset in the engine's spelling; empty where it has none.
+// The zone of such an offset in the engine's spelling; empty for any other text.
 string ZoneNamed(std::string_view text);
 
 } // namespace lbx

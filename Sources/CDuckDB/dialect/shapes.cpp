@@ -77,14 +77,14 @@ static bool IsSimple(const ParsedExpression &expression) {
 }
 
 // The engine computes arguments before it filters: sum(1 / x) FILTER (WHERE x <> 0) must not divide by zero.
-static void GuardArguments(FunctionExpression &call) {
-	for (auto &child : call.children) {
+static void GuardArguments(vector<Tree> &arguments, const ParsedExpression &filter) {
+	for (auto &child : arguments) {
 		if (IsSimple(*child) || child->GetExpressionClass() == ExpressionClass::LAMBDA) {
 			continue;
 		}
 		auto guarded = make_uniq<CaseExpression>();
 		CaseCheck check;
-		check.when_expr = call.filter->Copy();
+		check.when_expr = filter.Copy();
 		check.then_expr = std::move(child);
 		guarded->case_checks.push_back(std::move(check));
 		guarded->else_expr = make_uniq<ConstantExpression>(Value());
@@ -112,7 +112,7 @@ void ShapeCall(FunctionExpression &call) {
 		PlaceNulls(call.order_bys->orders);
 	}
 	if (call.filter && !call.children.empty()) {
-		GuardArguments(call);
+		GuardArguments(call.children, *call.filter);
 	}
 	auto &name = call.function_name;
 	bool keeps_order = name == "array_agg" || name == "string_agg" || name == "json_agg" || name == "jsonb_agg" || name == "json_group_array";
@@ -142,10 +142,10 @@ void ShapeCall(FunctionExpression &call) {
 	// AT TIME ZONE 'EDT'
 	if (name == "timezone" && call.children.size() == 2) {
 		auto zone = ConstantText(*call.children[0]);
-		auto known = zone ? ZoneNamed(*zone) : string();
-		if (!known.empty()) {
-			call.children[0] = Text(known);
-		} else if (auto minutes = zone ? FixedOffset(*zone) : std::nullopt) {
+		auto minutes = zone ? FixedOffset(*zone) : std::nullopt;
+		if (minutes && *minutes % 60 == 0) {
+			call.children[0] = Text(ZoneNamed(*zone));
+		} else if (minutes) {
 			call.children[0] = make_uniq<CastExpression>(LogicalType::INTERVAL, Text(std::to_string(*minutes) + " minutes"));
 		} else if (!zone && call.children[0]->GetExpressionClass() != ExpressionClass::CAST) {
 			call.children[0] = Wrapped("lbx_zone", std::move(call.children[0]));
@@ -218,6 +218,9 @@ static void TypeDistance(Tree &distance, WindowBoundary boundary) {
 void ShapeWindow(WindowExpression &call) {
 	PlaceNulls(call.orders);
 	PlaceNulls(call.arg_orders);
+	if (call.filter_expr) {
+		GuardArguments(call.children, *call.filter_expr);
+	}
 	TypeDistance(call.start_expr, call.start);
 	TypeDistance(call.end_expr, call.end);
 }

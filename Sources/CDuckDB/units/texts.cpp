@@ -18,6 +18,7 @@
 #include "../dialect/jsonpath_moments.cpp"
 #include "../dialect/jsonpath_parse.cpp"
 #include "../dialect/network.cpp"
+#include "../dialect/offset_zones.cpp"
 #include "../dialect/order.cpp"
 #include "../dialect/patterns.cpp"
 #include "../dialect/regex.cpp"

@@ -15,12 +15,12 @@ package struct TimeZone: Sendable {
 
     package init(offset: Int32) { source = .fixed(offset) }
 
-    /// A name of the system's database, UTC, or an ISO offset such as `+05:30`. nil when there is none of that name.
+    /// A name of the system's database, UTC, or an ISO offset: `+05:30`, or `<+05:30>-05:30` as sessions have it. nil when there is none of that name.
     package init?(named name: String) {
         switch name.uppercased() {
         case "UTC", "GMT", "Z", "ETC/UTC", "ETC/GMT", "UCT", "ZULU": self = .utc
         default:
-            if let offset = Self.offset(name) {
+            if let offset = Self.offset(name.hasPrefix("<") ? String(name.dropFirst().prefix { $0 != ">" }) : name) {
                 self.init(offset: offset)
             } else if let rules = Self.rules(name) {
                 self.init(source: .rules(rules))

@@ -95,7 +95,8 @@ extension Parser {
             let value = try settingElement()
             if accept("hour") { if accept("to") { try expect("minute") } }
             try expectEnd()
-            return .values([value])
+            // Without the word, +05:30 would count to the west.
+            return .values(["INTERVAL '\(value)'"])
         }
         return try settingValue()
     }
