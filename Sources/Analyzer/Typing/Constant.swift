@@ -69,7 +69,7 @@ struct ConstantReader {
             guard case .string(let text) = constant.value else { return nil }
             return try read(text, column.type)
         }
-        guard column.userType == nil else { return nil }
+        guard column.namedType == nil else { return nil }
         guard let context = CoercionRules.context(from: constant.type, to: target), context <= .assignment else {
             throw LeibrixError(
                 .typeMismatch, "column \"\(column.name)\" is of type \(Self.name(target)) but expression is of type \(Self.name(constant.type))",

@@ -99,7 +99,7 @@ extension TableColumn {
             "attribute": .integer(Int64(attributeNumber)), "name": .string(name), "type": type.coded,
             "modifier": modifier?.coded ?? .null, "notNull": .bool(isNotNull), "default": .optional(defaultSQL),
             "generated": .optional(generatedSQL), "identity": identity?.coded ?? .null, "comment": .optional(comment),
-            "userType": userType?.coded ?? .null, "collation": .optional(collation),
+            "userType": userType?.coded ?? .null, "elementType": elementType?.coded ?? .null, "collation": .optional(collation),
         ]
     }
 
@@ -111,7 +111,7 @@ extension TableColumn {
             attributeNumber: attribute, name: name, type: type, modifier: json["modifier"].flatMap { TypeModifier(coded: $0) },
             isNotNull: json.flag("notNull"), defaultSQL: json["default"]?.string, generatedSQL: json["generated"]?.string,
             identity: json["identity"].flatMap { ColumnIdentity(coded: $0) }, comment: json["comment"]?.string)
-        userType = json.id("userType")
+        (userType, elementType) = (json.id("userType"), json.id("elementType"))
         collation = json["collation"]?.string
     }
 }
@@ -443,7 +443,7 @@ extension TypeDefinition.Domain {
     fileprivate var coded: JSON {
         [
             "type": type.coded, "modifier": modifier?.coded ?? .null, "notNull": .bool(isNotNull), "default": .optional(defaultSQL),
-            "checks": .array(checks.map(\.coded)),
+            "checks": .array(checks.map(\.coded)), "base": base?.coded ?? .null, "bottom": bottom?.coded ?? .null,
         ]
     }
 
@@ -451,6 +451,7 @@ extension TypeDefinition.Domain {
         guard let type = json["type"].flatMap({ DataType(coded: $0) }), let checks = json.list("checks", { CheckConstraint(coded: $0) }) else { return nil }
         self.init(type: type, modifier: json["modifier"].flatMap { TypeModifier(coded: $0) })
         isNotNull = json.flag("notNull")
+        (base, bottom) = (json.id("base"), json.id("bottom"))
         defaultSQL = json["default"]?.string
         self.checks = checks
     }

@@ -20,6 +20,8 @@ public struct TableColumn: Sendable, Hashable {
     public var comment: String?
     /// The type that CREATE TYPE made, where the column was declared with one; `type` holds its labels.
     public var userType: TableID?
+    /// The domain of an array's elements.
+    public var elementType: TableID?
     /// C or POSIX, where one was named. Both are the order that all texts have.
     public var collation: String?
 
@@ -37,6 +39,9 @@ public struct TableColumn: Sendable, Hashable {
         self.identity = identity
         self.comment = comment
     }
+
+    /// The user's type of the column or of its elements.
+    package var namedType: TableID? { userType ?? elementType }
 
     public var definition: ColumnDefinition { ColumnDefinition(name, type) }
 

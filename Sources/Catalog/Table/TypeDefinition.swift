@@ -9,6 +9,10 @@ public struct TypeDefinition: Sendable, Hashable {
         public var isNotNull = false
         public var defaultSQL: String?
         public var checks: [CheckConstraint] = []
+        /// The user's type that it was made over. If that is a domain its constraints hold too; `type` and `modifier` are its own.
+        public var base: TableID?
+        /// The enumeration or composite type below all domains.
+        public var bottom: TableID?
 
         public init(type: DataType, modifier: TypeModifier? = nil) {
             self.type = type
@@ -16,7 +20,7 @@ public struct TypeDefinition: Sendable, Hashable {
         }
 
         /// The base type's number and modifier, as for a column that is declared with it.
-        package var postgres: (oid: UInt32, modifier: Int32) { modifier?.postgres(type) ?? type.postgres }
+        package var postgres: (oid: UInt32, modifier: Int32) { bottom.map { ($0.rawValue, -1) } ?? modifier?.postgres(type) ?? type.postgres }
     }
 
     public var id: TableID
@@ -51,4 +55,19 @@ public struct TypeDefinition: Sendable, Hashable {
 
     /// How values of it are stored.
     public var storedType: DataType { domain?.type ?? (fields.isEmpty ? .enumeration(labels) : .structure(fields.map { DataType.Field($0.name, $0.type) })) }
+}
+
+extension TableCatalog {
+    /// A domain with the constraints of those below it; any other type as it is.
+    package func withInherited(_ type: TypeDefinition) -> TypeDefinition {
+        guard var domain = type.domain, let below = domain.base.flatMap(self.type).map(withInherited)?.domain else { return type }
+        domain.isNotNull = domain.isNotNull || below.isNotNull
+        domain.checks = below.checks + domain.checks
+        var whole = type
+        whole.domain = domain
+        return whole
+    }
+
+    /// The domains over a type, and those over them.
+    package func domains(over id: TableID) -> [TypeDefinition] { types.filter { $0.domain?.base == id }.flatMap { [$0] + domains(over: $0.id) } }
 }

@@ -111,6 +111,7 @@ struct TableDescription {
         if case .list(let element) = column.type, case .structure = element, let type = catalog.types.first(where: { $0.storedType == element }) {
             described.declared = (type.arrayOID, -1)
         }
+        if let domain = column.elementType.flatMap(catalog.type) { described.declared = (domain.arrayOID, -1) }
         described.defaultSQL = column.generatedSQL ?? column.defaultSQL
         described.isGenerated = column.generatedSQL != nil
         described.collation = column.collation

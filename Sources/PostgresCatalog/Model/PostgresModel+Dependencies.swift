@@ -73,7 +73,7 @@ extension PostgresModel {
     private var typeDependencies: [Dependency] {
         snapshot.types.flatMap { type -> [Dependency] in
             let own = Address.type(type.id.rawValue)
-            let base = type.domain?.postgres.oid
+            let base = type.domain.map { $0.base?.rawValue ?? $0.postgres.oid }
             return [(own, .schema(SystemOID.schema(type.schema)), "n")] + (base.map { $0 >= SystemOID.userFirst ? [(own, .type($0), "n")] : [] } ?? [])
                 + (type.domain?.checks ?? []).map { (.constraint($0.id.rawValue), own, "a") }
         }

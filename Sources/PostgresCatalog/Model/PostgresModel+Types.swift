@@ -103,14 +103,15 @@ extension PostgresModel {
 
     private func rows(_ shape: TableShape, _ type: TypeDefinition, _ domain: TypeDefinition.Domain, _ schema: UInt32) -> [[Value]] {
         let (number, modifier) = domain.postgres
-        guard let base = PostgresType[number] else { return [] }
+        guard let base = PostgresType[number] ?? PostgresType[domain.type.postgres.oid] else { return [] }
         let row = shape.row([
             "oid": oid(type.id.rawValue), "typname": .string(type.name), "typnamespace": oid(schema),
             "typowner": oid(role(named: type.owner)?.oid ?? SystemOID.owner), "typlen": .integer(Int64(base.length)), "typbyval": .boolean(base.isByValue),
             "typtype": "d", "typcategory": .string(String(base.category)), "typisdefined": true, "typdelim": ",", "typarray": oid(arrayOID(of: type)),
             "typinput": function("domain_in"), "typoutput": function(base.outputFunction), "typreceive": function("domain_recv"),
             "typsend": function(base.sendFunction), "typalign": .string(String(base.alignment)), "typstorage": .string(String(base.storage)),
-            "typnotnull": .boolean(domain.isNotNull), "typbasetype": oid(number), "typtypmod": .integer(Int64(modifier)),
+            "typnotnull": .boolean(domain.isNotNull), "typbasetype": oid(domain.base?.rawValue ?? number),
+            "typtypmod": .integer(domain.base == nil ? Int64(modifier) : -1),
             "typcollation": oid(collation(of: number)), "typdefaultbin": .optional(domain.defaultSQL), "typdefault": .optional(domain.defaultSQL),
         ])
         return [row, arrayRow(shape, arrayOID(of: type), of: type.name, type.id.rawValue, schema, align: base.alignment == "d" ? "d" : "i")]

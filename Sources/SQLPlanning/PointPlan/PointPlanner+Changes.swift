@@ -66,7 +66,7 @@ extension PointPlanner {
     }
 
     private func hasDomains(_ table: TableDefinition) -> Bool {
-        table.columns.contains { $0.userType.flatMap { catalog.type($0) }?.domain != nil }
+        table.columns.contains { $0.namedType.flatMap { catalog.type($0) }?.domain != nil }
     }
 
     /// The columns' places; all of them for no names.

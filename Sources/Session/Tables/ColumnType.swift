@@ -12,9 +12,23 @@ struct ColumnType: Sendable {
     var modifier: TypeModifier?
     /// smallserial, serial, bigserial
     var isSerial = false
+    var userType: TableID?
+    var elementType: TableID?
 }
 
 extension ColumnType {
+    /// A user's type, or an array of it.
+    init(_ own: TypeDefinition, dimensions: Int) {
+        self.init(type: (0..<dimensions).reduce(own.storedType) { type, _ in .list(type) }, modifier: own.domain?.modifier)
+        guard dimensions > 0 else {
+            userType = own.id
+            return
+        }
+        elementType = own.domain == nil ? nil : own.id
+        // Nothing fits the elements of an array to other modifiers than lengths.
+        if own.storedType != .varchar { modifier = nil }
+    }
+
     /// nil for a name that is not PostgreSQL's: the engine may know it (STRUCT(…), MAP(…)).
     init?(_ name: TypeName) throws(LeibrixError) {
         guard let element = try Self.element(name) else { return nil }

@@ -14,8 +14,6 @@ struct TableBuilder {
     let makeID: () -> TableID
     /// Columns that the engine knows the types of and PostgreSQL does not, by their names.
     let engineTypes: [String: ColumnType]
-    /// Columns of types that CREATE TYPE made.
-    let userTypes: [String: TableID]
     /// Finds the table that a foreign key names; nil for the table itself.
     let referenced: (SQLSyntax.ObjectName) throws(LeibrixError) -> TableDefinition?
 
@@ -36,7 +34,7 @@ struct TableBuilder {
         let declared = try type(syntax)
         var column = TableColumn(attributeNumber: table.nextAttributeNumber, name: name, type: declared.type, modifier: declared.modifier)
         table.nextAttributeNumber += 1
-        column.userType = userTypes[name]
+        (column.userType, column.elementType) = (declared.userType, declared.elementType)
         column.collation = syntax.type.collation
         column.isNotNull = syntax.isNotNull ?? false
         column.defaultSQL = syntax.defaultValue.map { text.string($0) }

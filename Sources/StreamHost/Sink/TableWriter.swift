@@ -93,7 +93,7 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
             !table.keys.contains(where: \.isDeferrable)
         else { return true }
         for (place, column) in table.columns.enumerated() {
-            if column.userType != nil { return true }
+            if column.namedType != nil { return true }
             if let own = places.firstIndex(of: place), column.generatedSQL == nil {
                 if !SinkValues.isStoredPlainly(columns[own].type, in: column) { return true }
             } else if Self.fillsItself(column) {

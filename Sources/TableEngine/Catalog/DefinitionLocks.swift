@@ -166,7 +166,7 @@ extension TableCatalog {
     }
 
     private static func relations(under table: TableDefinition) -> Set<TableID> {
-        Set(table.foreignKeys.map(\.referencedTable) + table.columns.compactMap(\.userType)).subtracting([table.id])
+        Set(table.foreignKeys.map(\.referencedTable) + table.columns.compactMap(\.namedType)).subtracting([table.id])
     }
 
     private func needs(

@@ -94,7 +94,7 @@ extension AlterTableHandler {
             alteration.table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(alteration.table.name, position: 1)]), range: 0..<0), parsed)
         let value = try writer.value(
             syntax.defaultValue.map { .expression($0) } ?? .defaultValue, TypeHandler(context).withDomains(alteration.table).columns.last ?? column)
-        return column.userType.flatMap { context.tableCatalog.type($0)?.checkingMacro }.map { [.text($0 + "(")] + value + [.text(")")] } ?? value
+        return TypeHandler(context).checked(value, for: column)
     }
 
     private func dropColumn(_ name: Identifier, _ ifExists: Bool, _ cascade: Bool, _ alteration: inout Alteration) throws(LeibrixError) {
@@ -162,7 +162,6 @@ extension AlterTableHandler {
         let place = try alteration.place(name)
         var column = alteration.table.columns[place]
         try PartitionHandler(context).refusePartitionKey(column, of: alteration.table, "alter", name.position)
-        column.userType = nil
         if column.generatedSQL != nil, using != nil {
             throw LeibrixError(.syntax, "cannot specify USING when altering type of generated column", hint: "Leave USING out.", position: name.position)
         }
@@ -174,9 +173,8 @@ extension AlterTableHandler {
         let declared: ColumnType
         if let known = try ColumnType(type) {
             declared = known
-        } else if let known = context.names.userType(type), type.dimensions == 0 {
-            declared = ColumnType(type: known.storedType, modifier: known.domain?.modifier)
-            column.userType = known.id
+        } else if let known = context.names.userType(type) {
+            declared = ColumnType(known, dimensions: type.dimensions)
         } else if let known = try await CreateTableHandler(context).engineType(type, parsed) {
             declared = ColumnType(type: known, modifier: nil)
         } else {
@@ -184,7 +182,7 @@ extension AlterTableHandler {
         }
         let oldName = sqlIdentifier(column.name)
         column.type = declared.type
-        column.modifier = declared.modifier
+        (column.modifier, column.userType, column.elementType) = (declared.modifier, declared.userType, declared.elementType)
         column.collation = type.collation
         if var sequence = column.identity.flatMap({ self.sequence(of: $0, alteration) }) {
             var options = SequenceOptions()
@@ -193,8 +191,8 @@ extension AlterTableHandler {
             alteration.sequences.append(sequence)
         }
         alteration.table.columns[place] = column
-        alteration.computed[column.attributeNumber] =
-            [.text(column.opensCast)] + (using.map { [.source($0)] } ?? [.text(oldName)]) + [.text(column.closesCast)]
+        alteration.computed[column.attributeNumber] = TypeHandler(context).checked(
+            [.text(column.opensCast)] + (using.map { [.source($0)] } ?? [.text(oldName)]) + [.text(column.closesCast)], for: column)
     }
 
     private func setNotNull(_ name: Identifier, _ isNotNull: Bool, _ alteration: inout Alteration) throws(LeibrixError) {

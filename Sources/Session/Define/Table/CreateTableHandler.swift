@@ -64,12 +64,9 @@ struct CreateTableHandler: StatementWork {
     /// A builder over a definition, with the engine's word on types that only it knows.
     func builder(of table: TableDefinition, _ columns: [ColumnSyntax], _ parsed: ParsedQuery) async throws(LeibrixError) -> TableBuilder {
         var types: [String: ColumnType] = [:]
-        var userTypes: [String: TableID] = [:]
         for column in columns where try ColumnType(column.type) == nil {
             if let type = context.names.userType(column.type) {
-                let stored = (0..<column.type.dimensions).reduce(type.storedType) { type, _ in .list(type) }
-                types[column.name.name] = ColumnType(type: stored, modifier: column.type.dimensions == 0 ? type.domain?.modifier : nil)
-                if column.type.dimensions == 0 { userTypes[column.name.name] = type.id }
+                types[column.name.name] = ColumnType(type, dimensions: column.type.dimensions)
             } else if let row = context.names.rowType(column.type.name) {
                 types[column.name.name] = ColumnType(type: (0..<column.type.dimensions).reduce(row) { type, _ in .list(type) }, modifier: nil)
             } else {
@@ -78,7 +75,7 @@ struct CreateTableHandler: StatementWork {
         }
         let engine = try context.requireTables()
         return TableBuilder(
-            table: table, catalog: context.tableCatalog, text: parsed.text, makeID: { engine.makeID() }, engineTypes: types, userTypes: userTypes,
+            table: table, catalog: context.tableCatalog, text: parsed.text, makeID: { engine.makeID() }, engineTypes: types,
             referenced: { [self] (name) throws(LeibrixError) in
                 let (schema, last) = try context.names.split(name)
                 if last.name == table.name, schema ?? table.schema == table.schema { return nil }

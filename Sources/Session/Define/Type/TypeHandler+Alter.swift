@@ -38,6 +38,10 @@ extension TypeHandler {
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
         guard changed.storedType != type.storedType else { return Defined() }
         try await announce(changed, control)
+        for var over in context.tableCatalog.domains(over: type.id) {
+            over.domain?.type = changed.storedType
+            _ = try await create(over, control)
+        }
         try await renewViews(over: type, as: changed, control)
         try await FunctionHandler(context).renewFunctions(over: type.storedType, control)
         return Defined()
@@ -106,10 +110,13 @@ extension TypeHandler {
 
     /// Views describe their columns by the type as it is now.
     private func renewViews(over type: TypeDefinition, as changed: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {
+        let own = ([type] + context.tableCatalog.domains(over: type.id)).map(\.id.rawValue)
         try await context.defining(control) { (tables) async throws(LeibrixError) in
             for old in tables.catalog.views where !old.isMaterialized {
                 var view = old
-                for place in view.columns.indices where view.columns[place].declared?.oid == type.id.rawValue { view.columns[place].type = changed.storedType }
+                for place in view.columns.indices where view.columns[place].declared.map({ own.contains($0.oid) }) == true {
+                    view.columns[place].type = changed.storedType
+                }
                 let outcome = view == old ? .done : try tables.put(view)
                 if outcome != .done { return outcome }
             }
@@ -124,12 +131,14 @@ extension TypeHandler {
         let isAdded = if case .addValue = action { true } else { false }
         // An array does not say whose elements it has: those of its own schema's type, where that is stored alike.
         let others = Set(context.tableCatalog.types.filter { $0.schema != type.schema && $0.storedType == type.storedType }.map(\.schema))
+        let own = Set(([type] + context.tableCatalog.domains(over: type.id)).map(\.id))
+        func isOwn(_ column: TableColumn) -> Bool { column.userType.map(own.contains) ?? false }
         func isInArray(_ column: TableColumn, _ schema: String) -> Bool { column.userType == nil && column.type.holds(type.storedType) && !others.contains(schema) }
-        if let outer = context.tableCatalog.types.first(where: { outer in outer.fields.contains { $0.userType == type.id || isInArray($0, outer.schema) } }) {
+        if let outer = context.tableCatalog.types.first(where: { outer in outer.fields.contains { isOwn($0) || isInArray($0, outer.schema) } }) {
             throw LeibrixError(.notSupported, "type \"\(outer.name)\" has a field of type \"\(type.name)\"", hint: "Make other types, and ALTER COLUMN … TYPE to them.")
         }
         for table in context.tableCatalog.tables {
-            let places = table.columns.indices.filter { table.columns[$0].userType == type.id || isInArray(table.columns[$0], table.schema) }
+            let places = table.columns.indices.filter { isOwn(table.columns[$0]) || isInArray(table.columns[$0], table.schema) }
             guard !places.isEmpty else { continue }
             let isPlain = places.allSatisfy { table.columns[$0].userType != nil || isAdded && table.columns[$0].type == .list(type.storedType) }
             guard isPlain else {

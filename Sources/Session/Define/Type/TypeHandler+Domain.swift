@@ -12,11 +12,19 @@ extension TypeDefinition {
     /// The name of the macro that checks a value; nil where there is nothing to look at.
     var checkingMacro: String? { domain.map { $0.isNotNull || !$0.checks.isEmpty } == true ? Self.macro(qualifiedName) : nil }
 
+    /// The same for the elements of an array.
+    var elementsMacro: String? { checkingMacro.map { _ in Self.macro("elements " + qualifiedName) } }
+
+    /// Of a domain with what it inherits.
     func announce(to connection: Connection) throws(LeibrixError) {
         for name in engineNames {
             try connection.makeSystemType(name, storedType)
             try connection.makeDialectMacro(castMacro(Self.macro(name)))
         }
+        guard let checkingMacro, let elementsMacro else { return }
+        let elements = if case .list = storedType { "items" } else { "pg_catalog.lbx_flat(items)" }
+        try connection.makeDialectMacro(
+            "CREATE OR REPLACE MACRO \(elementsMacro)(items) AS CASE WHEN len(list_transform(\(elements), lambda item: \(checkingMacro)(item))) >= 0 THEN items END")
     }
 
     /// Makes or drops that macro, which the dialect puts around every cast to a type of this name.
@@ -32,6 +40,12 @@ extension TypeDefinition {
 }
 
 extension TypeHandler {
+    /// An expression for a column, which fails where the column's domain does not take its value.
+    func checked(_ value: [TextPart], for column: TableColumn) -> [TextPart] {
+        let type = column.namedType.flatMap(context.tableCatalog.type).map(context.tableCatalog.withInherited)
+        return (column.elementType == nil ? type?.checkingMacro : type?.elementsMacro).map { [.text($0 + "(")] + value + [.text(")")] } ?? value
+    }
+
     func constrainDomain(_ name: SQLSyntax.ObjectName, _ action: AlterTableAction, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError)
         -> Defined
     {
@@ -82,11 +96,12 @@ extension TypeHandler {
 
     /// Looks at every column of a domain, whose tables nobody else writes to until the transaction ends.
     private func requireAll(of type: TypeDefinition, _ condition: String, _ what: String, _ state: String, _ control: StatementControl) async throws(LeibrixError) {
+        let types = Set(([type] + context.tableCatalog.domains(over: type.id)).map(\.id))
         for table in context.tableCatalog.tables {
-            for column in table.columns where column.userType == type.id {
+            for column in table.columns where column.namedType.map(types.contains) == true {
                 try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.lockTable(table.id) }
-                let query =
-                    "SELECT 1 FROM \(sqlIdentifier(table.schema)).\(sqlIdentifier(table.name)) WHERE NOT (\(AlterTableHandler(context).renamed(condition, "value", column.name))) LIMIT 1"
+                let value = column.elementType == nil ? sqlIdentifier(column.name) : "unnest(\(sqlIdentifier(column.name)))"
+                let query = "SELECT 1 FROM (SELECT \(value) AS \"value\" FROM \(table.quotedName)) AS lbx_values WHERE NOT (\(condition)) LIMIT 1"
                 guard
                     try await !context.rows(of: try await context.planner.enginePlan(try ParsedQuery(query), [], tag: "SELECT"), [], control).contains(where: {
                         $0.rowCount > 0

@@ -66,13 +66,14 @@ struct TypeHandler: StatementWork {
         made.isNamesake = new.isNamesake || isNamesake(new)
         let type = made
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(type) }
-        try await announce(type, control)
+        for type in [type] + context.tableCatalog.domains(over: type.id) { try await announce(type, control) }
         return Defined()
     }
 
     /// Makes the type's name known to the engine. A rollback leaves it there, where it does no harm: the next type of the name takes its place,
     /// and where there was one before, that is made known again.
     func announce(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {
+        let type = context.tableCatalog.withInherited(type)
         try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in try type.announce(to: executor.connection) }
         context.work.announcedTypes.insert(type.name.lowercased())
     }
@@ -94,11 +95,14 @@ struct TypeHandler: StatementWork {
             of: TableDefinition(id: TableID(0), schema: schema, name: last, columns: [], owner: context.user.name), [column], parsed)
         try builder.add(column)
         let made = builder.table.columns[0]
-        guard made.userType == nil, builder.sequences.isEmpty else {
-            throw LeibrixError(.notSupported, "a domain over this type is not supported", hint: "Name a built-in type.", position: column.type.position)
+        guard made.elementType == nil, builder.sequences.isEmpty else {
+            throw LeibrixError(
+                .notSupported, "a domain over this type is not supported", hint: "A serial and an array of a domain have none.", position: column.type.position)
         }
         var domain = TypeDefinition.Domain(type: made.type, modifier: made.modifier)
-        (domain.isNotNull, domain.defaultSQL) = (made.isNotNull, made.defaultSQL)
+        let below = made.userType.flatMap(context.tableCatalog.type)?.domain
+        (domain.base, domain.bottom) = (made.userType, below == nil ? made.userType : below?.bottom)
+        (domain.isNotNull, domain.defaultSQL) = (made.isNotNull, made.defaultSQL ?? below?.defaultSQL)
         if let range = column.defaultValue { try await ExpressionChecks(context).checkDefault(range, made, parsed) }
         for constraint in column.constraints {
             if case .check(let range) = constraint.kind { try await ExpressionChecks(context).checkExpression(range, "CAST((", ") AS BOOLEAN)", builder.table, parsed) }
@@ -113,11 +117,17 @@ struct TypeHandler: StatementWork {
 
     /// A table with what the domains of its columns ask of rows, for whoever writes some.
     func withDomains(_ table: TableDefinition) -> TableDefinition {
-        guard table.columns.contains(where: { $0.userType != nil }) else { return table }
+        guard table.columns.contains(where: { $0.namedType != nil }) else { return table }
         let catalog = context.tableCatalog
         var table = table
         for place in table.columns.indices {
-            guard let domain = table.columns[place].userType.flatMap({ catalog.type($0) })?.domain else { continue }
+            guard let type = table.columns[place].namedType.flatMap(catalog.type).map(catalog.withInherited), let domain = type.domain else { continue }
+            if table.columns[place].elementType != nil {
+                // The macro raises the domain's own error.
+                let name = sqlIdentifier(table.columns[place].name)
+                if let macro = type.elementsMacro { table.checks.append(CheckConstraint(id: type.id, name: type.name, sql: "len(\(macro)(\(name))) >= 0")) }
+                continue
+            }
             if domain.isNotNull { table.columns[place].isNotNull = true }
             if table.columns[place].defaultSQL == nil, table.columns[place].generatedSQL == nil { table.columns[place].defaultSQL = domain.defaultSQL }
             for check in domain.checks {
@@ -130,7 +140,7 @@ struct TypeHandler: StatementWork {
 
     /// A cast in a view would not look at a domain's constraints, so it is refused.
     func refuseDomainCasts(_ text: SQLText) throws(LeibrixError) {
-        let names = Set(context.tableCatalog.types.filter { $0.checkingMacro != nil }.map(\.name))
+        let names = Set(context.tableCatalog.types.filter { context.tableCatalog.withInherited($0).checkingMacro != nil }.map(\.name))
         guard !names.isEmpty else { return }
         for (place, token) in text.tokens.enumerated().dropFirst() {
             guard let name = text.name(token), names.contains(name) else { continue }
@@ -145,9 +155,9 @@ struct TypeHandler: StatementWork {
     /// DROP TYPE … CASCADE: the statements that drop the columns of these types.
     func columnDrops(_ statement: TableStatement) throws(LeibrixError) -> [String] {
         guard case .drop(let drop) = statement, drop.cascade, drop.kind == .type || drop.kind == .domain else { return [] }
-        let types = Set(try drop.names.map(context.names.userType).compactMap { $0?.id })
+        let types = Set(try drop.names.map(context.names.userType).compactMap { $0?.id }.flatMap { [$0] + context.tableCatalog.domains(over: $0).map(\.id) })
         return context.tableCatalog.tables.flatMap { table in
-            table.columns.filter { $0.userType.map(types.contains) ?? false }.map { "ALTER TABLE \(table.quotedName) DROP COLUMN \(sqlIdentifier($0.name)) CASCADE" }
+            table.columns.filter { $0.namedType.map(types.contains) ?? false }.map { "ALTER TABLE \(table.quotedName) DROP COLUMN \(sqlIdentifier($0.name)) CASCADE" }
         }
     }
 
@@ -157,7 +167,7 @@ struct TypeHandler: StatementWork {
         for name in drop.names {
             if let type = try context.names.userType(name), (type.domain != nil) == (drop.kind == .domain) || drop.kind == .type {
                 try context.privileges.requireOwner(type.owner, "type", type.name)
-                let user = context.tableCatalog.tables.lazy.compactMap { table in table.columns.first { $0.userType == type.id }.map { (table, $0) } }.first
+                let user = context.tableCatalog.tables.lazy.compactMap { table in table.columns.first { $0.namedType == type.id }.map { (table, $0) } }.first
                 if let (table, column) = user { throw DropHandler.depended("type \(type.name)", "column \(column.name) of table \(table.name)") }
                 types.append(type)
             } else if drop.ifExists {
@@ -165,6 +175,12 @@ struct TypeHandler: StatementWork {
             } else {
                 throw LeibrixError(
                     .undefinedObject, "type \"\(name.text)\" does not exist", hint: "SELECT typname FROM pg_type lists what there is.", position: name.position)
+            }
+        }
+        for type in types {
+            for domain in context.tableCatalog.domains(over: type.id) where !types.contains(domain) {
+                guard drop.cascade else { throw DropHandler.depended("type \(type.name)", "type \(domain.name)") }
+                types.append(domain)
             }
         }
         let found = types
