@@ -20,7 +20,7 @@ protocol PrincipalSource: Sendable {
 
 /// Who may log in, and on whose account.
 public final class PrincipalDirectory: Sendable {
-    private struct State {
+    struct State {
         var tenants: [String: TenantRecord]
         var users: [String: UserRecord]
         /// Of the directory that this one follows.
@@ -28,7 +28,7 @@ public final class PrincipalDirectory: Sendable {
     }
 
     public let store: any ControlStore
-    private let state: Lock<State>
+    let state: Lock<State>
     private let changeCount = Atomic<UInt64>(0)
     /// Held over a change, so that its check and its commit are one.
     private let changes = Lock(())
@@ -78,59 +78,18 @@ public final class PrincipalDirectory: Sendable {
     }
 
     /// A user with all roles that it is a member of, directly or through others. O(roles).
-    public func roles(of name: String) -> Set<String> {
-        state.withLock { state in
-            var found: Set<String> = [name]
-            var open = [name]
-            while let next = open.popLast() {
-                for role in state.users[next]?.memberOf ?? [] where found.insert(role).inserted { open.append(role) }
-            }
-            return found
-        }
-    }
+    public func roles(of name: String) -> Set<String> { state.withLock { $0.roles(of: name) } }
 
     /// Blocks. Throws `duplicateObject`, `undefinedObject` (no such tenant), `invalidName`.
-    public func createUser(_ user: UserRecord) throws(LeibrixError) {
-        try ObjectName.check(user.name, kind: "user")
-        try change { (state: State) throws(LeibrixError) in
-            guard state.users[user.name] == nil else {
-                throw LeibrixError(.duplicateObject, "user \"\(user.name)\" already exists", hint: "ALTER USER changes it.")
-            }
-            _ = try Self.tenant(user.tenant, state)
-            return .put(.user(user))
-        }
-    }
+    public func createUser(_ user: UserRecord) throws(LeibrixError) { try apply(.create(user)) }
 
     /// Blocks. Replaces a user's record. Throws `undefinedObject`.
     public func alterUser(_ name: String, _ body: (inout UserRecord) -> Void) throws(LeibrixError) {
-        try change { (state: State) throws(LeibrixError) in
-            var user = try Self.user(name, state)
-            body(&user)
-            user.name = name
-            _ = try Self.tenant(user.tenant, state)
-            return .put(.user(user))
-        }
+        try change { (state: State) throws(LeibrixError) in try state.altering(name, body) }
     }
 
     /// Blocks. The last administrator stays. Throws `undefinedObject`, `objectInUse`.
-    public func dropUser(_ name: String) throws(LeibrixError) {
-        try change { (state: State) throws(LeibrixError) in
-            let user = try Self.user(name, state)
-            // Administrators of other tenants cannot make another one for the server.
-            guard !user.isAdministrator || user.tenant != TenantRecord.defaultName
-                || state.users.values.contains(where: { $0.isAdministrator && $0.tenant == TenantRecord.defaultName && $0.name != name })
-            else {
-                throw LeibrixError(
-                    .objectInUse, "user \"\(name)\" is the last administrator", hint: "Make another administrator first.")
-            }
-            if let member = state.users.values.first(where: { $0.memberOf.contains(name) }) {
-                throw LeibrixError(
-                    .objectInUse, "role \"\(name)\" cannot be dropped because some objects depend on it",
-                    detail: "role \(member.name) is a member of it", hint: "REVOKE \(name) FROM \(member.name) first.", sqlState: "2BP01")
-            }
-            return .delete(.user(name))
-        }
-    }
+    public func dropUser(_ name: String) throws(LeibrixError) { try apply(.drop(name)) }
 
     /// Blocks. Throws `duplicateObject`.
     public func createTenant(_ tenant: TenantRecord) throws(LeibrixError) {
@@ -190,14 +149,14 @@ public final class PrincipalDirectory: Sendable {
         changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent)
     }
 
-    private static func user(_ name: String, _ state: State) throws(LeibrixError) -> UserRecord {
+    static func user(_ name: String, _ state: State) throws(LeibrixError) -> UserRecord {
         guard let user = state.users[name] else {
             throw LeibrixError(.undefinedObject, "user \"\(name)\" does not exist", hint: "SELECT name FROM leibrix.users lists them.")
         }
         return user
     }
 
-    private static func tenant(_ name: String, _ state: State) throws(LeibrixError) -> TenantRecord {
+    static func tenant(_ name: String, _ state: State) throws(LeibrixError) -> TenantRecord {
         guard let tenant = state.tenants[name] else {
             throw LeibrixError(
                 .undefinedObject, "tenant \"\(name)\" does not exist", hint: "SELECT name FROM leibrix.tenants lists them.")
@@ -205,7 +164,7 @@ public final class PrincipalDirectory: Sendable {
         return tenant
     }
 
-    private func change(_ body: (State) throws(LeibrixError) -> ControlWrite) throws(LeibrixError) {
+    func change(_ body: (State) throws(LeibrixError) -> ControlWrite) throws(LeibrixError) {
         if let source {
             while true {
                 let now = state.withLock { $0 }
@@ -277,7 +236,7 @@ public final class PrincipalDirectory: Sendable {
         return try result.get()
     }
 
-    private static func apply(_ write: ControlWrite, _ state: inout State) {
+    static func apply(_ write: ControlWrite, _ state: inout State) {
         switch write {
         case .put(.user(let user)): state.users[user.name] = user
         case .put(.tenant(let tenant)): state.tenants[tenant.name] = tenant

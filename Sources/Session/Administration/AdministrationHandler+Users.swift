@@ -38,7 +38,7 @@ extension AdministrationHandler {
                 throw denied(statement, "Users are made in your own tenant, \"\(context.user.tenant)\".", tenant)
             }
             for name in names + (attributes?.memberOf ?? []) where !context.user.isMeant(by: name) {
-                guard let other = context.server.principals.user(name.name), other.tenant != context.user.tenant else { continue }
+                guard let other = context.users.user(name.name), other.tenant != context.user.tenant else { continue }
                 throw denied(statement, "It is not one of your tenant's.", name)
             }
         }
@@ -62,36 +62,37 @@ extension AdministrationHandler {
     func createUser(
         _ name: Identifier, _ ifNotExists: Bool, _ attributes: UserAttributes
     ) async throws(LeibrixError) -> LeibrixError? {
-        let principals = context.server.principals
-        if ifNotExists, principals.user(name.name) != nil { return exists("role", name) }
+        if ifNotExists, context.users.user(name.name) != nil { return exists("role", name) }
         try checkRoles(attributes.memberOf, of: name)
         guard name.name != PrivilegeGrant.everybody else {
             throw LeibrixError(.invalidName, "role name \"public\" is reserved", hint: "Choose another name.", position: name.position, sqlState: "42939")
         }
-        let tenant = attributes.tenant?.name ?? context.user.tenant
-        try await blocking { () throws(LeibrixError) in
-            var user = UserRecord(name: name.name, tenant: tenant, isAdministrator: attributes.isAdmin ?? false)
-            try attributes.apply(to: &user)
-            try principals.createUser(user)
-        }
+        var user = UserRecord(name: name.name, tenant: context.user.tenant)
+        try await change(by: attributes)(&user)
+        try await make(.create(user))
         return nil
     }
 
     func alterUser(_ name: Identifier, _ attributes: UserAttributes) async throws(LeibrixError) {
         try checkRoles(attributes.memberOf, of: name)
-        let altered = context.user.isMeant(by: name) ? context.user.name : name.name
-        let principals = context.server.principals
-        try await blocking { () throws(LeibrixError) in
-            // Hashing takes milliseconds: not while others wait for the directory.
-            var trial = UserRecord(name: altered, tenant: "")
-            try attributes.apply(to: &trial)
-            let password = trial.password
-            var others = attributes
-            others.password = nil
-            try principals.alterUser(altered) { user in
-                others.applyPlain(to: &user)
-                if attributes.password != nil { user.password = password }
-            }
+        try await make(.alter(context.user.isMeant(by: name) ? context.user.name : name.name, try await change(by: attributes)))
+    }
+
+    /// The password is hashed here, which takes milliseconds: not on an event loop, nor while others wait for the directory.
+    private func change(by attributes: UserAttributes) async throws(LeibrixError) -> @Sendable (inout UserRecord) -> Void {
+        let verifier = try await context.server.engine.pool.run { () throws(LeibrixError) in try attributes.verifier() }
+        return { user in
+            attributes.applyPlain(to: &user)
+            if attributes.password != nil { user.password = verifier }
+        }
+    }
+}
+
+extension AdministrationStatement {
+    var changesUsers: Bool {
+        switch self {
+        case .createUser, .alterUser, .alterUserSetting, .dropUser, .grant, .revoke: true
+        default: false
         }
     }
 }
@@ -101,14 +102,9 @@ extension UserAttributes {
     private static let iterations = 4_096
 
     /// Throws `invalidOption` for a hash that is not SCRAM-SHA-256's.
-    func apply(to user: inout UserRecord) throws(LeibrixError) {
-        applyPlain(to: &user)
-        guard let password else { return }
-        guard let text = password else {
-            user.password = nil
-            return
-        }
-        user.password = try PasswordVerifier.hashed(text) ?? Self.verifier(text)
+    fileprivate func verifier() throws(LeibrixError) -> PasswordVerifier? {
+        guard case let text?? = password else { return nil }
+        return try PasswordVerifier.hashed(text) ?? Self.verifier(text)
     }
 
     /// All but the password.

@@ -8,29 +8,22 @@ internal import SQLSyntax
 internal import Synchronization
 internal import TableEngine
 
-/// Statements on catalogs, datasets, tenants and users. The control store has these, so no transaction takes them back.
+/// Statements on catalogs, datasets, tenants and users.
 struct AdministrationHandler: StatementWork {
     let context: StatementContext
 
-    /// Statements on tenants, users, catalogs and datasets: administrators only, and never inside a transaction block,
-    /// since they cannot be rolled back.
+    /// Administrators only. No transaction takes back what the control store has, so only changes of users, which wait for the commit, stand in a block.
     func administer(_ statement: AdministrationStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
-        guard context.server.principals.user(context.user.name)?.mayRun(statement) == true else {
+        guard context.users.user(context.user.name)?.mayRun(statement) == true else {
             throw LeibrixError(
                 .permissionDenied, "permission denied for \(statement.tag)", hint: "Ask an administrator: SHOW USERS lists them.")
         }
-        // A role goes when the block is committed; the rest cannot be rolled back.
-        let waits = if case .dropUser = statement { true } else { false }
-        guard !context.transaction.isBlock || waits else {
+        guard !context.transaction.isBlock || statement.changesUsers else {
             throw LeibrixError(
                 .failedTransaction, "\(statement.tag) cannot run inside a transaction block",
                 hint: "It cannot be rolled back: COMMIT first, or connect with autocommit.", sqlState: "25001")
         }
-        guard !context.settings.isOn("default_transaction_read_only") else {
-            throw LeibrixError(
-                .readOnlyTransaction, "cannot execute \(statement.tag) in a read-only transaction",
-                hint: "SET default_transaction_read_only = off.")
-        }
+        try context.refuseReadOnly(statement.tag)
         return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in try await apply(statement).map { [$0] } ?? [] }
     }
 
@@ -147,10 +140,9 @@ struct AdministrationHandler: StatementWork {
     }
 
     private func dropUsers(_ names: [Identifier], _ ifExists: Bool) async throws(LeibrixError) -> LeibrixError? {
-        let principals = context.server.principals
         var notice: LeibrixError?
         for name in names {
-            if principals.user(name.name) == nil || context.work.droppedUsers.contains(name.name) {
+            guard let record = context.users.user(name.name) else {
                 guard ifExists else {
                     throw LeibrixError(.undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.", position: name.position)
                 }
@@ -163,7 +155,7 @@ struct AdministrationHandler: StatementWork {
             var object = context.tableCatalog.object(of: name.name)
             // What the transaction has dropped is still there for others.
             let gone = object == nil ? context.server.tables?.catalog.object(of: name.name) : nil
-            if object == nil, let keeper = context.server.tenantKeeper, let record = principals.user(name.name) {
+            if object == nil, let keeper = context.server.tenantKeeper {
                 object = try await context.server.engine.pool.run { () throws(LeibrixError) in try keeper.object(naming: record) }
             }
             if let object, object != gone {
@@ -171,27 +163,17 @@ struct AdministrationHandler: StatementWork {
                     .objectInUse, "role \"\(name.name)\" cannot be dropped because some objects depend on it", detail: object,
                     hint: "ALTER … OWNER TO another, and REVOKE what was granted.", position: name.position, sqlState: "2BP01")
             }
-            if context.transaction.isBlock {
-                context.work.droppedUsers.append(name.name)
-            } else {
-                try await blocking { () throws(LeibrixError) in try principals.dropUser(name.name) }
-            }
+            try await make(.drop(name.name))
         }
         return notice
     }
 
-    /// Roles whose DROP was committed. Whoever has dropped one meanwhile has done the same.
-    func dropCommittedUsers() async {
-        guard !context.work.droppedUsers.isEmpty else { return }
-        let (names, principals) = (context.work.droppedUsers, context.server.principals)
-        context.work.droppedUsers = []
-        for name in names { try? await blocking { () throws(LeibrixError) in try principals.dropUser(name) } }
-    }
+    func make(_ change: UserChange) async throws(LeibrixError) { try await context.users.make(change, isInBlock: context.transaction.isBlock) }
 
     func checkRoles(_ roles: [Identifier], of name: Identifier) throws(LeibrixError) {
         for role in roles {
             _ = try context.privileges.existingUser(role)
-            guard role.name != name.name, !context.server.principals.roles(of: role.name).contains(name.name) else {
+            guard role.name != name.name, !context.users.roles(of: role.name).contains(name.name) else {
                 throw LeibrixError(
                     .syntax, "role \"\(role.name)\" is a member of role \"\(name.name)\"", hint: "Memberships have no circles.", position: role.position,
                     sqlState: "0LP01")
@@ -202,14 +184,13 @@ struct AdministrationHandler: StatementWork {
     /// The role `admin` makes administrators; every other role gives its privileges.
     private func change(_ grant: GrantStatement, isMember: Bool) async throws(LeibrixError) {
         guard case .role(let role) = grant.privilege else { throw LeibrixError(.internal, "privileges are granted elsewhere") }
-        let principals = context.server.principals
         let isAdmin = role.name == UserRecord.adminName
         for name in grant.users {
             _ = try context.privileges.existingUser(name)
             if isMember, !isAdmin { try checkRoles([role], of: name) }
             if !isMember { _ = try context.privileges.existingUser(role) }
-            try await blocking { () throws(LeibrixError) in
-                try principals.alterUser(name.name) { user in
+            try await make(
+                .alter(name.name) { user in
                     if isAdmin {
                         user.isAdministrator = isMember
                     } else if isMember {
@@ -217,8 +198,7 @@ struct AdministrationHandler: StatementWork {
                     } else {
                         user.memberOf.remove(role.name)
                     }
-                }
-            }
+                })
         }
     }
 

@@ -59,7 +59,7 @@ struct DatabaseHandler: StatementWork {
     /// ALTER ROLE … SET: for sessions that begin from then on.
     func alterSetting(of name: Identifier, _ setting: Identifier?, _ value: SettingValue) async throws(LeibrixError) {
         let role = try context.privileges.existingUser(name)
-        guard context.server.principals.user(role)?.tenant == context.user.tenant || context.user.tenant == TenantRecord.defaultName else {
+        guard context.users.user(role)?.tenant == context.user.tenant || context.user.tenant == TenantRecord.defaultName else {
             throw LeibrixError(.permissionDenied, "permission denied to alter role \"\(role)\"", hint: "It belongs to another tenant.", position: name.position)
         }
         var text: String?
@@ -73,12 +73,10 @@ struct DatabaseHandler: StatementWork {
                 throw error
             }
         }
-        let (principals, new) = (context.server.principals, text)
-        try await AdministrationHandler(context).blocking { () throws(LeibrixError) in
-            try principals.alterUser(role) { record in
-                if let setting { record.settings[setting.name] = new } else { record.settings = [:] }
-            }
-        }
+        try await AdministrationHandler(context).make(
+            .alter(role) { [text] record in
+                if let setting { record.settings[setting.name] = text } else { record.settings = [:] }
+            })
     }
 
     /// What can be said of a database and is so anyway.

@@ -12,7 +12,7 @@ struct Privileges: StatementWork {
     let context: StatementContext
 
     /// The user and all its roles.
-    var roles: Set<String> { context.server.principals.roles(of: context.user.name) }
+    var roles: Set<String> { context.users.roles(of: context.user.name) }
 
     func owns(_ owner: String) -> Bool { context.user.isAdministrator || owner == context.user.name || roles.contains(owner) }
 
@@ -113,7 +113,7 @@ struct Privileges: StatementWork {
 
     func existingUser(_ name: Identifier) throws(LeibrixError) -> String {
         if ["current_user", "session_user", "current_role"].contains(name.name) { return context.user.name }
-        guard context.server.principals.user(name.name) != nil else {
+        guard context.users.user(name.name) != nil else {
             throw LeibrixError(.undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.", position: name.position)
         }
         return name.name

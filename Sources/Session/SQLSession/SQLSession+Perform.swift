@@ -58,7 +58,7 @@ extension SQLSession {
     private func set(_ scope: SettingScope, _ name: Identifier, _ value: SettingValue) async throws(LeibrixError) {
         if name.name.hasPrefix("transaction_") { try checkTransactionSetting(name) }
         switch value {
-        case .default: try settings.reset(name.name, position: name.position)
+        case .default: try settings.reset(name.name, isLocal: scope == .local, position: name.position)
         case .values(let values):
             if scope == .local && !transaction.isBlock {
                 var trial = settings

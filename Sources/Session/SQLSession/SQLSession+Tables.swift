@@ -70,27 +70,27 @@ extension SQLSession {
             rollBackTables()
             throw error
         }
-        if let running = tables {
-            let (waits, isLocal) = (derived.isSynchronous, derived.commitsLocally)
-            tables = nil
-            work.definitions = 0
-            work.deferred = DeferredKeys()
-            do throws(LeibrixError) {
+        do throws(LeibrixError) {
+            try await context.users.commit { () async throws(LeibrixError) in
+                guard let running = tables else { return }
+                let (waits, isLocal) = (derived.isSynchronous, derived.commitsLocally)
+                tables = nil
+                work.definitions = 0
+                work.deferred = DeferredKeys()
                 try await running.commit(waits: waits, isLocal: isLocal)
-            } catch {
-                rollBackTables()
-                throw error
             }
+        } catch {
+            rollBackTables()
+            throw error
         }
         endTransactionLocks()
-        await AdministrationHandler(context).dropCommittedUsers()
         try await SourceInsertHandler(context).pushPending()
         announceNotifications()
     }
 
     func rollBackTables() {
         work.pendingRows = []
-        work.droppedUsers = []
+        work.userChanges = []
         work.notifications = PendingNotifications()
         endTransactionLocks()
         tables?.rollback()

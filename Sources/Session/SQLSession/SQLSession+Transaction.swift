@@ -98,7 +98,7 @@ extension SQLSession {
         try transaction.save(
             TransactionState.Savepoint(
                 name: name.name, settings: settings.layers, cursors: Set(cursors.keys), mark: mark, pendingCount: work.pendingRows.count,
-                notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, droppedUserCount: work.droppedUsers.count,
+                notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, userChangeCount: work.userChanges.count,
                 constraints: work.deferred.chosen))
         return SQLExecution(tag: .fixed("SAVEPOINT"))
     }
@@ -112,7 +112,7 @@ extension SQLSession {
         work.deferred.chosen = savepoint.constraints
         if work.pendingRows.count > savepoint.pendingCount { work.pendingRows.removeSubrange(savepoint.pendingCount...) }
         work.notifications.rollBack(to: savepoint.notificationCount)
-        work.droppedUsers.removeSubrange(min(savepoint.droppedUserCount, work.droppedUsers.count)...)
+        work.userChanges.removeSubrange(min(savepoint.userChangeCount, work.userChanges.count)...)
         endTransactionLocks(downTo: savepoint.lockCount)
         if let mark = savepoint.mark {
             tables?.rollBack(to: mark)

@@ -80,7 +80,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         openedMicros = server.clock.wallMicros()
         settings = SessionSettings(
             server.defaults, fixed: ["session_authorization": user.name, "is_superuser": user.isAdministrator ? "on" : "off"]
-        ) { [principals = server.principals] (role) throws(LeibrixError) in try principals.checkRole(role, for: user) }
+        ) { [users = SessionUsers(server: server, work: work)] (role) throws(LeibrixError) in try users.checkRole(role, for: user) }
         // A setting that was right once stops nobody from connecting.
         for (name, value) in user.settings { try? settings.start(name, value) }
         for (name, value) in opening.settings { try settings.start(name.lowercased(), value) }
@@ -145,9 +145,9 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     /// Ends a transaction that has nothing to commit; false, with nothing done, for any other.
     private func endReading() -> Bool {
-        guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty else {
-            return false
-        }
+        guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty,
+            work.userChanges.isEmpty
+        else { return false }
         guard let running = tables else { return true }
         guard running.endReading() else { return false }
         tables = nil
@@ -257,7 +257,10 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     var derived: DerivedSettings {
-        settings.derive(catalog: server.configuration.relationCatalog, user: user.name, version: planVersion, temporary: context.names.temporaryIfAny) {
+        let version = planVersion
+        // Only read where it can be: every change of `settings` looks at the role again.
+        if let known = settings.derived, known.version == version { return known }
+        return settings.derive(catalog: server.configuration.relationCatalog, user: user.name, version: version, temporary: context.names.temporaryIfAny) {
             server.tables == nil ? [] : tableCatalog.schemas.map(\.name)
         }
     }

@@ -10,9 +10,11 @@ internal import SQLSyntax
 struct SessionSettings: Sendable {
     private let defaults: SettingsDefaults
     /// From the startup message: what RESET goes back to.
-    private var started: [String: String] = [:] { didSet { derived = nil } }
-    private(set) var layers = Layers() { didSet { derived = nil } }
-    private var derived: DerivedSettings?
+    private var started: [String: String] = [:] { didSet { valuesChanged() } }
+    private(set) var layers = Layers() { didSet { valuesChanged() } }
+    /// What SET ROLE has named.
+    private(set) var role: String?
+    private(set) var derived: DerivedSettings?
     /// The layers when the transaction began.
     private var atBegin: Layers?
     /// Names of reported settings whose value may have changed.
@@ -23,7 +25,6 @@ struct SessionSettings: Sendable {
     struct Layers: Sendable, Equatable {
         var session: [String: String] = [:]
         var local: [String: String] = [:]
-        var count: Int { session.count + local.count }
     }
 
     init(_ defaults: SettingsDefaults, fixed: [String: String], checkRole: @escaping @Sendable (String) throws(LeibrixError) -> Void) {
@@ -40,14 +41,15 @@ struct SessionSettings: Sendable {
         return name.hasPrefix("transaction_") && name != "transaction_timeout" ? value("default_" + name) ?? defaults.values[name] : defaults.values[name]
     }
 
-    /// SET ROLE's; nil for none.
-    var role: String? { (layers.local["role"] ?? layers.session["role"] ?? started["role"]).flatMap { $0 == "none" ? nil : $0 } }
+    private mutating func valuesChanged() {
+        derived = nil
+        role = (layers.local["role"] ?? layers.session["role"] ?? started["role"]).flatMap { $0 == "none" ? nil : $0 }
+    }
 
     func integer(_ name: String) -> Int { value(name).flatMap { Int($0) } ?? 0 }
 
     /// What statements ask at every turn. Kept until a setting or the definitions of tables change.
     mutating func derive(catalog: String?, user: String, version: PlanVersion, temporary: String?, tableSchemas: () -> [String]) -> DerivedSettings {
-        if let derived, derived.version == version { return derived }
         let made = DerivedSettings(self, catalog: catalog, user: user, version: version, tableSchemas: tableSchemas(), temporary: temporary)
         derived = made
         return made
@@ -72,7 +74,11 @@ struct SessionSettings: Sendable {
 
     mutating func set(_ name: String, _ values: [String], _ scope: SettingScope, position: Int? = nil) throws(LeibrixError) {
         let value = try checked(name, values, position)
-        if layers.local[name] == nil, layers.session[name] == nil { try checkCount(name) }
+        if SettingDefinition.table[name] == nil, started[name] == nil {
+            try checkCount(name)
+            // A made-up setting stays known, and is empty when what set it is over.
+            started[name] = ""
+        }
         if scope == .local {
             layers.local[name] = value
         } else {
@@ -118,8 +124,8 @@ struct SessionSettings: Sendable {
     ]
 
     private func checkCount(_ name: String) throws(LeibrixError) {
-        guard layers.count < SettingDefinition.all.count + SessionLimits.customSettingsMax else {
-            throw LeibrixError(.limitExceeded, "a session has too many settings of its own", hint: "RESET ALL forgets them.")
+        guard started.count < SettingDefinition.all.count + SessionLimits.customSettingsMax else {
+            throw LeibrixError(.limitExceeded, "a session has too many settings of its own", hint: "A new connection has none.")
         }
     }
 
@@ -130,10 +136,13 @@ struct SessionSettings: Sendable {
         touched.insert(name)
     }
 
-    mutating func reset(_ name: String, position: Int? = nil) throws(LeibrixError) {
-        _ = try required(name, position: position)
-        layers.session[name] = nil
-        layers.local[name] = nil
+    mutating func reset(_ name: String, isLocal: Bool = false, position: Int? = nil) throws(LeibrixError) {
+        if value(name) == nil { try set(name, [""], .local, position: position) }
+        if isLocal {
+            layers.local[name] = started[name] ?? defaults.values[name] ?? (name == "role" ? "none" : nil)
+        } else {
+            (layers.session[name], layers.local[name]) = (nil, nil)
+        }
         touched.insert(name)
     }
 

@@ -20,7 +20,7 @@ struct TransactionState: Sendable {
         let notificationCount: (sent: Int, listening: Int)
         let lockCount: Int
         /// How many roles were to go with the commit.
-        let droppedUserCount: Int
+        let userChangeCount: Int
         /// What SET CONSTRAINTS had said.
         let constraints: DeferredKeys.Chosen
     }

@@ -1,4 +1,5 @@
 internal import Catalog
+internal import ControlStore
 
 /// What statements leave for the end of their transaction, beside rows and definitions of tables. One statement runs at a time, so it needs no lock.
 final class TransactionWork: @unchecked Sendable {
@@ -18,8 +19,8 @@ final class TransactionWork: @unchecked Sendable {
     var onCommit: [TableID: OnCommit] = [:]
     /// Foreign keys that are checked when the transaction ends.
     var deferred = DeferredKeys()
-    /// Roles that go when the transaction is committed.
-    var droppedUsers: [String] = []
+    /// What becomes of users and roles when the transaction is committed.
+    var userChanges: [UserChange] = []
     /// What the transaction says with NOTIFY and LISTEN.
     var notifications = PendingNotifications()
 }

@@ -10,6 +10,7 @@ internal import TableEngine
 /// A server over a real DuckDB with relations in the attached catalog `lbx`, and sessions of it.
 struct Fixture {
     let server: SQLServer
+    let principals: PrincipalDirectory
     let relations: RelationCatalog
     let datasets: FakeDatasets
     let tables: TableEngine
@@ -25,7 +26,7 @@ struct Fixture {
         var configuration = SQLServerConfiguration()
         configure(&configuration)
         directory = try TemporaryDirectory("session")
-        let principals = try PrincipalDirectory(store: SQLiteControlStore(directory: directory.path))
+        principals = try PrincipalDirectory(store: SQLiteControlStore(directory: directory.path))
         tables = try TableEngine()
         server = try SQLServer(
             configuration, engine: database, principals: principals, datasets: datasets, tables: tables,
