@@ -100,6 +100,7 @@ extension Parser {
         if accept("trigger") { return .table(try renameTrigger()) }
         if accept("sequence") { return .table(try alterSequence()) }
         if accept("view") { return .table(try alterNamed(.view)) }
+        if accept("materialized", "view") { return .table(try alterNamed(.view, isMaterialized: true)) }
         if accept("index") { return .table(try alterNamed(.index)) }
         if accept("type") { return .table(try alterType()) }
         if accept("domain") { return .table(try alterDomain()) }

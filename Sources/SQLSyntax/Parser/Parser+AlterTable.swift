@@ -19,7 +19,7 @@ extension Parser {
     }
 
     /// After ALTER VIEW or ALTER INDEX.
-    mutating func alterNamed(_ kind: RelationKind) throws(LeibrixError) -> TableStatement {
+    mutating func alterNamed(_ kind: RelationKind, isMaterialized: Bool = false) throws(LeibrixError) -> TableStatement {
         let exists = try ifExists()
         let name = try objectName("a \(kind.rawValue.lowercased())")
         let action: AlterTableAction
@@ -34,7 +34,7 @@ extension Parser {
             throw unexpected(oneOf: ["rename", "set", "owner"])
         }
         try expectEnd()
-        return .alter(AlterTable(kind: kind, name: name, ifExists: exists, actions: [action]))
+        return .alter(AlterTable(kind: kind, name: name, ifExists: exists, actions: [action], isMaterialized: isMaterialized))
     }
 
     /// RENAME TO, SET SCHEMA and OWNER TO, which all relations have.

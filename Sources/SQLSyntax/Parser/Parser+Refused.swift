@@ -48,7 +48,6 @@ extension Parser {
         let object = token.kind == .word ? text.lowered(token) : ""
         let hint: String
         switch object {
-        case "view" where verb == "alter" && words == ["MATERIALIZED"]: hint = "DROP it, and CREATE it as it should be."
         case "table", "view", "schema", "sequence", "index": hint = "Leave \(words.joined(separator: " ")) out."
         case "type": hint = "CREATE TYPE … AS ENUM and CREATE DOMAIN make types."
         case "domain": hint = "DROP DOMAIN and CREATE DOMAIN; ALTER TABLE … ALTER COLUMN … TYPE takes the new one."

@@ -177,6 +177,7 @@ public struct AlterTable: Sendable, Hashable {
     public var name: ObjectName
     public var ifExists: Bool
     public var actions: [AlterTableAction]
+    var isMaterialized = false
 }
 
 public struct DropRelations: Sendable, Hashable {
@@ -327,7 +328,7 @@ public indirect enum TableStatement: Sendable, Hashable {
         switch self {
         case .createTable, .createPartition: "CREATE TABLE"
         case .createTableAs(let create): create.isSelectInto ? "SELECT INTO" : "CREATE TABLE AS"
-        case .alter(let alter): "ALTER \(alter.kind.rawValue)"
+        case .alter(let alter): "ALTER \(alter.isMaterialized ? "MATERIALIZED " : "")\(alter.kind.rawValue)"
         case .drop(let drop): "DROP \(drop.kind.rawValue)"
         case .truncate: "TRUNCATE TABLE"
         case .createIndex: "CREATE INDEX"

@@ -19,6 +19,7 @@ struct CopyHandler: StatementWork {
                 let plan = try StreamHandler(context).subscribePlan(parsed, inner, subscribe, tag: "COPY")
                 try format.check(plan.columns, copy.options)
                 return PreparedStatement(text: text, parameterTypes: [], outcome: .copyOut(format, plan.columns), plan: StatementPlan.subscribe(plan))
+            case .change, .combined, .locking: return try await copyPlan(of: inner, text, format, copy.options)
             case .refused(let refused): throw SQLSession.error(refused)
             default:
                 throw LeibrixError(
@@ -34,6 +35,18 @@ struct CopyHandler: StatementWork {
         let columns = plan.columns
         try format.check(columns, copy.options)
         return PreparedStatement(text: text, parameterTypes: [], outcome: .copyOut(format, columns), plan: StatementPlan.copy(plan))
+    }
+
+    /// The rows of a statement that is more than a query: RETURNING, or FOR UPDATE.
+    private func copyPlan(of inner: ParsedQuery, _ text: StatementText, _ format: CopyFormat, _ options: [StatementOption]) async throws(LeibrixError)
+        -> PreparedStatement
+    {
+        let statement = try await context.plan(inner, StatementText(sql: inner.sql))
+        guard case .rows(let columns) = statement.outcome, let plan = statement.sessionPlan else {
+            throw LeibrixError(.notSupported, "COPY query must have a RETURNING clause", hint: "COPY (DELETE FROM … RETURNING *) TO STDOUT.")
+        }
+        try format.check(columns, options)
+        return PreparedStatement(text: text, parameterTypes: [], outcome: .copyOut(format, columns), plan: plan)
     }
 
     /// The bytes that a name covers, from its first part to its last.

@@ -92,7 +92,11 @@ struct MaintenanceHandler: StatementWork {
                 throw LeibrixError(.notSupported, "can only reindex the currently open database", hint: "Connect to it.", position: name.position)
             }
             return own
-        default: return [try context.names.table(name)]
+        default:
+            // A materialized view has no old versions of rows, and no statistics that could be stale.
+            if try ComputedViewHandler(context).computedView(name) != nil { return [] }
+            if context.names.streamObject(name)?.kind == .view { return [] }
+            return [try context.names.table(name)]
         }
     }
 

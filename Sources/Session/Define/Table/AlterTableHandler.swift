@@ -7,6 +7,7 @@ internal import Columnar
 internal import Platform
 internal import ControlStore
 internal import SQLSyntax
+internal import StreamHost
 internal import TableEngine
 
 /// An ALTER TABLE on its way.
@@ -70,11 +71,27 @@ struct AlterTableHandler: StatementWork {
     func alterRelation(_ alter: AlterTable, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         if alter.kind == .schema { return try await alterSchema(alter, control) }
         guard let relation = try context.names.lookup(alter.name) else {
+            if let view = context.names.streamObject(alter.name), view.kind == .view { return try await alterKept(view, alter) }
             guard alter.ifExists else { throw try context.names.missing(alter.name, wanted: alter.kind.rawValue.lowercased()) }
             return Defined(notices: [LeibrixError(.undefinedRelation, "relation \"\(alter.name.text)\" does not exist, skipping", sqlState: "00000")])
         }
         if case .table(let id) = relation, let table = context.tableCatalog.table(id) { return try await self.alterTable(table, alter, parsed, control) }
         try await context.defining(control) { (tables) async throws(LeibrixError) in try alterNamed(relation, alter, tables) }
+        return Defined()
+    }
+
+    /// Of a materialized view that a stream keeps only the owner changes.
+    private func alterKept(_ view: StreamObject, _ alter: AlterTable) async throws(LeibrixError) -> Defined {
+        try context.privileges.requireOwner(view.owner, "materialized view", view.name)
+        guard alter.actions.count == 1, case .owner(let name) = alter.actions[0] else {
+            throw LeibrixError(
+                .notSupported, "only the owner of materialized view \"\(view.name)\" can be changed", detail: "A stream keeps it.",
+                hint: "DROP it, and CREATE it as it should be.", position: alter.name.position)
+        }
+        let (owner, host) = (try context.privileges.existingUser(name), try context.requireStreams())
+        guard owner != view.owner else { return Defined() }
+        try context.privileges.requireNoBlock(forGrantsOn: [view], "ALTER MATERIALIZED VIEW", alter.name.position)
+        try await host.pool.run { () throws(LeibrixError) in try host.setOwner(owner, of: view.name) }
         return Defined()
     }
 
