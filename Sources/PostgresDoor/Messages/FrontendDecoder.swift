@@ -240,8 +240,11 @@ struct MessageReader {
             unsafe whole.withUnsafeBytes { whole in
                 let bytes = unsafe UnsafeRawBufferPointer(rebasing: whole[position..<position + left])
                 guard let length = unsafe bytes.firstIndex(of: 0) else { return (.endless, 0) }
-                let text = unsafe String(validating: UnsafeRawBufferPointer(rebasing: bytes[..<length]), as: UTF8.self)
-                return (text.map { .text($0) } ?? .invalid, length)
+                // Most names of statements and portals are empty.
+                guard length > 0 else { return (.text(""), 0) }
+                let letters = unsafe UnsafeRawBufferPointer(rebasing: bytes[..<length]).assumingMemoryBound(to: UInt8.self)
+                guard let text = try? unsafe UTF8Span(validating: letters.span) else { return (.invalid, length) }
+                return (.text(String(copying: text)), length)
             }
         }
         switch found {
