@@ -1,4 +1,5 @@
 #include "scan.hpp"
+#include "replay.hpp"
 
 #include "dialect/dialect.hpp"
 
@@ -110,6 +111,9 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 		if (!state->filters || MayPass(*state->snapshot, group, state->columns, *state->filters)) {
 			state->groups.push_back(group);
 		}
+	}
+	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
+		state->is_serial = !replay->AllowsThreads();
 	}
 	return std::move(state);
 }

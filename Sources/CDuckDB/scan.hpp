@@ -70,10 +70,9 @@ private:
 
 // Shared by the threads of one scan.
 struct ScanGlobalState final : public duckdb::GlobalTableFunctionState {
-	idx_t MaxThreads() const override {
-		return std::max<idx_t>(1, groups.size());
-	}
+	idx_t MaxThreads() const override { return is_serial ? 1 : std::max<idx_t>(1, groups.size()); }
 
+	bool is_serial = false;
 	shared_ptr<Snapshot> snapshot;
 	shared_ptr<ScanBudget> budget;
 	vector<column_t> columns; // what is scanned: columns of the relation, or virtual

@@ -1,6 +1,7 @@
 // The C interface of lbx_system.h. DuckDB makes its own entries of the system catalog only when they are first asked
 // for, and lets an internal entry replace another, so ours win whenever they come. No C++ exception leaves this file.
 #include "engine.hpp" // before any of DuckDB's headers
+#include "dialect/dialect.hpp"
 
 #include "lbx_system.h"
 
@@ -87,6 +88,7 @@ char *lbx_system_macro(duckdb_connection connection, const char *statement) {
 		}
 		auto &info = parser.statements[0]->Cast<CreateStatement>().info->Cast<CreateMacroInfo>();
 		MakeInternal(info, DEFAULT_SCHEMA);
+		lbx::MarkMacroPlaces(info);
 		catalog.CreateFunction(context, info);
 	});
 }

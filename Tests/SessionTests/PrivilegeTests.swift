@@ -37,6 +37,16 @@ internal import Testing
         #expect(await ana.failure("GRANT SELECT ON t TO ana")?.sqlState == "42501")
     }
 
+    @Test func theServersFunctionsActForTheirCallerWhateverSessionTheyName() async throws {
+        let fixture = try Fixture()
+        let admin = try fixture.session()
+        try await admin.run("CREATE SEQUENCE secret; CREATE USER ana PASSWORD 'x'")
+        let (ana, other) = (try session("ana", fixture), admin.cancelKey.processID)
+        #expect(await ana.failure("SELECT lbx_nextval(\(other), 'secret')")?.sqlState == "42501")
+        #expect(await ana.failure("SELECT lbx_pg_terminate_backend(\(other), \(other))")?.sqlState == "42501")
+        #expect(try await ana.run("SELECT lbx_called(\(other), 0, ['user'])") == [["ana"]])
+    }
+
     @Test func aRoleIsTakenByItsMembersAndUndoneWithItsTransaction() async throws {
         let fixture = try Fixture()
         let admin = try fixture.session()

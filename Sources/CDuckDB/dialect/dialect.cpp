@@ -145,8 +145,13 @@ private:
 		ParsedExpressionIterator::EnumerateChildren(*expression,
 		                                            [&](unique_ptr<ParsedExpression> &child) { Visit(child); });
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
-			MakeJson(expression);
+			if (context && is_postgres && !keeps_sets) {
+				ShapeDrawnArguments(expression->Cast<FunctionExpression>(), *context);
+			}
+			MakeJson<FunctionExpression>(expression);
 			GatherRanges(expression);
+		} else if (is_postgres && expression->GetExpressionClass() == ExpressionClass::WINDOW) {
+			MakeJson<WindowExpression>(expression);
 		}
 		if (context && expression->GetExpressionClass() == ExpressionClass::CAST) {
 			CheckDomain(expression);
@@ -265,12 +270,13 @@ private:
 	}
 
 	// Aggregates that make JSON gather a list, which is written when it is whole: the engine's own functions take no order.
+	template <class CALL>
 	void MakeJson(unique_ptr<ParsedExpression> &expression) {
 		static const case_insensitive_map_t<const char *> makers = {{"jsonb_agg", "lbx_json_agg"},
 		                                                            {"json_group_array", "lbx_json_agg"},
 		                                                            {"jsonb_object_agg", "lbx_json_object_agg"},
 		                                                            {"json_group_object", "lbx_json_object_agg"}};
-		auto &call = expression->Cast<FunctionExpression>();
+		auto &call = expression->Cast<CALL>();
 		auto maker = makers.find(call.function_name);
 		if (maker == makers.end() || !call.schema.empty()) {
 			return;
@@ -376,7 +382,6 @@ private:
 			ShapeOwnScales(node.Cast<SelectNode>());
 			if (!keeps_sets) {
 				ShapeGroups(node.Cast<SelectNode>());
-				ShapeNumbering(node.Cast<SelectNode>());
 			}
 		}
 	}
@@ -388,6 +393,9 @@ private:
 		}
 		if (ref->type == TableReferenceType::JOIN) {
 			ShapeFrom(ref->Cast<JoinRef>().left, hidden);
+			if (!keeps_sets) {
+				ShapeOuterJoin(*ref);
+			}
 			auto added = keeps_sets ? string() : ShapeSet(*ref, sets);
 			if (!added.empty()) {
 				sets++;
@@ -402,7 +410,7 @@ private:
 		auto &called = *ref->Cast<TableFunctionRef>().function;
 		Unqualify(called);
 		if (auto own = called.GetExpressionClass() == ExpressionClass::FUNCTION ? called.Cast<FunctionExpression>().function_name : string();
-		    ref->alias.empty() && OwnName(own) != own) {
+		    ref->alias.empty() && (OwnName(own) != own || (context && FindMacro(*context, own, CatalogType::TABLE_MACRO_ENTRY)))) {
 			ref->alias = OwnName(own);
 		}
 		ShapeSeries(ref);
@@ -413,6 +421,9 @@ private:
 			return;
 		}
 		auto &source = ref->Cast<TableFunctionRef>();
+		if (!keeps_sets && source.function->GetExpressionClass() == ExpressionClass::FUNCTION) {
+			ShapeDrawnBounds(source.function->Cast<FunctionExpression>(), *context);
+		}
 		if (!source.alias.empty() && source.column_name_alias.empty() && GivesValues(source)) {
 			source.column_name_alias.push_back(source.alias);
 		}

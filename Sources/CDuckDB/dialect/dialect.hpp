@@ -5,11 +5,13 @@
 // DuckDB's over the same files. A view is read in the dialect that its own query asks for, whoever reads it.
 #pragma once
 #include "../engine.hpp"
+#include "../replay.hpp"
 #include "lbx_dialect.h"
 
 #include "duckdb/catalog/catalog_entry/macro_catalog_entry.hpp"
 #include "duckdb/main/client_context_state.hpp"
 #include "duckdb/main/prepared_statement_data.hpp"
+#include "duckdb/parser/parsed_data/create_macro_info.hpp"
 #include "duckdb/parser/query_node.hpp"
 #include "duckdb/parser/sql_statement.hpp"
 #include "duckdb/transaction/meta_transaction.hpp"
@@ -29,6 +31,9 @@ public:
 	int64_t moment = 0;
 	// The number of the client's session.
 	int32_t session = 0;
+	shared_ptr<Replay> replay;
+	// Set when a plan is made that calls a function whose statements the session runs.
+	bool calls_session = false;
 	// When the engine's transaction began, which is when the statement did.
 	duckdb::timestamp_t statement_start {0};
 	// What `lbx_prepare` has decided for the statement that it binds.
@@ -48,7 +53,7 @@ public:
 	bool IsPostgres(ClientContext &context);
 
 	void TransactionBegin(duckdb::MetaTransaction &transaction, ClientContext &) override {
-		statement_start = transaction.start_timestamp;
+		statement_start = replay ? replay->Started(transaction.start_timestamp) : transaction.start_timestamp;
 		if (moment != 0) {
 			transaction.start_timestamp = duckdb::timestamp_t(moment);
 		}
@@ -96,10 +101,15 @@ void Translate(duckdb::QueryNode &node, bool is_postgres, optional_ptr<ClientCon
 // Whether a query in PostgreSQL's dialect would round numbers where they meet others, and the same query without that. Inside a transaction of the context.
 bool LosesDigits(ClientContext &context, const duckdb::SelectStatement &query);
 void WidenDecimals(duckdb::QueryNode &node);
+// Subqueries in branches of CASE run only for the rows that get there. False where there is none.
+bool GuardSubqueries(ClientContext &context, duckdb::QueryNode &node);
 // The query of a SELECT, an EXPLAIN or a COPY.
 optional_ptr<duckdb::QueryNode> QueryOf(duckdb::SQLStatement &statement);
 // A macro in schema main, where sessions put theirs: of values or of rows.
 optional_ptr<duckdb::MacroCatalogEntry> FindMacro(ClientContext &context, const string &name, duckdb::CatalogType type);
+
+// Before a macro is made: its own calls are no copies of a statement's (effects.cpp).
+void MarkMacroPlaces(duckdb::CreateMacroInfo &info);
 
 // Whether pg_catalog has a function of that name that stands before DuckDB's.
 bool IsPostgresFunction(const string &name);

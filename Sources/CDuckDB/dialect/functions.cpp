@@ -177,6 +177,7 @@ void Functions::Install(ClientContext &context, Catalog &catalog) {
 		parser.ParseQuery("CREATE MACRO " + definition);
 		auto &info = parser.statements[0]->Cast<CreateStatement>().info->Cast<CreateMacroInfo>();
 		Internal(info);
+		MarkMacroPlaces(info);
 		all->insert(info.name);
 		catalog.CreateFunction(context, info);
 	}

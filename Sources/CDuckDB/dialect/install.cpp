@@ -3,6 +3,7 @@
 #include "functions.hpp"
 #include "shapes.hpp"
 #include "../growth.hpp"
+#include "../replay.hpp"
 
 #include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/connection.hpp"
@@ -21,69 +22,77 @@
 using namespace lbx;
 using namespace duckdb;
 
+static void AddAll(ClientContext &context, Functions &functions) {
+	AddConstants(functions);
+	AddArithmetic(context, functions);
+	AddDivision(functions);
+	AddOrders(context, functions);
+	AddSeries(functions);
+	AddSubscripts(functions);
+	AddWholeRows(functions);
+	AddNumbers(functions);
+	AddNumberCasts(context);
+	AddAggregates(functions);
+	AddOpenCasts(context);
+	AddOpenKeys(context, functions);
+	AddTerms(functions);
+	AddLostDigits(context);
+	// Before others change the expressions that it compares.
+	AddTermPlans(context);
+	AddKeyedPlans(context);
+	AddOpenOperators(functions);
+	AddOpenFunctions(functions);
+	AddOpenCalls(functions);
+	AddOwnScales(functions);
+	AddOpenAggregates(functions);
+	AddVariance(functions);
+	AddRegressions(functions);
+	AddNetworks(context, functions);
+	AddHstore(context, functions);
+	AddCitext(context, functions);
+	AddTrigrams(functions);
+	AddRangeTypes(context, functions);
+	AddRanges(context, functions);
+	AddSearch(context, functions);
+	AddText(functions);
+	AddPatterns(functions);
+	AddDates(functions);
+	AddFields(functions);
+	AddMoments(context, functions);
+	AddAngles(functions);
+	AddDigests(functions);
+	AddRounding(functions);
+	AddBytes(functions);
+	AddBits(functions);
+	AddHashes(functions);
+	AddTruncation(context, functions);
+	AddMomentCasts(context);
+	AddJsonbType(context, Catalog::GetSystemCatalog(context));
+	AddTypes(context, Catalog::GetSystemCatalog(context));
+	AddByteaCast(context);
+	AddReadings(context);
+	AddLabels(context);
+	AddArrays(context, functions);
+	AddConcatenation(context, functions);
+	AddJsonPaths(functions);
+	AddJsonRecords(functions);
+	AddJsonb(functions);
+	AddValues(functions);
+	AddJsonPath(functions);
+	AddGuards(context);
+	// After all others that change plans: it hides expressions from them.
+	AddEffects(context);
+}
+
 char *lbx_dialect_install(duckdb_connection connection) {
 	try {
 		auto &context = *reinterpret_cast<Connection *>(connection)->context;
 		context.RunFunctionInTransaction([&]() {
 			Functions functions;
-			AddConstants(functions);
-			AddArithmetic(context, functions);
-			AddDivision(functions);
-			AddOrders(context, functions);
-			AddSeries(functions);
-			AddSubscripts(functions);
-			AddWholeRows(functions);
-			AddNumbers(functions);
-			AddNumberCasts(context);
-			AddAggregates(functions);
-			AddOpenCasts(context);
-			AddOpenKeys(context, functions);
-			AddTerms(functions);
-			AddLostDigits(context);
-			// Before others change the expressions that it compares.
-			AddTermPlans(context);
-			AddKeyedPlans(context);
-			AddOpenOperators(functions);
-			AddOpenFunctions(functions);
-			AddOpenCalls(functions);
-			AddOwnScales(functions);
-			AddOpenAggregates(functions);
-			AddVariance(functions);
-			AddRegressions(functions);
-			AddNetworks(context, functions);
-			AddHstore(context, functions);
-			AddCitext(context, functions);
-			AddTrigrams(functions);
-			AddRangeTypes(context, functions);
-			AddRanges(context, functions);
-			AddSearch(context, functions);
-			AddText(functions);
-			AddPatterns(functions);
-			AddDates(functions);
-			AddFields(functions);
-			AddMoments(context, functions);
-			AddAngles(functions);
-			AddDigests(functions);
-			AddRounding(functions);
-			AddBytes(functions);
-			AddBits(functions);
-			AddHashes(functions);
-			AddTruncation(functions);
-			AddMomentCasts(context);
-			AddJsonbType(context, Catalog::GetSystemCatalog(context));
-			AddTypes(context, Catalog::GetSystemCatalog(context));
-			AddByteaCast(context);
-			AddReadings(context);
-			AddLabels(context);
-			AddArrays(context, functions);
-			AddConcatenation(context, functions);
-			AddJsonPaths(functions);
-			AddJsonRecords(functions);
-			AddJsonb(functions);
-			AddValues(functions);
-			AddJsonPath(functions);
+			AddAll(context, functions);
 			functions.Install(context, Catalog::GetSystemCatalog(context));
 			LimitGrowth(context);
+			ReplayVolatile(context);
 		});
 		return nullptr;
 	} catch (const std::exception &error) {
@@ -115,6 +124,7 @@ static void CreateMacro(ClientContext &context, CreateMacroInfo &info) {
 			TranslateAlone(context, macro->Cast<ScalarMacroFunction>().expression);
 		}
 	}
+	MarkMacroPlaces(info);
 	info.catalog = SYSTEM_CATALOG;
 	info.schema = DEFAULT_SCHEMA;
 	info.temporary = true;
@@ -163,20 +173,23 @@ void lbx_connection_set_moment(duckdb_connection connection, int64_t micros) {
 	DialectState::Of(*reinterpret_cast<Connection *>(connection)->context)->moment = micros;
 }
 
-void lbx_connection_set_session(duckdb_connection connection, int32_t number) {
-	DialectState::Of(*reinterpret_cast<Connection *>(connection)->context)->session = number;
-}
-
 // Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
-static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement, bool widens = false,
+static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement, lbx_caution caution,
                                              bool hides_statistics = false) {
 	bool is_postgres = false;
+	bool is_guarded = false;
 	state.loses_digits = false;
 	state.viewed = nullptr;
-	connection.context->RunFunctionInTransaction(
-	    [&]() { is_postgres = Translate(*connection.context, *statement, state.dialect, state.order); }, false);
+	auto translate = [&]() {
+		is_postgres = Translate(*connection.context, *statement, state.dialect, state.order);
+		is_guarded = is_postgres && QueryOf(*statement) && caution.guards && GuardSubqueries(*connection.context, *QueryOf(*statement));
+	};
+	connection.context->RunFunctionInTransaction(translate, false);
+	bool widens = caution.widens && is_postgres && QueryOf(*statement);
 	if (widens) {
 		WidenDecimals(*QueryOf(*statement));
+	} else if (caution.guards && !is_guarded) {
+		return make_uniq<PreparedStatement>(ErrorData(ExceptionType::NOT_IMPLEMENTED, "the statement has no other reading"));
 	}
 	state.prepares_postgres = is_postgres;
 	state.widens = widens;
@@ -201,7 +214,7 @@ RebindQueryInfo DialectState::OnPlanningError(ClientContext &, SQLStatement &sta
 	return widens || hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
 }
 
-duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, duckdb_prepared_statement *statement) {
+duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution, duckdb_prepared_statement *statement) {
 	auto &own = *reinterpret_cast<Connection *>(connection);
 	auto state = DialectState::Of(*own.context);
 	vector<unique_ptr<SQLStatement>> statements;
@@ -224,13 +237,13 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, duckdb_p
 	}
 	auto wrapper = make_uniq<PreparedStatementWrapper>();
 	try {
-		wrapper->statement = Planned(own, *state, std::move(statements[0]));
-		bool widens = state->loses_digits;
-		if (widens) {
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), widens);
+		wrapper->statement = Planned(own, *state, std::move(statements[0]), caution);
+		if (state->loses_digits && !caution.widens) {
+			caution.widens = true;
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution);
 		}
 		if (wrapper->statement->HasError() && wrapper->statement->GetErrorObject().Type() == ExceptionType::INTERNAL) {
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), widens, true);
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution, true);
 		}
 	} catch (const TooComplex &error) {
 		ErrorData refusal(error);

@@ -61,6 +61,9 @@ void AddJsonRecords(Functions &functions) {
 	for (string type : {"json", "jsonb"}) {
 		string query = "(base, j) AS TABLE SELECT unnest(lbx_populated(lbx_row, lbx_object)) FROM (SELECT base AS lbx_row, ";
 		functions.Macro(type + "_populate_record" + query + "j::" + type + " AS lbx_object)");
+		// As a value it is the row. Its arguments may be subqueries, which are not copied.
+		functions.Macro(type + "_populate_record(base, j) AS (SELECT CASE WHEN lbx_object IS NULL THEN lbx_row ELSE lbx_populated(lbx_row, lbx_object) END " +
+		                "FROM (SELECT base AS lbx_row, j::" + type + " AS lbx_object))");
 		functions.Macro(type + "_populate_recordset" + query + "unnest(lbx_" + type + "_elements(j)) AS lbx_object)");
 	}
 }

@@ -158,7 +158,7 @@ static void WidenInside(Tree &expression) {
 		if (call.default_expr) {
 			Widen(call.children[0]);
 		}
-	} else if (kind == ExpressionClass::CASE || kind == ExpressionClass::FUNCTION || type == ExpressionType::OPERATOR_COALESCE ||
+	} else if (kind == ExpressionClass::CASE || kind == ExpressionClass::FUNCTION || kind == ExpressionClass::COMPARISON || type == ExpressionType::OPERATOR_COALESCE ||
 	           type == ExpressionType::ARRAY_CONSTRUCTOR || type == ExpressionType::COMPARE_IN || type == ExpressionType::COMPARE_NOT_IN) {
 		ParsedExpressionIterator::EnumerateChildren(*expression, Widen);
 	}

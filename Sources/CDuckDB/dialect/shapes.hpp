@@ -94,12 +94,16 @@ void ShapeFieldsTest(Tree &expression);
 void ShapeSeries(duckdb::unique_ptr<duckdb::TableRef> &ref);
 // A join with a set of rows made of the row beside it, unnest(t.a), so that they keep their order. The name of a column that it adds, or nothing.
 string ShapeSet(duckdb::TableRef &join, idx_t number);
+// LEFT JOIN with a condition that the engine has no plan for.
+void ShapeOuterJoin(duckdb::TableRef &join);
 // SELECT * leaves these columns out.
 void HideColumns(duckdb::SelectNode &node, const vector<string> &names);
-// nextval() in the list of a sorted query: it counts the sorted rows.
-void ShapeNumbering(duckdb::SelectNode &node);
 // unnest(a) in the list of a sorted query: the rows of one array stay together, in its order. Once all expressions were visited.
 void ShapeSortedSets(duckdb::QueryNode &node);
+// A macro casts its arguments, and a cast that changes nothing gives its place in the text to what it casts. Calls that may draw keep theirs inside a CASE.
+void ShapeDrawnArguments(duckdb::FunctionExpression &call, ClientContext &context);
+// The engine computes the bounds of a series in FROM while it plans. Those that may draw go into a subquery.
+void ShapeDrawnBounds(duckdb::FunctionExpression &series, ClientContext &context);
 // Whether a function gives several rows of one column.
 bool IsSetFunction(const string &name);
 // f(..) WITH ORDINALITY

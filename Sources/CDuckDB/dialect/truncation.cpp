@@ -1,10 +1,16 @@
 // date_trunc. The engine's own is taken where it agrees; PostgreSQL's centuries and millennia begin with a year 1, and a date becomes a timestamp
 // with time zone.
 #include "binding.hpp"
+#include "dialect.hpp"
 #include "rows.hpp"
 
 #include "duckdb/common/types/date.hpp"
 #include "duckdb/common/types/timestamp.hpp"
+#include "duckdb/execution/expression_executor.hpp"
+#include "duckdb/main/config.hpp"
+#include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/logical_operator_visitor.hpp"
 
 namespace lbx {
 
@@ -63,7 +69,64 @@ static Bound BindTruncation(FunctionBindExpressionInput &input) {
 	return CastTo(context, OwnCall(context, "lbx_first_year", Arguments(std::move(children[0]), std::move(local))), result);
 }
 
-void AddTruncation(Functions &functions) {
+namespace {
+
+// The optimizer turns date_trunc('day', t) = c and t::date = c into bounds of t, which scans can use. It is wrong where c is infinite, and where c is no
+// beginning of a day: there it answers false also for a t that is NULL. Such comparisons are hidden from it.
+class TruncatedComparisons final : public LogicalOperatorVisitor {
+public:
+	explicit TruncatedComparisons(ClientContext &context) : context(context) {}
+
+	void VisitExpression(Bound *expression) override {
+		VisitExpressionChildren(**expression);
+		if ((*expression)->GetExpressionClass() != ExpressionClass::BOUND_COMPARISON) {
+			return;
+		}
+		auto &comparison = (*expression)->Cast<BoundComparisonExpression>();
+		auto kind = comparison.GetExpressionType();
+		bool is_equality = kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_NOTEQUAL;
+		for (auto [side, other] : {std::pair(&comparison.left, &comparison.right), std::pair(&comparison.right, &comparison.left)}) {
+			if (Misleads(**side, **other, is_equality) && DialectState::Of(context)->IsPostgres(context)) {
+				auto hidden = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_COALESCE, (*side)->return_type);
+				hidden->children.push_back((*side)->Copy());
+				hidden->children.push_back(std::move(*side));
+				*side = std::move(hidden);
+			}
+		}
+	}
+
+private:
+	bool Misleads(Expression &side, Expression &other, bool is_equality) {
+		auto type = side.return_type.id();
+		bool is_moment = type == LogicalTypeId::DATE || type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ;
+		bool is_cast = side.GetExpressionClass() == ExpressionClass::BOUND_CAST;
+		Value constant;
+		if (!is_moment || !(is_cast || IsCallOf(side, "date_trunc")) || side.IsVolatile() || side.HasSubquery() || !other.IsFoldable() ||
+		    !ExpressionExecutor::TryEvaluateScalar(context, other, constant) || constant.IsNull()) {
+			return false;
+		}
+		if (!(type == LogicalTypeId::DATE ? Date::IsFinite(constant.GetValueUnsafe<date_t>()) : Timestamp::IsFinite(constant.GetValueUnsafe<timestamp_t>()))) {
+			return true;
+		}
+		if (is_cast || !is_equality) {
+			return false;
+		}
+		auto trial = side.Copy();
+		auto &moment = trial->Cast<BoundFunctionExpression>().children[1];
+		moment = CastTo(context, other.Copy(), moment->return_type);
+		Value truncated;
+		return !trial->IsFoldable() || !ExpressionExecutor::TryEvaluateScalar(context, *trial, truncated) || truncated.IsNull() || truncated != constant;
+	}
+
+	ClientContext &context;
+};
+
+} // namespace
+
+void AddTruncation(ClientContext &context, Functions &functions) {
+	OptimizerExtension extension;
+	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { TruncatedComparisons(input.context).VisitOperator(*plan); };
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
 	functions.Add(Each("lbx_first_year", {TEXT, LogicalType::TIMESTAMP}, LogicalType::TIMESTAMP, Truncated));
 	for (auto &type : {LogicalType(LogicalType::DATE), LogicalType(LogicalType::TIMESTAMP), LogicalType(LogicalType::TIMESTAMP_TZ)}) {
 		bool is_date = type.id() == LogicalTypeId::DATE;

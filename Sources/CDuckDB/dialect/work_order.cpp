@@ -1,7 +1,4 @@
-// PostgreSQL sorts before it takes numbers of a sequence, and before it makes several rows of one. The engine computes the list first.
-//
-//   SELECT nextval('s') AS n, x FROM t ORDER BY x LIMIT 5
-//   SELECT nextval('s') AS n, lbx_column_1 AS x FROM (SELECT NULL, x FROM t ORDER BY x LIMIT 5) lbx_sorted (…)
+// PostgreSQL sorts before it makes several rows of one. The engine computes the list first.
 //
 //   SELECT x, unnest(a) AS e FROM t ORDER BY x LIMIT 5
 //   SELECT lbx_column_0 AS x, unnest(lbx_argument_0) AS e FROM (SELECT x, NULL, a AS lbx_argument_0 FROM t ORDER BY x) lbx_sorted (…) LIMIT 5
@@ -21,10 +18,6 @@
 namespace lbx {
 
 using namespace duckdb;
-
-static bool TakesNumber(const ParsedExpression &item) {
-	return item.GetExpressionClass() == ExpressionClass::FUNCTION && item.Cast<FunctionExpression>().function_name == "lbx_nextval" && !HasColumns(item);
-}
 
 static bool HasStar(const ParsedExpression &item) {
 	return item.GetExpressionClass() == ExpressionClass::STAR;
@@ -73,22 +66,6 @@ static vector<Tree> Lifted(vector<Tree> &list, const std::function<bool(const Pa
 		items[i]->SetAlias(name);
 	}
 	return items;
-}
-
-void ShapeNumbering(SelectNode &node) {
-	auto &list = node.select_list;
-	if (!HasModifier(node, ResultModifierType::ORDER_MODIFIER) || HasModifier(node, ResultModifierType::DISTINCT_MODIFIER) ||
-	    std::none_of(list.begin(), list.end(), [](const Tree &item) { return TakesNumber(*item); }) ||
-	    std::any_of(list.begin(), list.end(), [](const Tree &item) { return HasStar(*item); })) {
-		return;
-	}
-	vector<string> columns;
-	auto items = Lifted(list, TakesNumber, columns);
-	for (idx_t i = 0; i < list.size(); i++) {
-		// ORDER BY may name it.
-		list[i]->SetAlias(TakesNumber(*items[i]) ? items[i]->GetAlias() : list[i]->GetAlias());
-	}
-	Enclose(node, std::move(items), std::move(columns));
 }
 
 static bool Contains(const ParsedExpression &expression, const std::function<bool(const ParsedExpression &)> &is_wanted) {

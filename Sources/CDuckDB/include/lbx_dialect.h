@@ -30,10 +30,29 @@ void lbx_connection_set_likeness(duckdb_connection connection, double whole, dou
 void lbx_connection_set_moment(duckdb_connection connection, int64_t micros);
 // A value of numeric without a precision; NULL for a text that is none.
 duckdb_value lbx_numeric_value(const char *text, idx_t length);
-// Whose statement runs, for functions that ask: lbx_session().
-void lbx_connection_set_session(duckdb_connection connection, int32_t number);
+// What volatile functions have given a query that may run again (replay.hpp).
+typedef struct lbx_replay lbx_replay;
+lbx_replay *lbx_replay_make(void);
+// Before the next run. False where that may not ask what the last one did.
+bool lbx_replay_rewind(lbx_replay *replay);
+void lbx_replay_end(lbx_replay *replay);
+void lbx_replay_destroy(lbx_replay *replay);
+// Whose statement runs, for functions that ask: lbx_session(). `replay` may be NULL. While none of the connection's statements runs.
+void lbx_connection_set_session(duckdb_connection connection, int32_t number, lbx_replay *replay);
+// Whether a plan that was made since the last call has functions whose statements the session runs.
+bool lbx_connection_take_calls(duckdb_connection connection);
+// Volatile functions named lbx_… whose first argument is an INTEGER take a session's number. From now on they get the caller's, whatever a text says,
+// and are replayed. Once an instance, when all are registered. Returns NULL, or a malloc'ed message.
+char *lbx_session_functions_seal(duckdb_connection connection);
+// Slower readings of a query in PostgreSQL's dialect, for one that has failed.
+typedef struct lbx_caution {
+	// Decimals are computed as numerics without a precision.
+	bool widens;
+	// Subqueries in branches of CASE run only for the rows that get there. With this alone, a query that has none is refused.
+	bool guards;
+} lbx_caution;
 // duckdb_prepare in the connection's dialect, with the same errors.
-duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, duckdb_prepared_statement *statement);
+duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution, duckdb_prepared_statement *statement);
 typedef enum {
 	// As the connection's dialect has it.
 	LBX_TREE_IN_DIALECT,

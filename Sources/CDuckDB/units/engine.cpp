@@ -6,6 +6,7 @@
 #include "../interface.cpp"
 #include "../live.cpp"
 #include "../plan.cpp"
+#include "../replay.cpp"
 #include "../settle.cpp"
 #include "../sink.cpp"
 #include "../snapshot.cpp"

@@ -85,6 +85,14 @@ extension TableDefinition {
     /// Whether an index still wants a derived value. Dropping an index leaves it behind until rows are copied.
     public func isWanted(_ derived: DerivedColumn) -> Bool { indexes.contains { $0.derivedSQL.contains(derived.sql) } }
 
+    /// The conditions of the partial indexes that alone have a value as a key: for other rows it is NULL, and cannot fail. nil where all rows have it.
+    package func conditions(of derived: DerivedColumn) -> [String]? {
+        let users = indexes.filter { $0.derivedSQL.contains(derived.sql) }
+        // Terms are read whatever the condition.
+        guard IndexDefinition.expression(ofTerms: derived.sql) == nil, users.allSatisfy({ $0.condition != nil && $0.condition != derived.sql }) else { return nil }
+        return users.compactMap(\.condition)
+    }
+
     public var primaryKey: KeyConstraint? { keys.first { $0.kind == .primary } }
 
     /// The column's place in `columns`. A name without capitals finds one with some, where there is none of exactly that name.

@@ -39,7 +39,18 @@ extension Connection {
     public func setMoment(_ micros: Int64) { unsafe lbx_connection_set_moment(handle, micros) }
 
     /// The number of the session whose statement runs.
-    public func setSession(_ number: Int32) { unsafe lbx_connection_set_session(handle, number) }
+    public func setSession(_ number: Int32) { setSession(number, replay: nil) }
+    package func setSession(_ number: Int32, replay: Replay?) { withExtendedLifetime(replay) { unsafe lbx_connection_set_session(handle, number, replay?.handle) } }
+
+    /// Whether a plan that was made since this was last asked has functions whose statements the session runs.
+    package func takeCalls() -> Bool { unsafe lbx_connection_take_calls(handle) }
+
+    /// Functions that take a session's number get the caller's from now on, whatever a text says. Once an instance, when all are registered.
+    package func sealSessionFunctions() throws(LeibrixError) {
+        guard let message = unsafe lbx_session_functions_seal(handle) else { return }
+        defer { unsafe free(message) }
+        throw LeibrixError(.internal, unsafe String(cString: message))
+    }
 
     /// The thresholds of pg_trgm's %, <% and <<%.
     public func setLikeness(_ thresholds: SIMD3<Double>) { unsafe lbx_connection_set_likeness(handle, thresholds.x, thresholds.y, thresholds.z) }

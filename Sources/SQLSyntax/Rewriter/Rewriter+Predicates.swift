@@ -110,7 +110,7 @@ extension Rewriter {
 
     mutating func rewriteEmptySelect() -> Bool {
         guard isWord(index, "select"), isWord(index + 1, "from") || isWord(index + 1, "where"), kind(index - 1) == .leftParen else { return false }
-        swaps[index + 1] = "1 " + text.string(token(at: index + 1))
+        closeWith(" 1", at: index + 1)
         return false
     }
 }

@@ -40,16 +40,12 @@ extension Rewriter {
             }
             if rewritePrivilege(word, from: first, nameAt: name, end: end) { return true }
             guard Rewriter.withArguments.contains(word) else { return false }
-            if word == "current_setting", isColumn(from: name + 2, to: end - 1) {
-                replace(first, name + 1, with: "setting_of")
+            guard let reference = try sessionCall(word, name: name, end: end) else {
+                // The session is asked while the statement runs.
+                if alias(self, end) != nil { closeWith(" AS \(word)", at: end) }
+                replace(first, name + 1, with: "lbx_" + word)
                 return true
             }
-            if word == "set_config", isColumn(from: name + 2, to: name + 3), kind(name + 3) == .comma {
-                // Never evaluated where no row asks for it, as in what pg_dump sends.
-                replace(first, end, with: "error('LBX-0002: set_config() takes constants and parameters only')")
-                return true
-            }
-            let reference = try sessionCall(word, name: name, end: end)
             replace(first, end, with: reference, alias: alias(self, end))
             return true
         }
@@ -148,33 +144,32 @@ extension Rewriter {
         return true
     }
 
-    /// Whether the tokens are one name, perhaps qualified: `s.name`. Its settings are read a row at a time, by a macro.
-    private func isColumn(from first: Int, to end: Int) -> Bool {
-        guard first < end, (end - first) % 2 == 1, !["true", "false"].contains(text.lowered(token(at: first))) else { return false }
-        return (first..<end).allSatisfy { index in
-            (index - first) % 2 == 1 ? kind(index) == .dot : token(at: index).kind == .word || token(at: index).kind == .quotedWord
-        }
-    }
-
-    private func sessionCall(_ word: String, name: Int, end: Int) throws(LeibrixError) -> SessionReference {
-        let arguments = try constantArguments(word, from: name + 2, to: end - 1)
-        switch (word, arguments.count) {
-        case ("current_schemas", 1):
-            guard case .text(let flag) = arguments[0] else { throw notConstant(word, name) }
-            return .currentSchemas(flag == "true" || flag == "t")
-        case ("current_setting", 1): return .currentSetting(arguments[0], missingOK: false)
-        case ("current_setting", 2): return .currentSetting(arguments[0], missingOK: arguments[1] == .text("true"))
-        case ("set_config", 3): return .setConfig(arguments[0], value: arguments[1], isLocal: arguments[2])
-        default:
+    /// nil where an argument is computed.
+    private func sessionCall(_ word: String, name: Int, end: Int) throws(LeibrixError) -> SessionReference? {
+        let count = kind(name + 2) == .rightParen ? 0 : commas(name + 1).count + 1
+        guard count == (word == "set_config" ? 3 : 1) || (word, count) == ("current_setting", 2) else {
             throw LeibrixError(
-                .undefinedFunction, "function \(word) does not take \(arguments.count) arguments",
+                .undefinedFunction, "function \(word) does not take \(count) arguments",
                 hint: "current_setting(name [, missing_ok]), set_config(name, value, is_local), current_schemas(implicit).",
                 position: text.position(token(at: name)))
         }
+        let arguments = constantArguments(from: name + 2, to: end - 1) ?? []
+        switch (word, arguments.count) {
+        case ("current_schemas", _):
+            guard case .text(let flag)? = arguments.first else {
+                throw LeibrixError(.notSupported, "current_schemas() takes a constant", hint: "Write true or false.", position: text.position(token(at: name)))
+            }
+            return .currentSchemas(flag == "true" || flag == "t")
+        case ("current_setting", 1): return .currentSetting(arguments[0], missingOK: false)
+        case ("current_setting", 2) where [.text("true"), .text("false")].contains(arguments[1]):
+            return .currentSetting(arguments[0], missingOK: arguments[1] == .text("true"))
+        case ("set_config", 3): return .setConfig(arguments[0], value: arguments[1], isLocal: arguments[2])
+        default: return nil
+        }
     }
 
-    /// Strings, numbers, true, false and $n, each perhaps cast to a type.
-    private func constantArguments(_ word: String, from first: Int, to end: Int) throws(LeibrixError) -> [SessionReference.Argument] {
+    /// Strings, numbers, true, false and $n, each perhaps cast to a type; nil where there is anything else.
+    private func constantArguments(from first: Int, to end: Int) -> [SessionReference.Argument]? {
         var arguments: [SessionReference.Argument] = []
         var index = first
         while index < end {
@@ -188,19 +183,13 @@ extension Rewriter {
             } else if token.kind == .integer {
                 arguments.append(.text(text.string(token)))
             } else {
-                throw notConstant(word, index)
+                return nil
             }
             index += 1
             while kind(index) == .cast { index += 2 }
-            guard index >= end || kind(index) == .comma else { throw notConstant(word, index) }
+            guard index >= end || kind(index) == .comma else { return nil }
             index += 1
         }
         return arguments
-    }
-
-    private func notConstant(_ word: String, _ index: Int) -> LeibrixError {
-        LeibrixError(
-            .notSupported, "\(word)() takes constants and parameters only", hint: "Read leibrix.settings to compute with settings.",
-            position: text.position(token(at: index)))
     }
 }

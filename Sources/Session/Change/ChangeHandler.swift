@@ -2,6 +2,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import Platform
 internal import SQLSyntax
 internal import TableEngine
 
@@ -51,44 +52,27 @@ struct ChangeHandler: StatementWork {
             try await TriggerFiring(context).fireStatement("AFTER", plan.cause, control)
             return .done(result)
         }
-        var batches: [[Batch]] = []
-        var steps: [ChangeStep] = []
+        var found: [[Batch]] = []
         for step in plan.steps {
             if let constants = step.constants {
-                batches.append(try constants.batches(tables))
-                steps.append(step)
+                found.append(try constants.batches(tables))
             } else {
-                let left = try await TriggerFiring(context).firingBefore(
-                    step, try await context.rows(of: step.plan, parameters, control), plan, parameters, tables, control)
-                batches.append(left.batches)
-                steps.append(left.step)
+                found.append(try await context.rows(of: step.plan, parameters, control))
             }
         }
         let run = ChangeRun(
             table: plan.table, tables: tables, isReferenced: !tables.catalog.foreignKeys(referencing: plan.table.id).isEmpty, hasTriggers: plan.table.watchesRows)
         var result = ChangeResult()
         var skipped: [PlacedRow] = []
-        let queried = batches
-        let applied = steps
-        let conflicts = plan.conflict.map { ConflictRule.skip($0.indexes) } ?? .fail
-        let count = queried.reduce(0) { $0 + $1.reduce(0) { $0 + $1.rowCount } }
-        let (outcome, changed, left) = try await context.placed(rows: count) { () throws(LeibrixError) in
-            var result = ChangeResult()
-            var skipped: [PlacedRow] = []
-            for (step, batches) in zip(applied, queried) {
-                let outcome: WriteOutcome
-                switch step.kind {
-                case .insert: outcome = try run.insert(step, batches, conflicts, &result, skipped: &skipped)
-                case .update: outcome = try run.update(step, batches, &result)
-                case .delete: outcome = try run.delete(step, batches, &result)
-                }
-                if outcome != .done { return (outcome, result, skipped) }
+        let (firing, command) = (TriggerFiring(context), tables.command)
+        for (step, batches) in zip(plan.steps, found) {
+            for portion in firing.portions(step, batches, plan.table) {
+                let left = try await firing.firingBefore(step, portion, plan, parameters, tables, control)
+                tables.noteCalls(since: command)
+                let outcome = try await apply(left.step, left.batches, plan, run, &result, &skipped)
+                guard outcome == .done else { return Attempt(outcome, result) }
             }
-            return (.done, result, skipped)
         }
-        guard outcome == .done else { return Attempt(outcome, changed) }
-        result = changed
-        skipped = left
         if let conflict = plan.conflict, conflict.update != nil, !skipped.isEmpty {
             let outcome = try await updateConflicting(skipped, conflict, plan, parameters, run, &result, control)
             guard outcome == .done else { return Attempt(outcome, result) }
@@ -100,6 +84,20 @@ struct ChangeHandler: StatementWork {
         }
         if !plan.table.triggers.isEmpty { try await TriggerFiring(context).fireAfter(result.changed, plan.cause, control) }
         return .done(result)
+    }
+
+    /// A few rows where it is called, many on a thread.
+    private func apply(
+        _ step: ChangeStep, _ batches: [Batch], _ plan: ChangePlan, _ run: ChangeRun, _ result: inout ChangeResult, _ skipped: inout [PlacedRow]
+    ) async throws(LeibrixError) -> WriteOutcome {
+        let conflicts = plan.conflict.map { ConflictRule.skip($0.indexes) } ?? .fail
+        guard batches.reduce(0, { $0 + $1.rowCount }) > SessionLimits.rowsInPlaceMax else { return try run.apply(step, batches, conflicts, &result, &skipped) }
+        let outcome: WriteOutcome
+        (outcome, result, skipped) = try await context.server.engine.pool.run { [result, skipped] () throws(LeibrixError) in
+            var (result, skipped) = (result, skipped)
+            return (try run.apply(step, batches, conflicts, &result, &skipped), result, skipped)
+        }
+        return outcome
     }
 
     // MARK: ON CONFLICT DO UPDATE

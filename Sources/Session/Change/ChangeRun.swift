@@ -36,6 +36,16 @@ struct ChangeRun: Sendable {
     /// Whether triggers want to know the rows.
     var hasTriggers = false
 
+    func apply(
+        _ step: ChangeStep, _ batches: [Batch], _ conflicts: ConflictRule, _ result: inout ChangeResult, _ skipped: inout [PlacedRow]
+    ) throws(LeibrixError) -> WriteOutcome {
+        switch step.kind {
+        case .insert: try insert(step, batches, conflicts, &result, skipped: &skipped)
+        case .update: try update(step, batches, &result)
+        case .delete: try delete(step, batches, &result)
+        }
+    }
+
     // MARK: INSERT
 
     func insert(

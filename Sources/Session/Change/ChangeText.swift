@@ -82,7 +82,9 @@ struct ChangeText {
 
     /// The value of an index's expression over a row; of one that no index has any more, NULL.
     func derived(_ column: DerivedColumn) -> String {
-        table.isWanted(column) ? "CAST((\(rewritten(column.sql))) AS \(column.type))" : "CAST(NULL AS \(column.type))"
+        guard table.isWanted(column) else { return "CAST(NULL AS \(column.type))" }
+        let value = "CAST((\(rewritten(column.sql))) AS \(column.type))"
+        return table.conditions(of: column).map { "CASE WHEN \($0.map { "(\(rewritten($0)))" }.joined(separator: " OR ")) THEN \(value) END" } ?? value
     }
 
     private func generated(_ parts: [TextPart], hasRowID: Bool) -> [TextPart] {

@@ -106,6 +106,28 @@ struct TriggerFiring: StatementWork {
 
     // MARK: BEFORE
 
+    /// The parts in which a step's rows go through its triggers and into the table. A trigger that reads the table must find the statement's earlier
+    /// rows there, so it gets one at a time, which is slower.
+    func portions(_ step: ChangeStep, _ batches: [Batch], _ table: TableDefinition) -> [[Batch]] {
+        guard batches.reduce(0, { $0 + $1.rowCount }) > 1, table.triggers("BEFORE", step.kind.event, isOfRows: true).contains(where: { mayRead(table, $0) }) else {
+            return [batches]
+        }
+        // A join may give a row twice: the first counts, and MERGE refuses the second.
+        var seen: Set<Value> = []
+        return batches.flatMap { batch in
+            (0..<batch.rowCount).filter { !step.hasRowID || step.isOnce || seen.insert(batch.value(row: $0, column: 0)).inserted }.map { [batch.picked([$0])] }
+        }
+    }
+
+    /// By the words of its function: the table's name, or something behind which it may stand.
+    private func mayRead(_ table: TableDefinition, _ trigger: TriggerDefinition) -> Bool {
+        let catalog = context.tableCatalog
+        guard let body = catalog.function(trigger.function)?.body, let text = try? SQLText(body) else { return true }
+        let names = Set(text.tokens.compactMap(text.name))
+        return names.contains(table.name) || names.contains("execute") || catalog.views.contains { names.contains($0.name) }
+            || catalog.functions.contains { names.contains($0.name) }
+    }
+
     /// The rows of a step as the triggers before it leave them.
     func firingBefore(
         _ step: ChangeStep, _ batches: [Batch], _ plan: ChangePlan, _ parameters: [Value], _ tables: TableTransaction, _ control: StatementControl

@@ -221,17 +221,21 @@ final class CopyIn: @unchecked Sendable {
         }
         let parameter = Value.list(fitted.map { row in .structure(zip(fields, row).map { .init($0.name, $1) }) })
         let computed = try await session.rows(of: change.steps[0].plan, [parameter], control)
-        let (step, batches) = try await TriggerFiring(session.context).firingBefore(change.steps[0], computed, change, [], tables, control)
-        let run = ChangeRun(table: table, tables: tables, isReferenced: false, hasTriggers: table.watchesRows)
-        try await again { (result) throws(LeibrixError) in
-            var skipped: [PlacedRow] = []
-            switch try run.insert(step, batches, .fail, &result, skipped: &skipped) {
-            case .done: return .done(inserted: result.rows, skipped: [])
-            case .blocked(let other): return .blocked(by: other)
-            case .changed: return .changed
+        let (firing, run) = (TriggerFiring(session.context), ChangeRun(table: table, tables: tables, isReferenced: false, hasTriggers: table.watchesRows))
+        var count = 0
+        for portion in firing.portions(change.steps[0], computed, change.table) {
+            let (step, batches) = try await firing.firingBefore(change.steps[0], portion, change, [], tables, control)
+            try await again { (result) throws(LeibrixError) in
+                var skipped: [PlacedRow] = []
+                switch try run.insert(step, batches, .fail, &result, skipped: &skipped) {
+                case .done: return .done(inserted: result.rows, skipped: [])
+                case .blocked(let other): return .blocked(by: other)
+                case .changed: return .changed
+                }
             }
+            count += batches.reduce(0) { $0 + $1.rowCount }
         }
-        return batches.reduce(0) { $0 + $1.rowCount }
+        return count
     }
 
     private var fields: [DataType.Field] { plan.given.enumerated().map { DataType.Field("c\($0)", $1.isSpelledByEngine && $1.base == .varchar ? .varchar : $1) } }

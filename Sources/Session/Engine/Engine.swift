@@ -95,18 +95,19 @@ final class Engine: Sendable {
         try executor.apply(request.profile)
         executor.connection.setScanToken(request.scanToken)
         executor.connection.setMoment(request.momentMicros)
-        executor.connection.setSession(request.session)
+        executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
-        let (plan, isHit) = try executor.plan(request.text.sql)
+        let (plan, isHit) = try executor.plan(request.text.sql, request.caution)
         (isHit ? planHits : planMisses).add()
         var result = try run(plan, request, executor)
         if isHit, let expected = request.expected, !Self.describes(expected, result.columns) {
             // Made before a relation of that name was another one.
-            result = try executor.plan(request.text.sql, isAnew: true).plan.execute(request.parameters)
+            result = try executor.plan(request.text.sql, request.caution, isAnew: true).plan.execute(request.parameters)
         }
         if let expected = request.expected { try Self.check(expected, result.columns) }
         executor.settleEarlier()
-        return EngineStream(result, isPlanHit: isHit, on: executor, damageBefore: damageBefore, giveBack: giveBack)
+        if executor.connection.takeCalls() { plan.callsSession = true }
+        return EngineStream(result, isPlanHit: isHit, callsSession: plan.callsSession, on: executor, damageBefore: damageBefore, giveBack: giveBack)
     }
 
     /// Plans again where relations were published anew between planning and binding, or have grown beyond what the plan was told: others may do so
@@ -117,7 +118,7 @@ final class Engine: Sendable {
             do throws(LeibrixError) { return try plan.execute(request.parameters) } catch where error.message.contains(Engine.replanMark) {
                 executor.forgetPlans()
                 replans.add()
-                plan = try executor.plan(request.text.sql).plan
+                plan = try executor.plan(request.text.sql, request.caution).plan
             }
         }
         return try plan.execute(request.parameters)
@@ -142,16 +143,17 @@ final class Engine: Sendable {
 
     /// Runs something on an executor of nobody's, for the server's own questions.
     func withExecutor<T: Sendable>(
-        _ profile: ExecutionProfile, scanToken: UInt64 = 0, momentMicros: Int64 = 0, _ control: StatementControl,
+        _ profile: ExecutionProfile, scanToken: UInt64 = 0, momentMicros: Int64 = 0, session: Int32 = 0, _ control: StatementControl,
         _ body: @escaping @Sendable (Executor) throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
         try await admission.run(control) { () throws(LeibrixError) -> T in
-            try self.borrow(profile, scanToken, momentMicros, control, body)
+            try self.borrow(profile, scanToken, momentMicros, session, control, body)
         }
     }
 
     private func borrow<T>(
-        _ profile: ExecutionProfile, _ scanToken: UInt64, _ momentMicros: Int64, _ control: StatementControl, _ body: (Executor) throws(LeibrixError) -> T
+        _ profile: ExecutionProfile, _ scanToken: UInt64, _ momentMicros: Int64, _ session: Int32, _ control: StatementControl,
+        _ body: (Executor) throws(LeibrixError) -> T
     ) throws(LeibrixError) -> T {
         let executor = try executors.checkOut(preferring: nil, profile)
         defer { executors.giveBack(executor) }
@@ -161,6 +163,7 @@ final class Engine: Sendable {
             try executor.apply(profile)
             executor.connection.setScanToken(scanToken)
             executor.connection.setMoment(momentMicros)
+            executor.connection.setSession(session)
             return try body(executor)
         } catch {
             throw control.translated(error)

@@ -78,6 +78,8 @@ struct EngineRequest: Sendable {
     var isRepeatable = false
     /// The session's number, for the functions that it calls.
     var session: Int32 = 0
+    var replay: Replay?
+    var caution = Caution()
 }
 
 /// What is known of a statement before it runs.

@@ -12,13 +12,15 @@ final class EngineStream: @unchecked Sendable {
     let columns: [DataType.Field]
     let executorNumber: Int
     let isPlanHit: Bool
+    /// Any of its rows may call a function whose statements the session runs.
+    let callsSession: Bool
     /// When the statement began: rows may lie in files whose pages can be lost while they are read.
     private let damageBefore: UInt64
     /// Batches the next hop may fetch: doubles from one, so that a first row comes early and a large result in few hops.
     private var groupSize = 1
 
     init(
-        _ result: consuming QueryResult, isPlanHit: Bool, on executor: Executor, damageBefore: UInt64,
+        _ result: consuming QueryResult, isPlanHit: Bool, callsSession: Bool = false, on executor: Executor, damageBefore: UInt64,
         giveBack: @escaping @Sendable (Executor) -> Void
     ) {
         self.damageBefore = damageBefore
@@ -26,7 +28,7 @@ final class EngineStream: @unchecked Sendable {
         self.result = consume result
         self.executor = executor
         executorNumber = executor.number
-        self.isPlanHit = isPlanHit
+        (self.isPlanHit, self.callsSession) = (isPlanHit, callsSession)
         self.giveBack = giveBack
     }
 

@@ -17,6 +17,7 @@ final class Executor: @unchecked Sendable {
     struct PlanKey: Hashable {
         @Bytewise var sql: String
         let profile: ExecutionProfile
+        let caution: Caution
     }
 
     init(number: Int, connection: Connection) {
@@ -45,18 +46,19 @@ final class Executor: @unchecked Sendable {
 
     /// The plan for a text under the profile that is applied, made if need be. `isHit` tells whether it was there. A plan that was
     /// there runs over relations as they are, but says of its columns what was so when it was made: who describes asks for it anew.
-    func plan(_ sql: String, isAnew: Bool = false) throws(LeibrixError) -> (plan: CachedPlan, isHit: Bool) {
+    func plan(_ sql: String, _ caution: Caution = Caution(), isAnew: Bool = false) throws(LeibrixError) -> (plan: CachedPlan, isHit: Bool) {
         if case let version = connection.macroVersion, version != macroVersion {
             forgetPlans()
             macroVersion = version
         }
-        let key = PlanKey(sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""))
+        let key = PlanKey(sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
         if !isAnew, let plan = plans.value(for: key) {
             note(plan)
             return (plan, true)
         }
-        _ = connection.takePlanConstants()
-        let plan = CachedPlan(try connection.prepare(sql))
+        _ = (connection.takePlanConstants(), connection.takeCalls())
+        let plan = CachedPlan(try connection.prepare(sql, caution))
+        plan.callsSession = connection.takeCalls()
         // Long texts are made by programs, with other constants each time; large constants that were computed would stay in the plan.
         let isKept = connection.takePlanConstants() <= SessionLimits.planConstantBytesMax && sql.utf8.count <= SessionLimits.parsedBytesMax
         if isKept { plans.insert(plan, for: key) }
@@ -95,6 +97,8 @@ final class CachedPlan {
     /// Whether one plan may serve all values of the parameters, and of which version it is.
     private var isOpen: Bool
     private var openVersion: UInt64 = 0
+    /// It has functions whose statements the session runs. With parameters that may show only when it is executed.
+    var callsSession = false
 
     init(_ query: consuming PreparedQuery) {
         numbers = query.parameterNames.map { Int($0) ?? 0 }

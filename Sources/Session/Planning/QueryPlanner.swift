@@ -48,7 +48,8 @@ struct QueryPlanner: StatementWork {
                 // The engine may compute now() when it plans.
                 let moment = context.transaction.isBlock ? context.moment() : 0
                 description = try await context.tracked { (control) async throws(LeibrixError) in
-                    try await context.server.engine.withExecutor(profile, scanToken: token, momentMicros: moment, control) { (executor) throws(LeibrixError) in
+                    try await context.server.engine.withExecutor(profile, scanToken: token, momentMicros: moment, session: context.sessionNumber, control) {
+                        (executor) throws(LeibrixError) in
                         try describer.describe(executor)
                     }
                 }
@@ -73,11 +74,10 @@ struct QueryPlanner: StatementWork {
         return own.isEmpty ? context.server.volatileNames : context.server.volatileNames.union(own.map { $0.name.lowercased() })
     }
 
-    /// What an answer depends on; the definitions are among it, since a view that reads no table may be replaced.
+    /// What an answer depends on.
     func resultKey(_ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile) -> ResultKey {
-        let definitions = context.planVersion
-        return ResultKey(
-            sql: text.sql, parameters: parameters, settings: "\(profile.key)\u{1}\(definitions.catalog)\u{1}\(definitions.transaction)",
-            version: context.server.relationVersion)
+        var key = ResultKey(sql: text.sql, parameters: parameters, settings: profile.key, version: context.server.relationVersion)
+        key.definitions = context.planVersion
+        return key
     }
 }

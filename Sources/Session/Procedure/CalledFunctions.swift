@@ -1,6 +1,7 @@
 // Functions that run statements, called by a query. The engine must not wait for them: their statements need it. So a call that has no answer
 // yet is noted, and the query ends with the rows that the engine had at hand; the session runs the functions, and then the query again, whose calls
-// find their answers. What a function has written stays, and the query sees it.
+// find their answers. Each run must ask what the last one did: it reads tables as the first run saw them, and gets the same values from volatile
+// functions (`Replay`).
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -8,6 +9,7 @@ internal import ControlStore
 internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
+internal import TableEngine
 
 /// The calls of one query. Several threads of the engine may ask at once.
 struct CalledFunctions {
@@ -27,16 +29,22 @@ struct CalledFunctions {
     private var wanted: [Call] = []
     private(set) var isUsed = false
     var notices: [LeibrixError] = []
+    var replay: Replay?
+    /// Answers that the run has taken.
+    private(set) var taken = 0
 
     /// The query runs, perhaps again.
-    mutating func begin() { used = [:] }
+    mutating func begin() { (used, taken) = ([:], 0) }
 
     /// The rows of a call; nil where it is to be made first.
     mutating func rows(_ call: Call) -> [[Value]]? {
         isUsed = true
         let place = used[call, default: 0]
         used[call] = place + 1
-        if let known = answers[call], place < known.count { return known[place] }
+        if let known = answers[call], place < known.count {
+            taken += 1
+            return known[place]
+        }
         wanted.append(call)
         return nil
     }
@@ -55,26 +63,47 @@ extension SQLSession {
     /// Functions may call each other so deep.
     private static let depthMax = 32
 
+    /// Runs in a row that get no further than an earlier one. Threads may overtake each other a few times.
+    private static let idleRunsMax = 8
+
     /// Runs a query; again for as long as its calls need answers.
     func callingFunctions<T>(_ control: StatementControl, _ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+        let replay = Replay()
         let outer = calls.withLock { calls in
-            defer { calls = CalledFunctions() }
+            defer {
+                calls = CalledFunctions()
+                calls.replay = replay
+            }
             return calls
         }
+        var sight: TableTransaction.Sight?
         defer {
+            sight?.end()
+            replay.end()
             calls.withLock { calls in
                 let notices = calls.notices
                 calls = outer
                 calls.notices += notices
             }
         }
+        var (furthest, idleRuns) = (-1, 0)
         while true {
             calls.withLock { $0.begin() }
             do throws(LeibrixError) {
+                sight?.isScanned = true
+                defer { sight?.isScanned = false }
                 return try await body()
             } catch {
-                let wanted = calls.withLock { $0.takeWanted() }
+                let (wanted, taken) = calls.withLock { ($0.takeWanted(), $0.taken) }
                 guard !wanted.isEmpty else { throw error }
+                guard replay.rewind() else { continue }
+                (furthest, idleRuns) = taken > furthest ? (taken, 0) : (furthest, idleRuns + 1)
+                guard idleRuns < Self.idleRunsMax else {
+                    throw LeibrixError(
+                        .notSupported, "a function's arguments change each time that it is called",
+                        hint: "They come from what the function itself changes, such as pg_catalog: compute them in a statement of their own.")
+                }
+                sight = sight ?? tables?.keepSight()
                 for call in wanted {
                     try control.check()
                     let rows = try await answer(call, control)
@@ -134,7 +163,7 @@ extension SQLSession {
 
     /// SECURITY DEFINER lends the owner's rights, and never those of another tenant's user.
     private func definer(of function: FunctionDefinition) throws(LeibrixError) -> UserRecord {
-        guard let owner = server.principals.user(function.owner), owner.tenant == login.tenant else {
+        guard let owner = context.users.user(function.owner), owner.tenant == login.tenant else {
             throw LeibrixError(
                 .permissionDenied, "the owner of function \(function.name), \(function.owner), is no user of this tenant", hint: "ALTER FUNCTION … OWNER TO one.")
         }
@@ -203,5 +232,6 @@ enum FunctionCalls {
         set.endsRows = end
         try connection.register(called)
         try connection.register(set)
+        for macro in SessionReference.macros { try connection.makeDialectMacro(macro) }
     }
 }

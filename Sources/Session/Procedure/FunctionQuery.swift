@@ -7,9 +7,11 @@ struct FunctionQuery {
     private let function: FunctionDefinition
     private let arguments: [FunctionDefinition.Parameter]
     private let text: SQLText
+    /// It answers otherwise each time, as random() does. The engine would compute a subquery once for all calls with the same arguments.
+    let draws: Bool
 
     /// nil for a body that the session has to run: several statements, changes, what asks for the session's state or calls itself.
-    init?(_ function: FunctionDefinition) throws(LeibrixError) {
+    init?(_ function: FunctionDefinition, among others: [FunctionDefinition]) throws(LeibrixError) {
         let statements = try splitStatements(function.body)
         guard function.language == "sql", !function.isProcedure, !function.returnsVoid, function.settings.isEmpty, !function.isDefiner, !function.isRestricted,
             statements.count == 1,
@@ -17,13 +19,31 @@ struct FunctionQuery {
         else { return nil }
         let text = try SQLText(statements[0].sql)
         let callsItself = zip(text.tokens, text.tokens.dropFirst()).contains { text.name($0) == function.name && $1.kind == .leftParen }
-        guard !callsItself, try text.rewritten().references.isEmpty else { return nil }
+        let usesSettings = text.tokens.contains { text.isWord($0, "current_setting") || text.isWord($0, "set_config") }
+        guard !callsItself, !usesSettings, try text.rewritten().references.isEmpty else { return nil }
         (self.function, arguments, self.text) = (function, function.arguments, text)
+        draws = function.volatility == "VOLATILE" && Self.draws(text, others)
+        if draws, !isExpression || function.givesRows || function.isPolymorphic { return nil }
         // The engine takes no column of the caller's in a LIMIT.
         let isLimited = text.tokens.indices.dropFirst().contains { place in
             ["limit", "offset"].contains { text.isWord(text.token(at: place - 1), $0) } && argument(place) != nil
         }
         if isLimited, !function.returnsSet { return nil }
+    }
+
+    private static let drawing: Set<String> = [
+        "random", "uuid", "uuidv4", "uuidv7", "gen_random_uuid", "gen_random_bytes", "uuid_generate_v1", "uuid_generate_v1mc", "uuid_generate_v4", "clock_timestamp",
+        "timeofday", "pg_sleep",
+    ]
+
+    /// By itself, or through a volatile function that it calls.
+    private static func draws(_ text: SQLText, _ others: [FunctionDefinition]) -> Bool {
+        let called = Set(zip(text.tokens, text.tokens.dropFirst()).compactMap { $1.kind == .leftParen ? text.name($0) : nil })
+        let rest = others.filter { !called.contains($0.name) }
+        return !called.isDisjoint(with: drawing)
+            || others.contains { other in
+                called.contains(other.name) && other.volatility == "VOLATILE" && (other.runsStatements || (try? SQLText(other.body)).map { draws($0, rest) } == true)
+            }
     }
 
     /// The tokens that have the name of an argument, by its name. Each means the argument unless a column has that name.
@@ -55,7 +75,8 @@ struct FunctionQuery {
             func strict(_ value: String) -> String { isStrict ? "CASE WHEN \(isNull) THEN NULL ELSE \(value) END" : value }
             if isExpression, !function.givesRows {
                 let expression = try replaced({ "(\(value($0)))" }, Set(namesakes.joined())).dropFirst("select".count)
-                return [strict("(SELECT \(function.result.cast("(\(expression))")))")]
+                let result = function.result.cast("(\(expression))")
+                return [strict(draws ? result : "(SELECT \(result))")]
             }
             // Columns of what it reads come before arguments of their name, as names of an inner query do.
             let names = arguments.enumerated().map { sqlIdentifier($1.name ?? "lbx_\($0 + 1)_value") }

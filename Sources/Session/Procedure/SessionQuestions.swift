@@ -1,5 +1,6 @@
 // A view's text is the same for all who read it, so what it asks of a session is a call that the reader's session answers, as one of a function
-// (`CalledFunctions`). It stands in a subquery: the engine asks once, not for each row.
+// (`CalledFunctions`). It stands in a subquery: the engine asks once, not for each row. So are
+// current_setting() and set_config() answered where their arguments are computed.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -19,19 +20,31 @@ extension SessionReference {
         case .currentSetting(.text(let name), let missingOK): words = [missingOK ? "any setting" : "setting", name.lowercased()]
         default: return nil
         }
-        return "(SELECT lbx_called(lbx_session(), \(Self.questions.rawValue), [\(words.map(sqlString).joined(separator: ", "))]))"
+        return "(SELECT \(Self.asking(words.map(sqlString))))"
+    }
+
+    private static func asking(_ words: [String]) -> String { "lbx_called(lbx_session(), \(questions.rawValue), [\(words.joined(separator: ", "))])" }
+
+    /// What the rewriter calls for computed arguments.
+    static var macros: [String] {
+        let (name, isLenient) = ("CAST(which AS VARCHAR)", "CASE WHEN CAST(lenient AS BOOLEAN) THEN 'any setting' ELSE 'setting' END")
+        return [
+            "lbx_current_setting(which) AS \(asking(["'setting'", name])), (which, lenient) AS \(asking([isLenient, name]))",
+            "lbx_set_config(which, what, is_local) AS \(asking(["'set'", name, "CAST(what AS VARCHAR)", "CAST(CAST(is_local AS BOOLEAN) AS VARCHAR)"]))",
+        ].map { "CREATE OR REPLACE MACRO " + $0 }
     }
 }
 
 extension SQLSession {
     func answer(question words: [String?]) throws(LeibrixError) -> Value {
-        let name = words.dropFirst().first.flatMap { $0 } ?? ""
-        return switch words.first {
-        case "user": .string(user.name)
-        case "login": .string(login.name)
-        case "schema": .optional(searchSchemas.first { !$0.hasPrefix(Names.temporaryPrefix) })
-        case "setting": .string(try settings.required(name))
-        default: .optional(settings.value(name))
+        let name = words.dropFirst().first.flatMap { $0?.lowercased() }
+        switch (words.first, name) {
+        case ("user", _): return .string(user.name)
+        case ("login", _): return .string(login.name)
+        case ("schema", _): return .optional(searchSchemas.first { !$0.hasPrefix(Names.temporaryPrefix) })
+        case ("set", _) where words.count == 4: return .string(try setConfig(name, words[2], isLocal: words[3] == "true"))
+        case ("setting", let name?): return .string(try settings.required(name))
+        default: return .optional(name.flatMap(settings.value))
         }
     }
 }

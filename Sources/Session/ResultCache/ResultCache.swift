@@ -14,12 +14,21 @@ package struct ResultKey: Hashable, Sendable {
     /// Settings that change answers (TimeZone, search_path ..), spelled in one fixed order.
     package var settings: String
     package var version: UInt64
+    /// Of tables, views and functions: a view that reads no table may be replaced.
+    var definitions = PlanVersion(catalog: 0, transaction: 0)
 
     package init(sql: String, parameters: [Value], settings: String, version: UInt64) {
         self.sql = sql
         self.parameters = parameters
         self.settings = settings
         self.version = version
+    }
+
+    /// Settings seldom tell two keys apart, and hashing them would cost every lookup.
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(sql)
+        hasher.combine(parameters)
+        hasher.combine(version &+ definitions.catalog)
     }
 }
 

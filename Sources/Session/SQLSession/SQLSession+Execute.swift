@@ -221,10 +221,23 @@ extension SQLSession {
         expose(control)
         var request = request
         request.momentMicros = transaction.moment(server.clock.wallMicros())
-        request.session = cancelKey.processID
-        let started = try await server.engine.start(
-            request, held: transaction.holdsSnapshot ? held : nil, preferring: lastExecutor, control)
-        return calls.withLock({ $0.isUsed }) ? try await whole(started, control) : started
+        (request.session, request.replay) = (cancelKey.processID, calls.withLock { $0.replay })
+        do throws(LeibrixError) { return try await begun(request, control) } catch let first {
+            // An error ends the engine's transaction, which a block with a snapshot cannot do without.
+            guard !transaction.holdsSnapshot, let caution = Caution(against: first, in: request.text.sql) else { throw first }
+            request.caution = caution
+            _ = request.replay?.rewind()
+            calls.withLock { $0.begin() }
+            do throws(LeibrixError) { return try await begun(request, control) } catch {
+                // The other reading may have no plan, as where a condition has an aggregate.
+                throw ["0A", "42"].contains(where: error.sqlState.hasPrefix) ? first : error
+            }
+        }
+    }
+
+    private func begun(_ request: EngineRequest, _ control: StatementControl) async throws(LeibrixError) -> Engine.Started {
+        let started = try await server.engine.start(request, held: transaction.holdsSnapshot ? held : nil, preferring: lastExecutor, control)
+        return started.stream.callsSession || calls.withLock({ $0.isUsed }) ? try await whole(started, control) : started
     }
 
     /// By the engine's numbers.

@@ -27,7 +27,8 @@ extension SQLSession {
                 let value = missingOK ? settings.value(name) : try settings.required(name)
                 resolved[reference] = value.map(sqlString) ?? "CAST(NULL AS VARCHAR)"
             case .setConfig(let name, let value, let isLocal):
-                resolved[reference] = try setConfig(text(name, parameters), text(value, parameters), flag(isLocal, parameters))
+                let isNull = if case .parameter(let number) = value { parameters.dropFirst(number - 1).first?.isNull == true } else { false }
+                resolved[reference] = sqlString(try setConfig(text(name, parameters), isNull ? nil : text(value, parameters), isLocal: flag(isLocal, parameters)))
             case .transactionID where transaction.number == 0:
                 transaction.number = server.nextTransaction()
                 fallthrough
@@ -37,11 +38,15 @@ extension SQLSession {
         return resolved
     }
 
-    private func setConfig(_ name: String, _ value: String, _ isLocal: Bool) throws(LeibrixError) -> String {
-        let name = name.lowercased()
-        let values = SettingDefinition.table[name]?.isList == true ? SessionSettings.listElements(value) : [value]
-        try settings.set(name, values, isLocal ? .local : .session)
-        return sqlString(settings.value(name) ?? "")
+    /// set_config(); NULL is RESET. Returns the value that the setting has then.
+    func setConfig(_ name: String?, _ value: String?, isLocal: Bool) throws(LeibrixError) -> String {
+        guard let name = name?.lowercased() else { throw LeibrixError(.invalidValue, "SET requires parameter name", hint: "Name a setting.", sqlState: "22004") }
+        if let value {
+            try settings.set(name, SettingDefinition.table[name]?.isList == true ? SessionSettings.listElements(value) : [value], isLocal ? .local : .session)
+        } else {
+            try settings.reset(name, isLocal: isLocal)
+        }
+        return settings.value(name) ?? ""
     }
 
     private func text(_ argument: SessionReference.Argument, _ parameters: [Value]) throws(LeibrixError) -> String {

@@ -81,9 +81,10 @@ public final class SQLServer: DoorService {
         if tables != nil {
             try TableFunctions.install(into: database.connect(), SequenceCalls { registry.session(number: $0) })
         }
+        try database.connect().sealSessionFunctions()
         try database.connect().installDialect()
         let connection = try database.connect()
-        for type in tables?.catalog.types ?? [] { try type.announce(to: connection) }
+        if let catalog = tables?.catalog { for type in catalog.types { try catalog.withInherited(type).announce(to: connection) } }
         var names: Set<String> = []
         for (name, functions) in Dictionary(grouping: tables?.catalog.functions ?? [], by: { $0.name.lowercased() }) {
             for macro in FunctionMacros(name, functions).statements(replacing: &names) { try connection.makeDialectMacro(macro) }

@@ -50,7 +50,7 @@ final class TableRelation: LiveRelation {
         }
         transaction.reads?.add(seen)
         return try seen.snapshot(
-            transaction.view, columns: TableRelation.columns(table, transaction.catalog.twins), horizon: engine.snapshots.horizon(newest: engine.snapshot))
+            transaction.scannedView, columns: TableRelation.columns(table, transaction.catalog.twins), horizon: engine.snapshots.horizon(newest: engine.snapshot))
     }
 
     /// Where a GIN index has terms, what is derived follows as hidden columns, named as the scan shim's `Snapshot::HIDDEN` says.

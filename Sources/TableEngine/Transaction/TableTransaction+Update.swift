@@ -104,11 +104,15 @@ extension TableTransaction {
         var next = 0
         while next < rows.count {
             let step = rows[next..<min(next + TableEngineLimits.rowsPerStep, rows.count)]
+            var isCalled = false
             let stop = store.locked { state -> WriteOutcome? in
                 for row in step {
                     switch end(store, state, row, mode(ended.count)) {
                     case .done: ended.append(true)
                     case .mine: ended.append(false)
+                    case .called:
+                        isCalled = true
+                        return .changed
                     case .blocked(let other): return .blocked(by: other)
                     case .changed: return .changed
                     }
@@ -117,6 +121,7 @@ extension TableTransaction {
             }
             if let stop {
                 rollBack(to: mark)
+                if isCalled { throw Self.changedByCall }
                 return stop == .changed ? try changed("a row was updated or deleted by another transaction") : stop
             }
             next += step.count
@@ -125,7 +130,7 @@ extension TableTransaction {
     }
 
     private enum Ending {
-        case done, mine, changed
+        case done, mine, called, changed
         case blocked(TransactionID)
     }
 
@@ -144,7 +149,7 @@ extension TableTransaction {
     }
 
     private func endedBefore(_ deleted: Stamp) -> Ending {
-        if view.isOwn(deleted) { return .mine }
+        if view.isOwn(deleted) { return calledCommands.contains(deleted & Stamps.commandMask) ? .called : .mine }
         if Stamps.isRunning(deleted) { return .blocked(Stamps.transaction(of: deleted)) }
         if let other = engine.committing(deleted) { return .blocked(other) }
         return .changed
@@ -166,7 +171,7 @@ extension TableTransaction {
                     return .done
                 }
                 switch endedBefore(deleted) {
-                case .mine, .done: return .done
+                case .mine, .called, .done: return .done
                 case .changed: return .changed
                 case .blocked(let other): return .blocked(by: other)
                 }

@@ -16,6 +16,10 @@ public final class TableTransaction: @unchecked Sendable {
     public let isReadOnly: Bool
     private var slot: Int
     var view: ReadView
+    /// Of the statements that wait for the functions they have called, the outermost first.
+    var sights: [(view: ReadView, isScanned: Bool)] = []
+    /// The statements of the functions that were called last.
+    var calledCommands: Range<UInt64> = 0..<0
     var version: CatalogVersion
     /// The version of one that has ended, for as long as others keep it.
     private weak var lastVersion: CatalogVersion?
@@ -124,7 +128,7 @@ public final class TableTransaction: @unchecked Sendable {
     }
 
     private func move(to snapshot: UInt64) {
-        engine.snapshots.move(slot, to: snapshot)
+        if sights.isEmpty { engine.snapshots.move(slot, to: snapshot) }
         view.snapshot = snapshot
     }
 

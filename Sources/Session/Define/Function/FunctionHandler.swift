@@ -166,12 +166,12 @@ struct FunctionHandler: StatementWork {
         if function.language == "plpgsql" { _ = try ProcedureBlock(function.body) }
         var bound = function
         if function.language == "sql" { bound.body = context.names.withNamesakes(try SQLText(function.body), in: context.searchSchemas) ?? function.body }
-        let query = try FunctionQuery(bound)
+        let query = try FunctionQuery(bound, among: context.tableCatalog.functions)
         let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? [])
         let mayFail = !context.settings.isOn("check_function_bodies")
         if !mayFail, function.language == "sql", !function.returnsVoid { try Self.requireRows(function) }
         var failure: LeibrixError?
-        for body in queries + (queries.isEmpty || mayFail ? [function.callingBody] : []) {
+        for body in queries + (queries.isEmpty || mayFail || query?.draws == true ? [function.callingBody] : []) {
             var made = function
             (made.macro, made.runsStatements) = (function.macroHead + body, !queries.contains(body))
             do throws(LeibrixError) { try await planCall(of: made, control) } catch {
@@ -223,7 +223,8 @@ struct FunctionHandler: StatementWork {
         guard !function.returnsTrigger, !function.isPolymorphic else { return }
         let trial = "lbx_trial_\(context.sessionNumber)"
         let arguments = function.arguments.map { $0.cast($0.defaultSQL.map { "(\($0))" } ?? "NULL") }.joined(separator: ", ")
-        let call = try SQLText("SELECT \(function.givesRows ? "* FROM " : "")\(trial)(\(arguments))").rewritten()
+        // In a condition, where a body that is a bare aggregate or a set is refused.
+        let call = try SQLText(function.givesRows ? "SELECT * FROM \(trial)(\(arguments))" : "SELECT 1 WHERE \(trial)(\(arguments)) IS NULL").rewritten()
         guard call.references.isEmpty else { throw LeibrixError(.notSupported, "a default cannot ask for the state of a session", hint: "Ask in the function's body.") }
         let macro = function.macro.replacing(function.bodyName, with: trial, maxReplacements: 1)
         let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken

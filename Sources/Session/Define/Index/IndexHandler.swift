@@ -40,7 +40,7 @@ struct IndexHandler: StatementWork {
             nullsNotDistinct: create.nullsNotDistinct, method: create.method, condition: condition,
             included: try TableBuilder.attributes(create.include, of: table))
         // Values that another index wants are there.
-        let isThere = index.derivedSQL.allSatisfy { sql in table.derived.contains { $0.sql == sql && table.isWanted($0) } }
+        let isThere = index.derivedSQL.allSatisfy { sql in table.derived.contains { $0.sql == sql && table.isWanted($0) && table.conditions(of: $0) == nil } }
         guard isThere else {
             try await createDerivedIndex(index, altered, from: table, parsed, control)
             return Defined()

@@ -1,0 +1,59 @@
+// The engine has no plan for an outer join whose condition has a subquery over both sides, nor for a lateral one whose condition is more than comparisons.
+// A filter inside a lateral subquery means the same:
+//
+//   a LEFT JOIN b ON b.id IN (SELECT … a.x …)
+//   a LEFT JOIN (SELECT * FROM b WHERE b.id IN (SELECT … a.x …)) b ON true
+#include "shapes.hpp"
+
+#include "duckdb/parser/expression/list.hpp"
+#include "duckdb/parser/parsed_expression_iterator.hpp"
+#include "duckdb/parser/statement/select_statement.hpp"
+#include "duckdb/parser/tableref/list.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+static string NameOfRelation(const TableRef &ref) {
+	return ref.alias.empty() && ref.type == TableReferenceType::BASE_TABLE ? ref.Cast<BaseTableRef>().table_name : ref.alias;
+}
+
+static bool HasRelation(const TableRef &ref, const string &name) {
+	if (ref.type != TableReferenceType::JOIN) {
+		return StringUtil::CIEquals(NameOfRelation(ref), name);
+	}
+	return HasRelation(*ref.Cast<JoinRef>().left, name) || HasRelation(*ref.Cast<JoinRef>().right, name);
+}
+
+// Whether a column has a relation of `side` before its name; without `counts`, only one inside a subquery.
+static bool NamesSide(ParsedExpression &expression, const TableRef &side, bool counts) {
+	if (expression.GetExpressionClass() == ExpressionClass::COLUMN_REF) {
+		auto &names = expression.Cast<ColumnRefExpression>().column_names;
+		return counts && names.size() > 1 && HasRelation(side, names[names.size() - 2]);
+	}
+	bool is_named = false;
+	if (expression.GetExpressionClass() == ExpressionClass::SUBQUERY) {
+		ParsedExpressionIterator::EnumerateQueryNodeChildren(*expression.Cast<SubqueryExpression>().subquery->node,
+		                                                     [&](Tree &child) { is_named = is_named || NamesSide(*child, side, true); });
+	}
+	ParsedExpressionIterator::EnumerateChildren(expression, [&](ParsedExpression &child) { is_named = is_named || NamesSide(child, side, counts); });
+	return is_named;
+}
+
+void ShapeOuterJoin(TableRef &ref) {
+	auto &join = ref.Cast<JoinRef>();
+	auto name = NameOfRelation(*join.right);
+	if (join.type != JoinType::LEFT || join.ref_type != JoinRefType::REGULAR || !join.condition || name.empty()) {
+		return;
+	}
+	bool is_lateral = false;
+	ParsedExpressionIterator::EnumerateTableRefChildren(*join.right, [&](Tree &child) { is_lateral = is_lateral || NamesSide(*child, *join.left, true); });
+	if (!NamesSide(*join.condition, *join.left, is_lateral)) {
+		return;
+	}
+	auto filtered = QueryOf(make_uniq<StarExpression>(), std::move(join.right), std::move(join.condition));
+	join.right = make_uniq<SubqueryRef>(std::move(filtered->Cast<SubqueryExpression>().subquery), name);
+	join.condition = make_uniq<ConstantExpression>(Value::BOOLEAN(true));
+}
+
+} // namespace lbx

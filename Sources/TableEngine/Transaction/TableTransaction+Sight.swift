@@ -1,0 +1,41 @@
+// A statement that calls functions is run again when they have answered. Their statements move the transaction on; it must still see what it saw first.
+internal import Base
+
+extension TableTransaction {
+    /// What a statement saw. Until its end nothing of that is collected. Sights end in the opposite order of their making.
+    package struct Sight {
+        fileprivate let transaction: TableTransaction
+
+        /// While it is set the engine's scans read as the statement did.
+        package var isScanned: Bool {
+            get { transaction.sights.last?.isScanned == true }
+            nonmutating set { transaction.sights[transaction.sights.count - 1].isScanned = newValue }
+        }
+
+        package func end() { transaction.noteCalls(since: transaction.sights.removeLast().view.command) }
+    }
+
+    /// The number of the running statement.
+    package var command: UInt64 { view.command }
+
+    /// What statement `command` writes from now on is told from what the functions and triggers that it has called wrote.
+    package func noteCalls(since command: UInt64) {
+        guard number != nil, view.command > command else { return }
+        view.command += 1
+        calledCommands = command + 1..<view.command
+    }
+
+    package func keepSight() -> Sight {
+        sights.append((view, false))
+        return Sight(transaction: self)
+    }
+
+    var scannedView: ReadView { sights.last.flatMap { $0.isScanned ? $0.view : nil } ?? view }
+
+    /// The statement found a row that a function or trigger of it has changed since: neither change may get lost.
+    static var changedByCall: LeibrixError {
+        LeibrixError(
+            .constraint, "tuple to be changed was already modified by an operation triggered by the current command",
+            hint: "Let either the statement or its function or trigger change the row.", sqlState: "27000")
+    }
+}
