@@ -124,11 +124,21 @@ void ShapeArguments(FunctionExpression &call) {
 		arguments[1] = make_uniq<CastExpression>(LogicalType::TIMESTAMP_TZ, std::move(arguments[1]));
 	} else if (name == "json_object" && (arguments.size() == 1 || IsArray(*arguments[0]) || CallOf(*arguments[0], "array_agg"))) {
 		name = "lbx_json_object";
-	} else if ((name.size() == 1 && strchr("+-*/%", name[0])) || (name == "||" && ConstantText(*arguments[0]))) {
-		// current_date + generate_series(0, 6) is seven rows.
-		for (auto &argument : arguments) {
-			argument = CallOf(*argument, "generate_series") ? Wrapped("unnest", std::move(argument)) : std::move(argument);
-		}
+	}
+	// The engine's functions of lists take the series as one.
+	static const std::set<string> lists = {"unnest", "len", "length", "flatten", "cardinality", "typeof", "filter", "apply", "reduce", "aggregate", "contains"};
+	bool is_joined = name == "||" && !ConstantText(*arguments[0]) && !ConstantText(*arguments.back());
+	if (!lists.count(name) && !is_joined && !StringUtil::StartsWith(name, "list_") && !StringUtil::StartsWith(name, "array_") && !StringUtil::StartsWith(name, "lbx_")) {
+		std::for_each(arguments.begin(), arguments.end(), ShapeSeriesValue);
+	}
+}
+
+void ShapeSeriesValue(Tree &operand) {
+	if (CallOf(*operand, "generate_series")) {
+		auto alias = operand->GetAlias();
+		operand->ClearAlias();
+		operand = Wrapped("unnest", std::move(operand));
+		operand->SetAlias(alias);
 	}
 }
 

@@ -105,7 +105,7 @@ public:
 		ParsedExpressionIterator::EnumerateQueryNodeChildren(
 		    node, [&](unique_ptr<ParsedExpression> &child) { Visit(child); }, [&](TableRef &ref) { Visit(ref); });
 		if (is_postgres && !keeps_sets) {
-			ShapeSortedSets(node);
+			ShapeSortedSets(node, context);
 		}
 	}
 
@@ -191,6 +191,7 @@ private:
 			}
 			break;
 		case ExpressionClass::COMPARISON:
+			ParsedExpressionIterator::EnumerateChildren(*expression, ShapeSeriesValue);
 			ShapeRows(expression);
 			if (expression->GetExpressionClass() == ExpressionClass::COMPARISON) {
 				ShapeRowQuery(expression);
@@ -209,6 +210,9 @@ private:
 			ShapeOperator(expression);
 			break;
 		case ExpressionClass::CAST:
+			if (auto &cast = expression->Cast<CastExpression>(); CallOf(*cast.child, "generate_series") && !StringUtil::EndsWith(cast.cast_type.ToString(), "]")) {
+				ShapeSeriesValue(cast.child);
+			}
 			ShapeCast(expression, order);
 			break;
 		default:
@@ -262,7 +266,10 @@ private:
 			return ShapeNullTest(expression);
 		case ExpressionType::OPERATOR_NOT:
 			return ShapeRowMembership(expression->Cast<OperatorExpression>().children[0]);
+		case ExpressionType::ARRAY_CONSTRUCTOR:
+			return ParsedExpressionIterator::EnumerateChildren(*expression, ShapeSeriesValue);
 		case ExpressionType::ARRAY_EXTRACT:
+			ShapeSeriesValue(expression->Cast<OperatorExpression>().children.back());
 			return ShapeSubscript(expression);
 		default:
 			return ShapeRowList(expression);
@@ -373,6 +380,9 @@ private:
 		} else if (node.type == QueryNodeType::SELECT_NODE) {
 			vector<string> hidden;
 			ShapeFrom(node.Cast<SelectNode>().from_table, hidden);
+			if (context && !keeps_sets) {
+				ShapeCalledFields(node.Cast<SelectNode>(), *context, hidden);
+			}
 			HideColumns(node.Cast<SelectNode>(), hidden);
 			for (auto &item : node.Cast<SelectNode>().select_list) {
 				ShapeRowMembership(item);
@@ -394,7 +404,7 @@ private:
 		if (ref->type == TableReferenceType::JOIN) {
 			ShapeFrom(ref->Cast<JoinRef>().left, hidden);
 			if (!keeps_sets) {
-				ShapeOuterJoin(*ref);
+				ShapeOuterJoin(*ref, context);
 			}
 			auto added = keeps_sets ? string() : ShapeSet(*ref, sets);
 			if (!added.empty()) {

@@ -152,6 +152,20 @@ void AddGuards(ClientContext &context) {
 
 // 3. Subqueries in branches
 
+// A user's function is two macros deep, and may call others.
+static constexpr idx_t MACRO_DEPTH_MAX = 6;
+
+bool StandsForQuery(ClientContext &context, const ParsedExpression &expression, idx_t depth) {
+	if (expression.GetExpressionClass() != ExpressionClass::FUNCTION || depth == MACRO_DEPTH_MAX) {
+		return expression.GetExpressionClass() == ExpressionClass::SUBQUERY;
+	}
+	auto entry = FindMacro(context, expression.Cast<FunctionExpression>().function_name, CatalogType::MACRO_ENTRY);
+	return entry && std::any_of(entry->macros.begin(), entry->macros.end(), [&](const unique_ptr<MacroFunction> &macro) {
+			   auto &body = *macro->Cast<ScalarMacroFunction>().expression;
+			   return body.HasSubquery() || StandsForQuery(context, body, depth + 1);
+		   });
+}
+
 namespace {
 
 class SubqueryGuards {
@@ -165,9 +179,6 @@ public:
 	}
 
 private:
-	// A user's function is two macros deep, and may call others.
-	static constexpr idx_t MACRO_DEPTH_MAX = 6;
-
 	void Visit(ParsedExpression &expression) {
 		if (expression.GetExpressionClass() == ExpressionClass::SUBQUERY) {
 			Visit(*expression.Cast<SubqueryExpression>().subquery->node);
@@ -194,23 +205,11 @@ private:
 	}
 
 	void Guard(Tree &branch, const ParsedExpression &condition) {
-		if (!IsQuery(*branch, 0)) {
+		if (!StandsForQuery(context, *branch)) {
 			return ParsedExpressionIterator::EnumerateChildren(*branch, [&](Tree &child) { Guard(child, condition); });
 		}
 		branch = QueryOf(std::move(branch), make_uniq<EmptyTableRef>(), condition.Copy());
 		has_changed = true;
-	}
-
-	// A subquery, or a call that stands for one.
-	bool IsQuery(const ParsedExpression &expression, idx_t depth) {
-		if (expression.GetExpressionClass() != ExpressionClass::FUNCTION || depth == MACRO_DEPTH_MAX) {
-			return expression.GetExpressionClass() == ExpressionClass::SUBQUERY;
-		}
-		auto entry = FindMacro(context, expression.Cast<FunctionExpression>().function_name, CatalogType::MACRO_ENTRY);
-		return entry && std::any_of(entry->macros.begin(), entry->macros.end(), [&](auto &macro) {
-				   auto &body = *macro->template Cast<ScalarMacroFunction>().expression;
-				   return body.HasSubquery() || IsQuery(body, depth + 1);
-			   });
 	}
 
 	ClientContext &context;

@@ -26,7 +26,7 @@ static bool HasRelation(const TableRef &ref, const string &name) {
 }
 
 // Whether a column has a relation of `side` before its name; without `counts`, only one inside a subquery.
-static bool NamesSide(ParsedExpression &expression, const TableRef &side, bool counts) {
+static bool NamesSide(ParsedExpression &expression, const TableRef &side, bool counts, optional_ptr<ClientContext> context = nullptr) {
 	if (expression.GetExpressionClass() == ExpressionClass::COLUMN_REF) {
 		auto &names = expression.Cast<ColumnRefExpression>().column_names;
 		return counts && names.size() > 1 && HasRelation(side, names[names.size() - 2]);
@@ -36,11 +36,12 @@ static bool NamesSide(ParsedExpression &expression, const TableRef &side, bool c
 		ParsedExpressionIterator::EnumerateQueryNodeChildren(*expression.Cast<SubqueryExpression>().subquery->node,
 		                                                     [&](Tree &child) { is_named = is_named || NamesSide(*child, side, true); });
 	}
-	ParsedExpressionIterator::EnumerateChildren(expression, [&](ParsedExpression &child) { is_named = is_named || NamesSide(child, side, counts); });
+	bool is_inside = counts || (context && expression.GetExpressionClass() == ExpressionClass::FUNCTION && StandsForQuery(*context, expression));
+	ParsedExpressionIterator::EnumerateChildren(expression, [&](ParsedExpression &child) { is_named = is_named || NamesSide(child, side, is_inside, context); });
 	return is_named;
 }
 
-void ShapeOuterJoin(TableRef &ref) {
+void ShapeOuterJoin(TableRef &ref, optional_ptr<ClientContext> context) {
 	auto &join = ref.Cast<JoinRef>();
 	auto name = NameOfRelation(*join.right);
 	if (join.type != JoinType::LEFT || join.ref_type != JoinRefType::REGULAR || !join.condition || name.empty()) {
@@ -48,7 +49,7 @@ void ShapeOuterJoin(TableRef &ref) {
 	}
 	bool is_lateral = false;
 	ParsedExpressionIterator::EnumerateTableRefChildren(*join.right, [&](Tree &child) { is_lateral = is_lateral || NamesSide(*child, *join.left, true); });
-	if (!NamesSide(*join.condition, *join.left, is_lateral)) {
+	if (!NamesSide(*join.condition, *join.left, is_lateral, context)) {
 		return;
 	}
 	auto filtered = QueryOf(make_uniq<StarExpression>(), std::move(join.right), std::move(join.condition));

@@ -3,8 +3,10 @@
 //
 //   FROM t, unnest(f(t.a)) WITH ORDINALITY u(x, n)
 //   FROM t, (SELECT f(t.a) AS lbx_set_0) lbx_set_0, (SELECT unnest(lbx_set_0), unnest(generate_series(1, len(lbx_set_0)))) u(x, n)
+#include "dialect.hpp"
 #include "shapes.hpp"
 
+#include "duckdb/function/scalar_macro_function.hpp"
 #include "duckdb/parser/expression/cast_expression.hpp"
 #include "duckdb/parser/expression/columnref_expression.hpp"
 #include "duckdb/parser/expression/constant_expression.hpp"
@@ -124,6 +126,35 @@ string ShapeSet(TableRef &ref, idx_t number) {
 	join.ref_type = JoinRefType::CROSS;
 	join.condition = nullptr;
 	return name;
+}
+
+// The session's macro for such a function packs the columns of a query.
+static bool GivesRow(ClientContext &context, const ParsedExpression &call) {
+	auto entry =
+		call.GetExpressionClass() == ExpressionClass::FUNCTION ? FindMacro(context, call.Cast<FunctionExpression>().function_name, CatalogType::MACRO_ENTRY) : nullptr;
+	auto body = entry ? entry->macros[0]->Cast<ScalarMacroFunction>().expression.get() : nullptr;
+	return body && body->HasSubquery() && StringUtil::Contains(body->ToString(), "struct_pack(");
+}
+
+void ShapeCalledFields(SelectNode &node, ClientContext &context, vector<string> &hidden) {
+	for (auto &item : node.select_list) {
+		auto fields = CallOf(*item, "unnest");
+		if (!fields || fields->children.size() != 1 || !node.from_table || !GivesRow(context, *fields->children[0])) {
+			continue;
+		}
+		hidden.push_back("lbx_called_row_" + std::to_string(hidden.size()));
+		vector<Tree> row;
+		row.push_back(std::exchange(fields->children[0], make_uniq<ColumnRefExpression>(hidden.back(), hidden.back())));
+		row[0]->SetAlias(hidden.back());
+		AddBeside(node, std::move(row), hidden.back());
+	}
+}
+
+void AddBeside(SelectNode &node, vector<Tree> items, const string &name) {
+	auto join = make_uniq<JoinRef>(JoinRefType::CROSS);
+	join->left = std::move(node.from_table);
+	join->right = Query(std::move(items), name);
+	node.from_table = join->left->type == TableReferenceType::EMPTY_FROM ? std::move(join->right) : std::move(join);
 }
 
 void HideColumns(SelectNode &node, const vector<string> &names) {

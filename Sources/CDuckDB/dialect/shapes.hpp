@@ -95,11 +95,23 @@ void ShapeSeries(duckdb::unique_ptr<duckdb::TableRef> &ref);
 // A join with a set of rows made of the row beside it, unnest(t.a), so that they keep their order. The name of a column that it adds, or nothing.
 string ShapeSet(duckdb::TableRef &join, idx_t number);
 // LEFT JOIN with a condition that the engine has no plan for.
-void ShapeOuterJoin(duckdb::TableRef &join);
+void ShapeOuterJoin(duckdb::TableRef &join, optional_ptr<ClientContext> context);
+// current_date + generate_series(0, 6) is seven rows: to the engine the series is a list.
+void ShapeSeriesValue(Tree &operand);
+// (f(x)).* of a user's function: the engine would copy its subquery for each field, and cannot. The row becomes a relation beside FROM, which `hidden` gets.
+void ShapeCalledFields(duckdb::SelectNode &node, ClientContext &context, vector<string> &hidden);
+// A subquery, or the call of a macro that stands for one.
+bool StandsForQuery(ClientContext &context, const duckdb::ParsedExpression &expression, idx_t depth = 0);
+// Joins a lateral relation of these items to FROM.
+void AddBeside(duckdb::SelectNode &node, vector<Tree> items, const string &name);
+// Whether it has a function of several rows, outside of subqueries.
+bool MakesRows(const duckdb::ParsedExpression &item);
+// Such functions in GROUP BY, and inside each other. Once all expressions were visited.
+void ShapeGroupedSets(duckdb::SelectNode &node, duckdb::optional_ptr<ClientContext> context);
 // SELECT * leaves these columns out.
 void HideColumns(duckdb::SelectNode &node, const vector<string> &names);
 // unnest(a) in the list of a sorted query: the rows of one array stay together, in its order. Once all expressions were visited.
-void ShapeSortedSets(duckdb::QueryNode &node);
+void ShapeSortedSets(duckdb::QueryNode &node, duckdb::optional_ptr<ClientContext> context);
 // A macro casts its arguments, and a cast that changes nothing gives its place in the text to what it casts. Calls that may draw keep theirs inside a CASE.
 void ShapeDrawnArguments(duckdb::FunctionExpression &call, ClientContext &context);
 // The engine computes the bounds of a series in FROM while it plans. Those that may draw go into a subquery.

@@ -74,12 +74,6 @@ static bool Contains(const ParsedExpression &expression, const std::function<boo
 	return is_found;
 }
 
-static bool MakesRows(const ParsedExpression &item) {
-	return Contains(item, [](const ParsedExpression &part) {
-		return part.GetExpressionClass() == ExpressionClass::FUNCTION && IsSetFunction(part.Cast<FunctionExpression>().function_name);
-	});
-}
-
 // Whether a key of ORDER BY, GROUP BY or DISTINCT ON may need the rows that the items make.
 static bool NeedsRows(const ParsedExpression &key, const vector<Tree> &list, bool has_star) {
 	if (key.GetExpressionClass() == ExpressionClass::CONSTANT && key.Cast<ConstantExpression>().value.type().IsIntegral()) {
@@ -177,25 +171,26 @@ static void ShapeSortedItems(SelectNode &node) {
 	}
 }
 
-static void ShapeSortedSets(TableRef &ref) {
+static void ShapeSortedSets(TableRef &ref, optional_ptr<ClientContext> context) {
 	if (ref.type == TableReferenceType::SUBQUERY) {
-		ShapeSortedSets(*ref.Cast<SubqueryRef>().subquery->node);
+		ShapeSortedSets(*ref.Cast<SubqueryRef>().subquery->node, context);
 	} else if (ref.type == TableReferenceType::JOIN) {
-		ShapeSortedSets(*ref.Cast<JoinRef>().left);
-		ShapeSortedSets(*ref.Cast<JoinRef>().right);
+		ShapeSortedSets(*ref.Cast<JoinRef>().left, context);
+		ShapeSortedSets(*ref.Cast<JoinRef>().right, context);
 	}
 }
 
-void ShapeSortedSets(QueryNode &node) {
+void ShapeSortedSets(QueryNode &node, optional_ptr<ClientContext> context) {
 	for (auto &entry : node.cte_map.map) {
-		ShapeSortedSets(*entry.second->query->node);
+		ShapeSortedSets(*entry.second->query->node, context);
 	}
 	if (node.type == QueryNodeType::SET_OPERATION_NODE) {
 		for (auto &child : node.Cast<SetOperationNode>().children) {
-			ShapeSortedSets(*child);
+			ShapeSortedSets(*child, context);
 		}
 	} else if (node.type == QueryNodeType::SELECT_NODE) {
-		ShapeSortedSets(*node.Cast<SelectNode>().from_table);
+		ShapeSortedSets(*node.Cast<SelectNode>().from_table, context);
+		ShapeGroupedSets(node.Cast<SelectNode>(), context);
 		ShapeSortedItems(node.Cast<SelectNode>());
 	}
 }

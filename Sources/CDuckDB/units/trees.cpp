@@ -5,6 +5,7 @@
 #include "../dialect/constants.cpp"
 #include "../dialect/dialect.cpp"
 #include "../dialect/effects.cpp"
+#include "../dialect/grouped_sets.cpp"
 #include "../dialect/guards.cpp"
 #include "../dialect/intervals.cpp"
 #include "../dialect/labels.cpp"

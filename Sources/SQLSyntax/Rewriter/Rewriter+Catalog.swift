@@ -158,7 +158,7 @@ extension Rewriter {
     private mutating func nameFunctionColumn(nameAt name: Int) {
         guard !selectLists[selectLists.count - 1], kind(name) == .word else { return }
         let function = text.lowered(token(at: name))
-        guard Rewriter.setFunctions.contains(function) else { return }
+        guard Rewriter.setFunctions.contains(function), !isWord(enclosingBracket(name).map { $0 - 1 } ?? -1, "cast") else { return }
         var alias = afterBracket(name + 1)
         if isWord(alias, "as") { alias += 1 }
         let aliasToken = token(at: alias)

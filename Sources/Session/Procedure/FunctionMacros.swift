@@ -136,7 +136,10 @@ extension FunctionDefinition {
         if isInFrom { return "TABLE SELECT " + names.enumerated().map { "lbx_c\($0) AS \($1)" }.joined(separator: ", ") + rows }
         let isValue = columns.isEmpty || parameters.count(where: \.isResult) == 1 && columns.count == 1
         let value = isValue ? "lbx_c0" : "struct_pack(\(names.enumerated().map { "\($1) := lbx_c\($0)" }.joined(separator: ", ")))"
-        return returnsSet ? "unnest((SELECT list(\(value))\(rows)))" : "(SELECT \(value)\(rows))"
+        if returnsSet { return "unnest((SELECT list(\(value))\(rows)))" }
+        // In FROM a function that has found no row gives one of NULLs; as a value it is NULL.
+        let isMissed = !isValue && !parameters.contains(where: \.isResult)
+        return "(SELECT \(value)\(rows)\(isMissed ? " WHERE " + names.indices.map { "lbx_c\($0) IS DISTINCT FROM NULL" }.joined(separator: " OR ") : ""))"
     }
 
     /// The body of a function whose statements the session runs. Arguments and answers pass as texts, and behind the arguments the types of the polymorphic ones.

@@ -171,7 +171,9 @@ struct FunctionHandler: StatementWork {
         let mayFail = !context.settings.isOn("check_function_bodies")
         if !mayFail, function.language == "sql", !function.returnsVoid { try Self.requireRows(function) }
         var failure: LeibrixError?
-        for body in queries + (queries.isEmpty || mayFail || query?.draws == true ? [function.callingBody] : []) {
+        for body in queries + [function.callingBody] {
+            // A query that is wrong is refused now. One that the engine only cannot put in the place of a call is run by the session.
+            if !queries.contains(body), let failure, !mayFail, query?.draws != true, !failure.message.contains("not supported") { break }
             var made = function
             (made.macro, made.runsStatements) = (function.macroHead + body, !queries.contains(body))
             do throws(LeibrixError) { try await planCall(of: made, control) } catch {
