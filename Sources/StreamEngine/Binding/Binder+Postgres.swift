@@ -22,6 +22,7 @@ extension Binder {
         for argument in call.arguments { arguments.append(try bind(argument)) }
         // The engine would compute with more digits than a real has.
         if scope.isExact, arguments.contains(where: { $0.type == .real }) { throw Self.unsupported("\(call.name)() of a real", expression) }
+        if scope.isExact, call.name == "round", Self.addsDigits(arguments) { throw Self.unsupported("round() to more digits", expression) }
         // Of floating numbers both mean the same.
         if ["sqrt", "ln", "log", "log10", "trunc"].contains(call.name), arguments.first?.type == .double { return try bindCall(plain, expression) }
         // The engine's rules would fit a constant to the smallint beside it.
@@ -68,6 +69,12 @@ extension Binder {
         }
     }
 
+    /// The engine's round() leaves such a number as it is; PostgreSQL's gives a numeric with that many digits.
+    private static func addsDigits(_ arguments: [Scalar]) -> Bool {
+        guard arguments.count == 2, let shape = arguments[0].type.decimalShape else { return false }
+        return arguments[0].type.isInteger || isAtLeast(Int64(shape.scale) + 1, arguments[1])
+    }
+
     private static func isAtLeast(_ least: Int64, _ scalar: Scalar) -> Bool {
         if case .constant(.integer(let number), _) = scalar { return number >= least }
         return false
@@ -88,7 +95,7 @@ extension Binder {
     }
 
     private static func joined(_ left: Scalar, _ right: Scalar) -> Scalar? {
-        if case .constant(.string(let a), _) = left, case .constant(.string(let b), _) = right { return .constant(.string(a + b), .varchar) }
+        if case .constant(.string(let a), .varchar) = left, case .constant(.string(let b), .varchar) = right { return .constant(.string(a + b), .varchar) }
         let isPlain = { (scalar: Scalar) in scalar.type == .varchar || scalar.type.integerRange != nil }
         guard isPlain(left), isPlain(right), left.type == .varchar || right.type == .varchar, let a = Typing.cast(left, to: .varchar), let b = Typing.cast(right, to: .varchar)
         else { return nil }

@@ -15,11 +15,17 @@ struct Binder {
         do throws(LeibrixError) {
             let scalar = try own(expression)
             if scope.isExact, scope.readsBytes(scalar) { throw Self.unsupported("this expression (\(Self.name(expression)))", expression) }
-            return scalar
+            return keepingWidth(scalar)
         } catch {
             guard error.code == .streamNotSupported || error.code == .undefinedFunction, let scalar = try foreign(expression) else { throw error }
-            return scalar
+            return keepingWidth(scalar)
         }
+    }
+
+    /// A whole constant takes the type of what stands beside it, where it fits. `1000::bigint` must not: it is written so that `i * 1000::bigint` has room.
+    private func keepingWidth(_ scalar: Scalar) -> Scalar {
+        guard scope.isExact, case .constant(.integer(let number), .bigInt) = scalar, Int32(exactly: number) != nil else { return scalar }
+        return .cast(.constant(.integer(number), .integer), .bigInt, isTry: false)
     }
 
     /// What rows are grouped or ordered by for an expression.

@@ -109,16 +109,21 @@ final class AggregateCollector {
         "stddev": "true, true", "stddev_samp": "true, true", "stddev_pop": "false, true", "variance": "true, false", "var_samp": "true, false", "var_pop": "false, false",
     ]
 
-    /// Means and spreads of exact numbers with PostgreSQL's digits: the library computes them from counts and sums. nil for other calls.
+    /// Means, spreads and distinct sums of exact numbers with PostgreSQL's digits: the library computes them from counts and sums. nil for other calls.
     private func exact(_ call: FunctionCall) throws(LeibrixError) -> Scalar? {
         let spread = call.isDistinct ? nil : Self.spreads[call.name]
-        guard input.scope.isExact, call.isPostgres, call.arguments.count == 1, call.name == "avg" || spread != nil,
-            case let type = try input.bind(call.arguments[0]).type, type.isFixedPoint || type == .numeric
+        guard input.scope.isExact, call.isPostgres, call.arguments.count == 1, call.name == "avg" || spread != nil || call.name == "sum" && call.isDistinct,
+            case let type = try input.bind(call.arguments[0]).type, type == .numeric || type.isFixedPoint && call.name != "sum"
         else { return nil }
-        func part(_ name: String, _ argument: Expression) throws(LeibrixError) -> Scalar {
+        func part(_ name: String, _ argument: Expression, ofAll: Bool = false) throws(LeibrixError) -> Scalar {
             var other = call
-            (other.name, other.arguments) = (name, [argument])
+            (other.name, other.arguments, other.isDistinct) = (name, [argument], call.isDistinct && !ofAll)
+            // The engine's own sum of distinct numerics, which has no zeros at its end.
+            if other.isDistinct, type == .numeric { other.schema = nil }
             return try bind(Expression(.call(other)))
+        }
+        if call.name == "sum" {
+            return try input.scope.computed("system.pg_catalog.lbx_rescaled(c0, c1)", [part("sum", call.arguments[0]), part("sum", call.arguments[0], ofAll: true)])
         }
         let parts = [try part("sum", call.arguments[0]), try part("count", call.arguments[0])]
         let sum = "CAST(c0 AS \(DataType.numeric))"
