@@ -11,6 +11,13 @@ import Testing
         "checkpoint-rows", "checkpoint-done",
     ]
 
+    /// With them a sink writes by statements, and what the trigger writes must be there once, too.
+    private static let rules = """
+        CREATE TABLE noted (price DOUBLE PRECISION);
+        CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO noted VALUES (NEW.price); RETURN NEW; END $$;
+        CREATE TRIGGER noting AFTER INSERT ON averages_kept FOR EACH ROW EXECUTE FUNCTION note()
+        """
+
     private func make(_ connection: PostgresConnection, file: String) throws {
         for statement in [
             "CREATE SOURCE trades (sym VARCHAR, price DOUBLE, ts TIMESTAMP, WATERMARK FOR ts AS ts - INTERVAL '0 seconds')",
@@ -41,16 +48,17 @@ import Testing
         }
     }
 
-    @Test func eachResultOnce() throws {
+    @Test(arguments: [false, true]) func eachResultOnce(hasRules: Bool) throws {
         let folder = TemporaryFolder("stream-crash")
         let file = folder.path + "/averages.jsonl"
         let server = try ServerProcess(dataDirectory: folder.path + "/data")
         try make(try server.connect(), file: file)
+        if hasRules { _ = try server.connect().query(Self.rules) }
         var count = 3
         try fill(to: count, try server.connect())
         var seen: [String] = []
         var epoch = 0
-        for point in Self.points {
+        for point in hasRules ? ["table-committed", "sink-decided", "table-committed", "checkpoint-rows"] : Self.points {
             server.kill()
             count += 3
             // The process ends at the point, in one of these; where rows wait for a sink already while it starts.
@@ -76,8 +84,10 @@ import Testing
         _ = try connection.query("CHECKPOINT")
         let expected = (0..<count - 1).map { "\($0)" }
         #expect(seen == expected)
-        let kept = try connection.query("SELECT price::BIGINT FROM averages_kept ORDER BY price")[0].textRows.map { $0[0] ?? "" }
-        #expect(kept == expected)
+        for table in hasRules ? ["averages_kept", "noted"] : ["averages_kept"] {
+            let kept = try connection.query("SELECT price::BIGINT FROM \(table) ORDER BY price")[0].textRows.map { $0[0] ?? "" }
+            #expect(kept == expected, "\(table)")
+        }
         let lines = try String(contentsOfFile: file, encoding: .utf8).split(separator: "\n").map(String.init)
         #expect(lines.count == expected.count)
         #expect(Set(lines).count == lines.count)
