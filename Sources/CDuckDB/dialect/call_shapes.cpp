@@ -153,7 +153,8 @@ static void ShapeDelimiter(string &name, const vector<Tree> &arguments) {
 static void ShapeElements(FunctionExpression &call) {
 	auto kind = call.children.size() == 1 ? call.children[0]->GetExpressionType() : ExpressionType::INVALID;
 	bool is_cast = kind == ExpressionType::OPERATOR_CAST && call.children[0]->Cast<CastExpression>().child->GetExpressionClass() != ExpressionClass::PARAMETER;
-	if (kind == ExpressionType::COLUMN_REF || kind == ExpressionType::ARRAY_CONSTRUCTOR || is_cast) {
+	bool is_column = kind == ExpressionType::COLUMN_REF && !StringUtil::StartsWith(call.children[0]->Cast<ColumnRefExpression>().GetColumnName(), LISTED_ROWS);
+	if (is_column || kind == ExpressionType::ARRAY_CONSTRUCTOR || is_cast) {
 		call.children[0] = Wrapped("lbx_flat", std::move(call.children[0]));
 	}
 }

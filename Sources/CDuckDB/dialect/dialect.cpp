@@ -354,6 +354,7 @@ private:
 	}
 
 	void ShapeQuery(QueryNode &node) {
+		ShapeWalks(node);
 		if (!is_postgres) {
 			return;
 		}
@@ -391,6 +392,7 @@ private:
 			ShapeWholeRows(node.Cast<SelectNode>());
 			ShapeOwnScales(node.Cast<SelectNode>());
 			if (!keeps_sets) {
+				ShapeOuterLimit(node.Cast<SelectNode>(), is_visited);
 				ShapeGroups(node.Cast<SelectNode>());
 			}
 		}

@@ -107,6 +107,7 @@ void AddPatterns(Functions &functions);
 void AddDates(Functions &functions);
 void AddEffects(ClientContext &context);
 void AddGuards(ClientContext &context);
+void AddNumberedRows(ClientContext &context);
 void AddTruncation(ClientContext &context, Functions &functions);
 void AddMomentCasts(ClientContext &context);
 void AddJsonPaths(Functions &functions);

@@ -80,6 +80,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddValues(functions);
 	AddJsonPath(functions);
 	AddGuards(context);
+	AddNumberedRows(context);
 	// After all others that change plans: it hides expressions from them.
 	AddEffects(context);
 }

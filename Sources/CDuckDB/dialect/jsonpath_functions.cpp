@@ -64,7 +64,9 @@ void AddJsonPath(Functions &functions) {
 			}));
 		}
 		auto query = "jsonb_path_query" + suffix;
-		auto rows = "unnest(lbx_path_query" + suffix + "(j, p, vars, silent))";
+		auto items = "lbx_path_query" + suffix + "(j, p, vars, silent)";
+		auto rows = "unnest(" + items + ")";
+		functions.Macro("lbx_path_items" + suffix + "(j, p, vars := '{}', silent := false) AS " + items);
 		functions.Macro(query + "(j, p, vars := '{}', silent := false) AS " + rows);
 		functions.Macro(query + "(j, p, vars := '{}', silent := false) AS TABLE SELECT " + rows + " AS " + query);
 	}

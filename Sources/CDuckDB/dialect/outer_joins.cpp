@@ -14,11 +14,11 @@ namespace lbx {
 
 using namespace duckdb;
 
-static string NameOfRelation(const TableRef &ref) {
+string NameOfRelation(const TableRef &ref) {
 	return ref.alias.empty() && ref.type == TableReferenceType::BASE_TABLE ? ref.Cast<BaseTableRef>().table_name : ref.alias;
 }
 
-static bool HasRelation(const TableRef &ref, const string &name) {
+bool HasRelation(const TableRef &ref, const string &name) {
 	if (ref.type != TableReferenceType::JOIN) {
 		return StringUtil::CIEquals(NameOfRelation(ref), name);
 	}

@@ -38,6 +38,7 @@ const SetFunction *SetFunctionOf(const string &name) {
 	                                                        {"jsonb_array_elements_text", {"lbx_jsonb_texts", "value"}},
 	                                                        {"json_object_keys", {"lbx_json_keys", nullptr}},
 	                                                        {"jsonb_object_keys", {"lbx_jsonb_keys", nullptr}},
+	                                                        {"jsonb_path_query", {"lbx_path_items", nullptr}},
 	                                                        {"regexp_matches", {"lbx_regexp_matches", nullptr}}};
 	auto known = functions.find(name);
 	return known == functions.end() ? nullptr : &known->second;
@@ -81,7 +82,7 @@ Tree Places(Tree list) {
 
 bool IsSetFunction(const string &name) {
 	// One that the rewriter has not put into unnest() gives a list.
-	return (SetFunctionOf(name) && name != "generate_series") || name == "jsonb_path_query";
+	return SetFunctionOf(name) && name != "generate_series";
 }
 
 string ShapeSet(TableRef &ref, idx_t number) {
@@ -100,14 +101,14 @@ string ShapeSet(TableRef &ref, idx_t number) {
 	if (!known || call.children.empty() || (!known->list && call.children.size() != 1)) {
 		return string();
 	}
-	auto name = "lbx_set_" + std::to_string(number);
+	auto name = LISTED_ROWS + std::to_string(number);
 	auto column = !source.alias.empty() ? source.alias : string(known->column ? known->column : call.function_name);
-	auto list = known->list ? Tree(make_uniq<FunctionExpression>(known->list, std::move(call.children))) : std::move(call.children[0]);
-	// A row without any is kept by an outer join.
-	list = join.type == JoinType::LEFT ? Call("lbx_at_least_one", std::move(list)) : std::move(list);
+	auto list = known->list ? Tree(make_uniq<FunctionExpression>(known->list, std::move(call.children))) : Call("lbx_flat", std::move(call.children[0]));
 	list->SetAlias(name);
 	vector<Tree> items;
-	items.push_back(Call("unnest", make_uniq<ColumnRefExpression>(name, name)));
+	Tree elements = make_uniq<ColumnRefExpression>(name, name);
+	// A row without any is kept by an outer join.
+	items.push_back(Call("unnest", join.type == JoinType::LEFT ? Call("lbx_at_least_one", std::move(elements)) : std::move(elements)));
 	items[0]->SetAlias(column);
 	if (source.with_ordinality == OrdinalityType::WITH_ORDINALITY) {
 		items.push_back(Call("unnest", Places(make_uniq<ColumnRefExpression>(name, name))));

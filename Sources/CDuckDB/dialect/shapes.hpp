@@ -92,8 +92,17 @@ void ShapeWholeRows(duckdb::SelectNode &node);
 void ShapeFieldsTest(Tree &expression);
 // generate_series in FROM, whose values have the type of its bounds.
 void ShapeSeries(duckdb::unique_ptr<duckdb::TableRef> &ref);
+// Begins the name of a column whose list has one element for each row, also where that is an array.
+constexpr const char *LISTED_ROWS = "lbx_set_";
 // A join with a set of rows made of the row beside it, unnest(t.a), so that they keep their order. The name of a column that it adds, or nothing.
 string ShapeSet(duckdb::TableRef &join, idx_t number);
+// The alias, or a table's name.
+string NameOfRelation(const duckdb::TableRef &ref);
+bool HasRelation(const duckdb::TableRef &from, const string &name);
+// SEARCH and CYCLE in a query's WITH, in either dialect.
+void ShapeWalks(duckdb::QueryNode &node);
+// LIMIT and OFFSET by a column of an outer query. `is_visited`: its expressions were.
+void ShapeOuterLimit(duckdb::SelectNode &node, bool is_visited);
 // LEFT JOIN with a condition that the engine has no plan for.
 void ShapeOuterJoin(duckdb::TableRef &join, optional_ptr<ClientContext> context);
 // current_date + generate_series(0, 6) is seven rows: to the engine the series is a list.

@@ -7,7 +7,7 @@ extension Rewriter {
     mutating func rewriteWord(_ token: Token) throws(LeibrixError) -> Bool {
         let afterDot = kind(index - 1) == .dot
         if !afterDot, rewriteLabel(token) { return true }
-        if !afterDot, rewritePredicate(token) { return true }
+        if !afterDot, rewritePredicate(token) || rewriteClause() { return true }
         if !afterDot, token.end - token.start == 2, rewriteReserved(token) { return true }
         if !afterDot && (rewriteCatalogWord(token) || quoteWord(token)) { return true }
         if kind(index + 1) == .dot && !afterDot { return try rewriteQualified(token) }

@@ -62,6 +62,7 @@ extension Rewriter {
 
     func isItemOfFrom(_ first: Int) -> Bool {
         if isWord(first - 1, "from") || isWord(first - 1, "join") || isWord(first - 1, "lateral") { return true }
+        if kind(first - 1) == .leftParen { return isWord(first - 2, "from") && isWord(first - 3, "rows") }
         return kind(first - 1) == .comma && !selectLists[selectLists.count - 1]
     }
 

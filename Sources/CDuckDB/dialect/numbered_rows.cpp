@@ -1,0 +1,80 @@
+// Where the order in which rows come is part of the answer, and the engine would lose it:
+//   1. row_number() OVER () and its kin in a subquery that names an outer row, as behind WITH ORDINALITY: the engine runs the subquery once for all outer
+//      rows, and sorts them into partitions;
+//   2. array_agg and string_agg over a sorted subquery, as behind ARRAY(…): several threads take its rows.
+// So the rows are numbered as they come, and the call sorts by that.
+#include "binding.hpp"
+#include "dialect.hpp"
+
+#include "duckdb/main/config.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
+#include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/binder.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/operator/logical_window.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+static BoundOrderByNode AsTheyCome(Binder &binder, unique_ptr<LogicalOperator> &rows) {
+	auto place = make_uniq<BoundWindowExpression>(ExpressionType::WINDOW_ROW_NUMBER, LogicalType::BIGINT, nullptr, nullptr);
+	place->start = WindowBoundary::UNBOUNDED_PRECEDING;
+	place->end = WindowBoundary::CURRENT_ROW_RANGE;
+	ColumnBinding binding(binder.GenerateTableIndex(), 0);
+	auto window = make_uniq<LogicalWindow>(binding.table_index);
+	window->expressions.push_back(std::move(place));
+	window->children.push_back(std::move(rows));
+	rows = std::move(window);
+	return BoundOrderByNode(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, make_uniq<BoundColumnRefExpression>(LogicalType::BIGINT, binding));
+}
+
+// An order would give other functions another frame.
+static bool CountsRows(const BoundWindowExpression &call) {
+	auto kind = call.GetExpressionType();
+	return kind == ExpressionType::WINDOW_ROW_NUMBER || kind == ExpressionType::WINDOW_LAG || kind == ExpressionType::WINDOW_LEAD || kind == ExpressionType::WINDOW_NTILE;
+}
+
+static bool LinesUp(const BoundAggregateExpression &call) {
+	auto &name = call.function.name;
+	return !call.order_bys && !call.IsDistinct() && (name == "list" || name == "array_agg" || StringUtil::EndsWith(name, "string_agg"));
+}
+
+static bool IsSortedInput(const LogicalOperator &plan) {
+	bool passes_on = plan.type == LogicalOperatorType::LOGICAL_PROJECTION || plan.type == LogicalOperatorType::LOGICAL_FILTER ||
+	                 plan.type == LogicalOperatorType::LOGICAL_MATERIALIZED_CTE;
+	return plan.type == LogicalOperatorType::LOGICAL_ORDER_BY || (passes_on && IsSortedInput(*plan.children.back()));
+}
+
+// True where the plan reads the values of outer rows.
+static bool KeepPlaces(Binder &binder, LogicalOperator &plan) {
+	bool reads_outer = plan.type == LogicalOperatorType::LOGICAL_DELIM_GET;
+	for (auto &child : plan.children) {
+		reads_outer = KeepPlaces(binder, *child) || reads_outer;
+	}
+	bool is_sorted = plan.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY && IsSortedInput(*plan.children[0]);
+	for (auto &expression : plan.expressions) {
+		auto kind = expression->GetExpressionClass();
+		auto window = reads_outer && kind == ExpressionClass::BOUND_WINDOW ? &expression->Cast<BoundWindowExpression>() : nullptr;
+		if (window && CountsRows(*window) && window->orders.empty() && !window->partitions.empty()) {
+			window->orders.push_back(AsTheyCome(binder, plan.children[0]));
+		} else if (is_sorted && kind == ExpressionClass::BOUND_AGGREGATE && LinesUp(expression->Cast<BoundAggregateExpression>())) {
+			auto &order = expression->Cast<BoundAggregateExpression>().order_bys;
+			order = make_uniq<BoundOrderModifier>();
+			order->orders.push_back(AsTheyCome(binder, plan.children[0]));
+		}
+	}
+	return reads_outer;
+}
+
+void AddNumberedRows(ClientContext &context) {
+	OptimizerExtension extension;
+	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+		if (DialectState::Of(input.context)->IsPostgres(input.context)) {
+			KeepPlaces(input.optimizer.binder, *plan);
+		}
+	};
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+}
+
+} // namespace lbx
