@@ -21,7 +21,7 @@ final class PostgresServer {
         let made = try CommandResult.run(make[0], Array(make.dropFirst()))
         guard made.status == 0 else { throw HarnessError("initdb failed: \(made.output)") }
         let command =
-            prefix + [Self.binaries + "/postgres", "-D", folder + "/data", "-p", "\(port)", "-h", "127.0.0.1", "-k", folder, "-c", "fsync=off"]
+            prefix + [Self.binaries + "/postgres", "-D", folder + "/data", "-p", "\(port)", "-h", "127.0.0.1", "-k", folder, "-c", "fsync=off", "-c", "jit=off"]
         server.executableURL = URL(filePath: command[0])
         server.arguments = Array(command.dropFirst())
         server.standardError = FileHandle.nullDevice

@@ -114,7 +114,9 @@ enum ChildProcesses {
     }
 
     private static func killAll() {
-        for id in started.withLock({ $0 }) where id > 0 { _ = Foundation.kill(id, SIGKILL) }
+        // The id of one that has ended may be another process's by now.
+        var info = unsafe siginfo_t()
+        for id in started.withLock({ $0 }) where unsafe id > 0 && waitid(P_PID, id_t(id), &info, WEXITED | WNOHANG | WNOWAIT) == 0 { _ = Foundation.kill(id, SIGKILL) }
     }
 }
 
