@@ -83,7 +83,41 @@ static void ThrowIfSet(char *error) {
 
 // 3. Chunks as the C API reads them: flat at every level
 
+template <class T>
+static void GatherValues(const UnifiedVectorFormat &from, Vector &to, idx_t count) {
+	auto values = reinterpret_cast<const T *>(from.data);
+	auto out = reinterpret_cast<T *>(to.GetData());
+	bool are_valid = true;
+	for (idx_t row = 0; row < count; row++) {
+		auto place = from.sel->get_index(row);
+		out[row] = values[place];
+		are_valid &= from.validity.RowIsValid(place);
+	}
+	for (idx_t row = 0; !are_valid && row < count; row++) {
+		FlatVector::SetNull(to, row, !from.validity.RowIsValid(from.sel->get_index(row)));
+	}
+}
+
+// Most of Parquet's columns come as dictionaries. The engine's Flatten would copy each row's text, and write each row's validity.
+static void GatherDictionary(Vector &column, idx_t count) {
+	auto kind = column.GetType().InternalType();
+	bool is_text = kind == PhysicalType::VARCHAR;
+	if (column.GetVectorType() != VectorType::DICTIONARY_VECTOR || DictionaryVector::Child(column).GetVectorType() != VectorType::FLAT_VECTOR ||
+	    !(is_text || kind == PhysicalType::INT32 || kind == PhysicalType::INT64 || kind == PhysicalType::DOUBLE)) {
+		return;
+	}
+	UnifiedVectorFormat from;
+	column.ToUnifiedFormat(count, from);
+	Vector flat(column.GetType(), MaxValue<idx_t>(count, STANDARD_VECTOR_SIZE));
+	(is_text ? GatherValues<string_t> : kind == PhysicalType::INT32 ? GatherValues<int32_t> : GatherValues<int64_t>)(from, flat, count);
+	if (is_text) {
+		StringVector::AddHeapReference(flat, column);
+	}
+	column.Reference(flat);
+}
+
 static void FlattenDeep(Vector &column, idx_t count) {
+	GatherDictionary(column, count);
 	column.Flatten(count);
 	switch (column.GetType().InternalType()) {
 	case PhysicalType::LIST:

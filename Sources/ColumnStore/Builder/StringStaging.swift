@@ -83,6 +83,8 @@ struct StringStaging: ~Copyable {
     private mutating func appendCodes(
         _ entries: UnsafeRawPointer, validity: UnsafePointer<UInt64>?, firstBit: Int, count rows: Int, at row: Int
     ) -> Int {
+        // By a hash of an entry's 16 bytes, the last row that had it. Rows out of a dictionary repeat these bytes, also where they point to a long text.
+        var recent = InlineArray<256, Int32>(repeating: -1)
         for index in 0..<rows {
             if let validity = unsafe validity, unsafe validityBits(validity, from: firstBit &+ index, count: 1) == 0 {
                 unsafe codes.elements(UInt32.self)[row &+ index] = Self.nullCode
@@ -91,6 +93,13 @@ struct StringStaging: ~Copyable {
             let entry = unsafe entries + index &* 16
             let length = unsafe entry.load(as: UInt32.self)
             rowBytes &+= Int(length)
+            let words = unsafe entry.loadUnaligned(as: (UInt64, UInt64).self)
+            let slot = Int(truncatingIfNeeded: ((words.0 &+ words.1) &* 0x9E37_79B9_7F4A_7C15) &>> 56)
+            if case let earlier = Int(recent[slot]), earlier >= 0, unsafe entries.loadUnaligned(fromByteOffset: earlier &* 16, as: (UInt64, UInt64).self) == words {
+                unsafe codes.elements(UInt32.self)[row &+ index] = codes.elements(UInt32.self)[row &+ earlier]
+                continue
+            }
+            recent[slot] = Int32(truncatingIfNeeded: index)
             let code = unsafe length <= shortStringMax ? codeOfShort(entry, length) : codeOfLong(entry, length)
             unsafe codes.elements(UInt32.self)[row &+ index] = code
             if count > ColumnStoreLimits.dictionaryEntriesMax {
