@@ -1,4 +1,5 @@
 #include "catalog.hpp"
+#include "named.hpp"
 
 #include "duckdb/catalog/catalog_entry/view_catalog_entry.hpp"
 #include "duckdb/main/attached_database.hpp"
@@ -108,6 +109,7 @@ static shared_ptr<CatalogEntry> MakeView(RelationCatalog &catalog, RelationSchem
 	info.schema = schema.name;
 	info.view_name = change.name;
 	info.query = unique_ptr_cast<SQLStatement, SelectStatement>(std::move(parser.statements[0]));
+	MarkBehindView(*info.query->node);
 	info.sql = "CREATE VIEW " + KeywordHelper::WriteOptionallyQuoted(change.name) + " AS " + change.view;
 	return make_shared_ptr<ViewEntry>(catalog, schema, info);
 }

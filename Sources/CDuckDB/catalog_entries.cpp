@@ -1,4 +1,5 @@
 #include "catalog.hpp"
+#include "named.hpp"
 #include "dialect/dialect.hpp"
 #include "scan.hpp"
 
@@ -132,6 +133,9 @@ optional_ptr<CatalogEntry> RelationSchema::LookupEntry(CatalogTransaction transa
 		auto found = entries->find(lookup.GetEntryName());
 		if (found == entries->end()) {
 			continue;
+		}
+		if (found->second && transaction.context) {
+			NoteLookup(*transaction.context, lookup, name, found->second->name);
 		}
 		if (found->second && found->second->type == CatalogType::VIEW_ENTRY && transaction.context) {
 			found->second->Cast<ViewEntry>().Settle(*transaction.context);

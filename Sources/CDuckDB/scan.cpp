@@ -1,4 +1,5 @@
 #include "scan.hpp"
+#include "named.hpp"
 #include "replay.hpp"
 
 #include "dialect/dialect.hpp"
@@ -349,7 +350,7 @@ static unique_ptr<FunctionData> Deserialize(Deserializer &deserializer, TableFun
 	auto facts = deserializer.ReadProperty<uint64_t>(103, "facts");
 	auto &context = deserializer.Get<ClientContext &>();
 	auto shards = context.registered_state->Get<StageShards>(StageShards::KEY);
-	auto &entry = shards ? *shards->entries.at(table) : Catalog::GetEntry<TableCatalogEntry>(context, catalog, schema, table);
+	auto &entry = shards ? *shards->entries.at(table) : Catalog::GetEntry<TableCatalogEntry>(context, catalog, schema, table, UnnamedLookup(table).GetErrorContext());
 	unique_ptr<FunctionData> data;
 	function = entry.GetScanFunction(context, data);
 	auto result = unique_ptr_cast<FunctionData, ScanBindData>(std::move(data));

@@ -1,4 +1,5 @@
 """What several sessions do with each other: notifications, advisory locks, ending another; keys that hold under concurrency. Runs on PostgreSQL, too."""
+import contextlib
 import sys
 import threading
 import time
@@ -186,6 +187,37 @@ def defaults_ask_their_own_session():
         c.execute("DROP TABLE sessions_d")
 
 
-for function in [notifications, idle_listener_is_woken, advisory_locks, advisory_deadlock, lock_timeout, ending_another, one_of_each, defaults_ask_their_own_session]:
+def a_schema_for_each_customer():
+    """The driver prepares by itself, and keeps its statements when search_path changes."""
+    with connect(prepare_threshold=0) as c:
+        for name in "sessions_a", "sessions_b":
+            c.execute(f"CREATE SCHEMA {name} CREATE TABLE t (id int PRIMARY KEY, v text)")
+        for number in range(6):
+            name = "sessions_" + "ab"[number % 2]
+            c.execute(f"SET search_path = {name}")
+            c.execute("INSERT INTO t VALUES (%s, %s)", (number // 2, name))
+            equal(c.execute("SELECT v FROM t WHERE id = %s", (number // 2,)).fetchall(), [(name,)])
+        c.execute("DROP SCHEMA sessions_a, sessions_b CASCADE")
+
+
+def a_function_that_is_being_replaced():
+    """What another transaction is making of it reads no more than its caller may."""
+    define = "CREATE OR REPLACE FUNCTION sessions_f.sessions_value() RETURNS text LANGUAGE sql AS 'SELECT v FROM sessions_f.%s'"
+    with connect() as owner, connect() as caller:
+        owner.execute("CREATE SCHEMA sessions_f; CREATE TABLE sessions_f.shown AS SELECT 'shown' AS v; CREATE TABLE sessions_f.hidden AS SELECT 'hidden' AS v")
+        owner.execute("CREATE ROLE sessions_caller; GRANT USAGE ON SCHEMA sessions_f TO sessions_caller; GRANT SELECT ON sessions_f.shown TO sessions_caller")
+        owner.execute(define % "shown")
+        caller.execute("SET ROLE sessions_caller")
+        equal(caller.execute("SELECT sessions_f.sessions_value()").fetchone(), ("shown",))
+        with owner.transaction(force_rollback=True), contextlib.suppress(psycopg.errors.InsufficientPrivilege):
+            owner.execute(define % "hidden")
+            equal(caller.execute("SELECT sessions_f.sessions_value()").fetchone(), ("shown",))
+        owner.execute("DROP SCHEMA sessions_f CASCADE; DROP ROLE sessions_caller")
+
+
+for function in [
+    notifications, idle_listener_is_woken, advisory_locks, advisory_deadlock, lock_timeout, ending_another, one_of_each, defaults_ask_their_own_session,
+    a_schema_for_each_customer, a_function_that_is_being_replaced,
+]:
     check(function.__name__.replace("_", " "), function)
 done()

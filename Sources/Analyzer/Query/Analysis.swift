@@ -30,6 +30,8 @@ package struct AnalyzedColumn: Sendable, Equatable {
     package var name: String?
     package var type: SQLType?
     package var origin: Origin?
+    /// Of a column that FROM gives: what its relation is called there.
+    var owner: String?
 
     package init(name: String?, type: SQLType? = nil) { (self.name, self.type) = (name, type) }
 

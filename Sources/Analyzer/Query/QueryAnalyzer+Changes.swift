@@ -3,7 +3,8 @@ extension QueryAnalyzer {
     mutating func change(_ change: ChangeSyntax, _ outer: Scope, isInsert: Bool) -> [Typed]? {
         let around = with(change.with, outer)
         let table = namespace.relation(schema: change.relation.schema, name: change.relation.name)
-        let own = Sources(schema: table?.schema, name: change.relation.reference, columns: table?.columns)
+        var own = Sources(schema: table?.schema, name: change.relation.reference, columns: table?.columns)
+        own.relations[0].hasHidden = true
         let others = from(change.others, around)
         var all = own
         all += others

@@ -23,14 +23,23 @@ extension QueryAnalyzer {
         case .column(let names):
             guard affords(scope.size) else { return Typed(nil, .own(nil)) }
             if names.count == 1, expression.position >= 0, let owner = scope.owner(ofLured: names[0]) { analysis.meanings[expression.position] = .column(of: owner) }
+            uses?.note(names, at: expression.position, scope)
+            if names.count == 1, scope.relation(names)?.hasHidden == true, scope.lacks(names[0]) {
+                wholeRow(names, at: expression.position, scope)
+                return Typed(nil, .own(names[0]))
+            }
             return scope.column(names).map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
-        case .star: return Typed(nil, .own(nil))
+        case .star(let names, _):
+            if names.count == 1 { wholeRow(names, at: expression.position, scope) }
+            return Typed(nil, .own(nil))
         case .cast(let operand, let type): return cast(operand, type, scope)
         case .operation(let name, let left, let right): return operation(name, [self.expression(left, scope), self.expression(right, scope)])
         case .prefix(let name, let operand): return operation(name, [self.expression(operand, scope)])
         case .call(let names, let arguments, let clauses): return call(names, arguments, clauses, scope)
         case .subquery(let use, let query): return subquery(use, query, scope)
-        case .defaultValue, .other: return Typed(oid: nil)
+        case .defaultValue, .other:
+            uses?.isWhole = false
+            return Typed(oid: nil)
         case .collated(let operand): return self.expression(operand, scope)
         case .quantified, .among, .distinct, .between, .and, .or, .not, .nullTest, .truthTest:
             predicate(expression.kind, scope)
@@ -41,6 +50,15 @@ extension QueryAnalyzer {
     }
 
     mutating func expressions(_ items: [ExpressionSyntax], _ scope: Scope) -> [Typed] { items.map { expression($0, scope) } }
+
+    /// `t` or `t.*` as one value.
+    private mutating func wholeRow(_ names: [String], at position: Int, _ scope: Scope) {
+        guard position >= 0, let relation = scope.relation(names), let columns = relation.columns else { return }
+        // By its name alone the engine knows when an outer join has no row of it.
+        let isNamed = !relation.hasHidden && (scope.lacks(names[0]) || columns.count == 1)
+        analysis.meanings[position] = .row(columns: isNamed ? nil : columns.compactMap(\.name))
+        if relation.hasHidden { analysis.required.insert(position) }
+    }
 
     private mutating func cast(_ operand: ExpressionSyntax, _ syntax: TypeSyntax, _ scope: Scope) -> Typed {
         var type = namespace.type(syntax)

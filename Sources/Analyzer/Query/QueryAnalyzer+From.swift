@@ -33,7 +33,9 @@ extension QueryAnalyzer {
             let joined = join(syntax, outer, left: left)
             if item.alias == nil { return joined }
             columns = joined.all
-        case .other: columns = nil
+        case .other:
+            uses?.isWhole = false
+            columns = nil
         }
         return Sources(name: name, columns: columns?.renamed(item.alias?.columns ?? []))
     }

@@ -8,7 +8,9 @@ extension QueryAnalyzer {
         case .select(let select): values = self.select(select, order: query.order.map(\.value), scope)
         case .values(let rows): values = merged(rows.map { items($0, scope) })?.enumerated().map { Typed($1, .own("column\($0 + 1)")) }
         case .combination(let branches): values = combination(branches, scope, recursing)
-        case .other: values = nil
+        case .other:
+            uses?.isWhole = false
+            values = nil
         }
         for case let count? in [query.offset, query.limit] { coerce(expression(count, scope), to: PostgresOID.int8) }
         return values
@@ -64,8 +66,7 @@ extension QueryAnalyzer {
         conditions([select.filter, select.having].compactMap(\.self), scope)
         for key in order + select.keys {
             // A name by itself may be a label.
-            if case .column = key.kind { continue }
-            _ = expression(key, scope)
+            if case .column(let names) = key.kind { uses?.note(key: names, at: key.position, among: values, scope) } else { _ = expression(key, scope) }
         }
         for window in select.windows { self.window(window, scope) }
         return values
@@ -83,7 +84,9 @@ extension QueryAnalyzer {
         for target in targets {
             var found: [Typed]?
             switch target.value.kind {
-            case .star(let names, let changes): found = affords(scope.size) ? scope.star(names)?.compactMap(changes.applied) : nil
+            case .star(let names, let changes):
+                uses?.note(star: names, at: target.value.position, scope)
+                found = affords(scope.size) ? scope.star(names)?.compactMap(changes.applied) : nil
             case .fields(let row): found = fields(of: expression(row, scope))
             default:
                 var value = expression(target.value, scope)

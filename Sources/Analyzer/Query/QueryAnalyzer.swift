@@ -13,6 +13,8 @@ package struct QueryAnalyzer {
     /// The client's; nil for a type that PostgreSQL has not.
     let given: [Int: SQLType?]
     var analysis = Analysis()
+    /// Gathered only for who asks.
+    var uses: ColumnUses?
     private var work = 0
 
     package static func analyze(_ statement: StatementSyntax, in namespace: Namespace, parameters: [Int: SQLType?] = [:], isPostgres: Bool = true) -> Analysis {
@@ -26,7 +28,7 @@ package struct QueryAnalyzer {
         return analyzer.analysis
     }
 
-    private init(namespace: Namespace, rules: TypeRules, isPostgres: Bool, given: [Int: SQLType?]) {
+    init(namespace: Namespace, rules: TypeRules, isPostgres: Bool, given: [Int: SQLType?]) {
         (self.namespace, self.rules, self.isPostgres, self.given) = (namespace, rules, isPostgres, given)
     }
 

@@ -7,6 +7,8 @@ struct Sources {
         var name: String
         /// nil where they are not known.
         var columns: [AnalyzedColumn]?
+        /// Of a change's table: the engine's relation has more columns than these.
+        var hasHidden = false
     }
 
     var relations: [Relation] = []
@@ -21,6 +23,8 @@ struct Sources {
     init() {}
 
     init(schema: String? = nil, name: String?, columns: [AnalyzedColumn]?) {
+        var columns = columns
+        for place in columns?.indices ?? 0..<0 { columns?[place].owner = name }
         relations = name.map { [Relation(schema: schema, name: $0, columns: columns)] } ?? []
         self.columns = columns ?? []
         isOpen = columns == nil
@@ -79,6 +83,15 @@ struct Scope {
         guard owners.count == 1, nearer.contains(where: { $0.lures.contains(name) }), !nearer.contains(where: { $0.relations.contains { $0.name == owners[0].name } })
         else { return nil }
         return owners[0].name
+    }
+
+    /// Whether a name by itself is no column for certain.
+    func lacks(_ name: String) -> Bool { levels.allSatisfy { !$0.isOpen && $0.columns.places(of: name, \.name).isEmpty } }
+
+    /// The names that find a column here, with its relation's where that is not hidden by a nearer one; nil where none do.
+    func path(to column: AnalyzedColumn) -> [String]? {
+        guard let name = column.name else { return nil }
+        return ((column.owner.map { [[$0, name]] } ?? []) + [[name]]).first { self.column($0) == column }
     }
 
     /// What `*` or `t.*` stands for.

@@ -1,5 +1,6 @@
 #include "dialect.hpp"
 #include "../catalog.hpp"
+#include "../named.hpp"
 #include "shapes.hpp"
 
 #include "duckdb/catalog/catalog_entry/view_catalog_entry.hpp"
@@ -59,9 +60,7 @@ struct Names {
 } // namespace
 
 static bool IsDataset(ClientContext &context, BaseTableRef &table) {
-	auto entry = Catalog::GetEntry(context, table.catalog_name, table.schema_name,
-	                               EntryLookupInfo(CatalogType::TABLE_ENTRY, table.table_name),
-	                               OnEntryNotFound::RETURN_NULL);
+	auto entry = Catalog::GetEntry(context, table.catalog_name, table.schema_name, UnnamedLookup(table.table_name), OnEntryNotFound::RETURN_NULL);
 	if (!entry || entry->ParentCatalog().GetCatalogType() != "lbx") {
 		return false;
 	}
@@ -268,6 +267,8 @@ private:
 			return ShapeRowMembership(expression->Cast<OperatorExpression>().children[0]);
 		case ExpressionType::ARRAY_CONSTRUCTOR:
 			return ParsedExpressionIterator::EnumerateChildren(*expression, ShapeSeriesValue);
+		case ExpressionType::ARRAY_SLICE:
+			return ShapeSlices(expression);
 		case ExpressionType::ARRAY_EXTRACT:
 			ShapeSeriesValue(expression->Cast<OperatorExpression>().children.back());
 			return ShapeSubscript(expression);
@@ -507,8 +508,8 @@ optional_ptr<QueryNode> QueryOf(SQLStatement &statement) {
 
 bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dialect, lbx_day_order order, bool keeps_sets) {
 	auto node = QueryOf(statement);
-	if (!node || dialect == LBX_DIALECT_NONE) {
-		return dialect == LBX_DIALECT_POSTGRES;
+	if (!node || dialect == LBX_DIALECT_NONE || dialect == LBX_DIALECT_TRANSLATED) {
+		return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED;
 	}
 	RefuseRepetition(context, *node);
 	bool is_postgres = dialect == LBX_DIALECT_POSTGRES || (dialect == LBX_DIALECT_AUTO && !ReadsDatasets(context, *node));
@@ -521,7 +522,7 @@ bool DialectState::IsPostgres(ClientContext &context) {
 		return *prepares_postgres;
 	}
 	auto node = dialect == LBX_DIALECT_AUTO && bound ? QueryOf(*bound) : nullptr;
-	return dialect == LBX_DIALECT_POSTGRES || (node && !ReadsDatasets(context, *node));
+	return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED || (node && !ReadsDatasets(context, *node));
 }
 
 } // namespace lbx

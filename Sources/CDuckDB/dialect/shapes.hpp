@@ -84,6 +84,8 @@ void ShapeAnchor(duckdb::QueryNode &node);
 void ShapeDecimalParameter(duckdb::ParsedExpression &expression);
 // x[i]: what it is depends on the type of x.
 void ShapeSubscript(Tree &expression);
+// x[a:b][c:d]: bounds do not count from the end, and each pair is about the next dimension.
+void ShapeSlices(Tree &expression);
 // (SELECT a + 1), which reads nothing: its expression, computed for each row.
 bool ShapeScalar(Tree &expression, ClientContext &context);
 // t, t IS NULL and t IS NOT NULL for a table t: NULL where an outer join has no row of it.

@@ -24,6 +24,12 @@ char *lbx_system_list_cast(duckdb_connection connection, duckdb_logical_type sou
 // Takes the machine's paths out of what duckdb_settings() and its kind tell.
 char *lbx_system_hide_paths(duckdb_connection connection);
 
+// Has one of DuckDB's own functions noted among the names below, without a schema. Once an instance, before others use it.
+char *lbx_system_watch(duckdb_connection connection, const char *function);
+// Notes what the statements that are bound ask for by name, until the names are taken. Such pairs may stand inside each other.
+void lbx_connection_note_names(duckdb_connection connection);
+void lbx_connection_take_names(duckdb_connection connection, void *receiver, void (*receive)(void *receiver, const char *schema, const char *name));
+
 #ifdef __cplusplus
 }
 #endif

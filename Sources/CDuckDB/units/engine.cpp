@@ -12,4 +12,5 @@
 #include "../snapshot.cpp"
 #include "../system.cpp"
 // behind it: uses what it has
+#include "../named.cpp"
 #include "../paths.cpp"

@@ -170,11 +170,14 @@ extension KeyConstraint {
 }
 
 extension CheckConstraint {
-    fileprivate var coded: JSON { ["id": id.coded, "name": .string(name), "sql": .string(sql), "notValidated": .bool(!isValidated)] }
+    fileprivate var coded: JSON {
+        ["id": id.coded, "name": .string(name), "sql": .string(sql), "notValidated": .bool(!isValidated), "partition": partition?.coded ?? .null]
+    }
 
     fileprivate init?(coded json: JSON) {
         guard let id = json.id("id"), let name = json["name"]?.string, let sql = json["sql"]?.string else { return nil }
         self.init(id: id, name: name, sql: sql)
+        partition = json.id("partition")
         isValidated = !json.flag("notValidated")
     }
 }

@@ -33,6 +33,8 @@ public struct CheckConstraint: Sendable, Hashable {
     public var sql: String
     /// False after NOT VALID: rows that were there may breach it.
     public var isValidated = true
+    /// The partition whose rows alone it is about.
+    public var partition: TableID?
 
     public init(id: TableID, name: String, sql: String) {
         self.id = id

@@ -16,6 +16,14 @@ public enum DayOrder: String, Sendable, Hashable {
     case monthFirst = "MDY"
     case dayFirst = "DMY"
     case yearFirst = "YMD"
+
+    fileprivate var coded: lbx_day_order {
+        switch self {
+        case .monthFirst: LBX_MONTH_FIRST
+        case .dayFirst: LBX_DAY_FIRST
+        case .yearFirst: LBX_YEAR_FIRST
+        }
+    }
 }
 
 extension Connection {
@@ -31,6 +39,9 @@ extension Connection {
         database.macroChanges.add(1, ordering: .releasing)
         if unsafe message != nil { throw unsafe .taken(message) }
     }
+
+    /// For texts that were written from a tree in PostgreSQL's dialect: their calls stay as they are, and their casts are PostgreSQL's.
+    package func setTranslated(_ order: DayOrder) { unsafe lbx_connection_set_dialect(handle, LBX_DIALECT_TRANSLATED, order.coded) }
 
     /// Changes with the instance's macros. The engine does not plan again for that: whoever keeps plans must.
     public var macroVersion: Int { database.macroChanges.load(ordering: .acquiring) }
@@ -63,13 +74,7 @@ extension Connection {
             case .postgres: LBX_DIALECT_POSTGRES
             case .duckDB: LBX_DIALECT_DUCKDB
             }
-        let order =
-            switch order {
-            case .monthFirst: LBX_MONTH_FIRST
-            case .dayFirst: LBX_DAY_FIRST
-            case .yearFirst: LBX_YEAR_FIRST
-            }
-        unsafe lbx_connection_set_dialect(handle, dialect, order)
+        unsafe lbx_connection_set_dialect(handle, dialect, order.coded)
     }
 
     public enum TreeForm: Sendable {

@@ -36,7 +36,40 @@ extension Connection {
     /// Takes the machine's paths out of what duckdb_settings() and its kind tell. Once an instance, before others use it.
     public func hidePaths() throws(LeibrixError) { unsafe try check(lbx_system_hide_paths(handle)) }
 
+    /// Has `namesAsked` tell of one of DuckDB's own functions. Once an instance, before others use it.
+    package func watch(function name: String) throws(LeibrixError) { unsafe try check(lbx_system_watch(handle, name)) }
+
+    /// What the statements that `body` binds ask for, in their texts or through functions, but not behind views.
+    package func namesAsked<T: ~Copyable>(into names: inout AskedNames, by body: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        unsafe lbx_connection_note_names(handle)
+        defer { takeNames(into: &names) }
+        return try body()
+    }
+
+    private func takeNames(into names: inout AskedNames) {
+        unsafe withUnsafeMutablePointer(to: &names) { names in
+            unsafe lbx_connection_take_names(handle, names) { receiver, schema, name in
+                guard let names = unsafe receiver?.assumingMemoryBound(to: AskedNames.self), let schema = unsafe schema, let name = unsafe name else { return }
+                unsafe names.pointee.add(String(cString: schema), String(cString: name))
+            }
+        }
+    }
+
     private func check(_ message: UnsafeMutablePointer<CChar>?) throws(LeibrixError) {
         if unsafe message != nil { throw unsafe .taken(message) }
     }
+}
+
+package struct AskedNames: Sendable {
+    package private(set) var relations: [(schema: String, name: String)] = []
+    /// Those that are watched.
+    package private(set) var functions: [String] = []
+
+    package init() {}
+
+    package func covers(_ other: AskedNames) -> Bool {
+        other.functions.allSatisfy(functions.contains) && other.relations.allSatisfy { wanted in relations.contains { $0 == wanted } }
+    }
+
+    fileprivate mutating func add(_ schema: String, _ name: String) { if schema.isEmpty { functions.append(name) } else { relations.append((schema, name)) } }
 }

@@ -62,6 +62,7 @@ struct TableDescription {
         relation.privileges = view.privileges
         relation.isWritable = true
         relation.division = partition.partitioning.map { division($0, table) }
+        relation.constraints = checks(table, of: view.id)
         relation.partition = .init(parent: partition.parent.rawValue, bound: partition.bound.shown)
         return relation
     }
@@ -189,7 +190,14 @@ struct TableDescription {
             constraint.indexOID = key.index.rawValue
             return constraint
         }
-        constraints += table.checks.map { check in
+        constraints += checks(table, of: nil)
+        constraints += table.foreignKeys.compactMap { foreignKey($0, table) }
+        for place in constraints.indices { constraints[place].comment = table.constraintComments[TableID(constraints[place].oid)] }
+        return constraints
+    }
+
+    private func checks(_ table: TableDefinition, of partition: TableID?) -> [CatalogSnapshot.Constraint] {
+        table.checks.filter { $0.partition == partition }.map { check in
             var constraint = CatalogSnapshot.Constraint(
                 oid: check.id.rawValue, name: check.name, kind: .check, columns: places(attributes(in: check.sql, table), table),
                 definition: check.shownSQL + (check.isValidated ? "" : " NOT VALID"))
@@ -197,9 +205,6 @@ struct TableDescription {
             constraint.expression = check.sql
             return constraint
         }
-        constraints += table.foreignKeys.compactMap { foreignKey($0, table) }
-        for place in constraints.indices { constraints[place].comment = table.constraintComments[TableID(constraints[place].oid)] }
-        return constraints
     }
 
     private func foreignKey(_ key: ForeignKey, _ table: TableDefinition) -> CatalogSnapshot.Constraint? {

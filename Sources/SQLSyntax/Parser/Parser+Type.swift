@@ -72,7 +72,10 @@ extension Parser {
     mutating func alterType() throws(LeibrixError) -> TableStatement {
         let name = try objectName("a type")
         let action: AlterTypeAction
-        switch try expectOne(of: ["add", "rename", "owner", "drop", "alter"]) {
+        switch try expectOne(of: ["add", "rename", "owner", "drop", "alter", "set"]) {
+        case "set":
+            try expect("schema")
+            action = .setSchema(try identifier("a schema"))
         case let word where ["drop", "alter"].contains(word) || word != "owner" && isAt("attribute"):
             try expect("attribute")
             action = try alterField(word)
@@ -105,6 +108,8 @@ extension Parser {
         let statement: TableStatement =
             if accept("rename", "to") {
                 .alterDomain(name, .rename(to: try identifier("the domain")))
+            } else if accept("set", "schema") {
+                .alterDomain(name, .setSchema(try identifier("a schema")))
             } else if accept("owner", "to") {
                 .alterDomain(name, .owner(try identifier("a user")))
             } else {

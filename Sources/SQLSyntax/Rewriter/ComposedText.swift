@@ -42,7 +42,7 @@ extension SQLText {
     }
 
     /// The first token that begins at or behind a byte.
-    func firstToken(from byte: Int) -> Int { firstToken { $0.start >= byte } }
+    public func firstToken(from byte: Int) -> Int { firstToken { $0.start >= byte } }
 
     /// Tokens lie in the text's order, so what holds from one of them on is found by halving.
     private func firstToken(_ matches: (Token) -> Bool) -> Int {

@@ -6,8 +6,16 @@
 //   f(VARIADIC a)              -> f(lbx_variadic := a), which CDuckDB spreads
 //   ORDER BY x USING >         -> ORDER BY x DESC
 
+internal import Base
+
 extension Rewriter {
     private func isStar(behind place: Int) -> Bool { kind(place + 1) == .dot && text.isSymbol(token(at: place + 2), "*") }
+
+    mutating func replaceRow(_ columns: [String]?) {
+        let relation = sqlIdentifier(text.name(token(at: index)) ?? "")
+        let fields = columns?.map { "\(sqlIdentifier($0)) := \(relation).\(sqlIdentifier($0))" }.joined(separator: ", ")
+        replace(index, index + (isStar(behind: index) ? 3 : 1), with: fields.map { "struct_pack(\($0))" } ?? relation)
+    }
 
     mutating func rewriteWholeRow() {
         guard isStar(behind: index), selectLists.count > 1, selectLists.last == false, let open = enclosingBracket(index),

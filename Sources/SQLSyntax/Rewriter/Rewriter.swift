@@ -81,6 +81,7 @@ struct Rewriter {
         switch text.meanings[index] {
         case .cast(let type)?: closeWith("::" + type, at: index + 1)
         case .column(let relation)?: insert(sqlIdentifier(relation) + ".", beforeToken: index)
+        case .row(let columns)?: return replaceRow(columns)
         case .fields?, nil: break
         }
         if token.isName, kind(index + 1) == .dot { rewriteWholeRow() }

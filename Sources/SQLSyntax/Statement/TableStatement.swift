@@ -155,6 +155,7 @@ public enum AlterTypeAction: Sendable, Hashable {
     case dropField(Identifier, ifExists: Bool)
     case renameField(Identifier, to: Identifier)
     case retypeField(ColumnSyntax)
+    case setSchema(Identifier)
     case rename(to: Identifier)
     case owner(Identifier)
 }

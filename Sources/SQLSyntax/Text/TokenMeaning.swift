@@ -6,6 +6,8 @@ public enum TokenMeaning: Sendable, Hashable {
     case column(of: String)
     /// A call in FROM unnests rows, each field of which is a column.
     case fields
+    /// A relation's name, with or without a star, is its whole row: these columns, or nil for all that the engine sees.
+    case row(columns: [String]?)
 }
 
 extension SQLText {

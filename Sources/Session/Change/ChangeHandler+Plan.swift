@@ -35,6 +35,7 @@ extension ChangeHandler {
         let isInstead = table.isInstead(change.command)
         var writer = changeText(table, change.target, parsed)
         writer.isOfView = isInstead
+        if !isInstead { writer.nameOthers(of: change, context.planner.namespace) }
         let planner = ChangePlanner(context: context, parsed: parsed, types: types, writer: writer)
         var steps: [ChangeStep] = []
         var conflict: ConflictPlan?
@@ -56,12 +57,12 @@ extension ChangeHandler {
         var refits: [ChangeStep.Kind: RefitPlan] = [:]
         if !table.triggers.isEmpty {
             for kind in Set(steps.map(\.kind) + (conflict?.update == nil ? [] : [.update])) {
-                refits[kind] = try await planner.refit(kind, returning: conflict?.update == nil ? change.returning : nil)
+                refits[kind] = try await planner.refit(kind, returning: conflict?.update == nil ? change.returning : nil, after: steps.first)
             }
         }
         let returned = change.returning.map { returning in
             // The engine has seen rows, and no table.
-            let columns = returningPlan?.plan.columns ?? steps.first.map { Array($0.plan.columns.suffix($0.returning)) } ?? []
+            let columns = returningPlan?.plan.columns ?? steps.first.map { refits[$0.kind]?.step ?? $0 }.map { Array($0.plan.columns.suffix($0.returning)) } ?? []
             return ResultColumn.all(
                 columns.map { DataType.Field($0.name, $0.type) }, parsed.analysis?.columns ?? analyzed(returning, parsed, table, change), context.tableCatalog.types)
         }
@@ -148,7 +149,7 @@ struct ChangePlanner {
             + ChangeText.rows(first + 1, plan.excludedType) + [.text(" AS excluded")]
         // The row as it will be is wanted whole, for RETURNING.
         let (parts, columns) = try writer.update(
-            assignments, with: insert.with, from: from, condition: writer.filter(condition), returning: nil)
+            assignments, with: insert.with, from: from, condition: condition.map { [.text(" WHERE "), .source($0)] } ?? [], returning: nil)
         let described = try await described(parts, tag: "INSERT")
         let checks = writer.needsWholeRow(nil) ? table.checks : []
         plan.update = ChangeStep(kind: .update, plan: described, columns: columns, checks: checks, returning: 0)
@@ -205,7 +206,8 @@ struct ChangePlanner {
     // MARK: UPDATE and DELETE
 
     func update(_ update: UpdateStatement) async throws(LeibrixError) -> ChangeStep {
-        let writer = naming(update.from, in: update.returning)
+        var writer = writer
+        writer.carriesOthers = !writer.others.isEmpty && !table.triggers("BEFORE", "UPDATE", isOfRows: true).isEmpty
         let (parts, columns) = try writer.update(
             update.assignments, with: update.with, from: writer.sources(update.from), condition: writer.filter(update.condition),
             returning: update.returning)
@@ -216,22 +218,10 @@ struct ChangePlanner {
     }
 
     func delete(_ delete: DeleteStatement) async throws(LeibrixError) -> ChangeStep {
-        let writer = naming(delete.using, in: delete.returning)
         let parts = try writer.delete(
             with: delete.with, from: writer.sources(delete.using), condition: writer.filter(delete.condition), returning: delete.returning)
         let plan = try await described(parts, tag: "DELETE")
         return ChangeStep(kind: .delete, plan: plan, columns: [], checks: [], returning: returned(plan, before: 1))
-    }
-
-    /// A writer that knows the relations beside the table that RETURNING names; * is the columns of all.
-    private func naming(_ others: Range<Int>?, in returning: Returning?) -> ChangeText {
-        guard let others, let returning, let names = parsed.text.fromNames(others) else { return writer }
-        let named = Set(parsed.text.tokens(in: returning.range).compactMap { parsed.text.name($0) })
-        var writer = writer
-        writer.others = names.filter { name in
-            (returning.items.contains(.all(of: nil)) || named.contains(name)) && table.position(ofColumn: name) == nil
-        }
-        return writer
     }
 
     // MARK: MERGE
@@ -317,6 +307,17 @@ extension IndexDefinition {
 }
 
 extension ChangeText {
+    /// Finds the relations beside the table that RETURNING reads; * is the columns of all.
+    fileprivate mutating func nameOthers(of change: ChangeStatement, _ namespace: Namespace) {
+        let range: Range<Int>? = if case .update(let update) = change { update.from } else if case .delete(let delete) = change { delete.using } else { nil }
+        guard let returning = change.returning, let names = range.flatMap(text.fromNames) else { return }
+        let bare = ColumnUses.of(text.string(0..<text.bytes.count), in: namespace)?.references.filter { returning.range.contains($0.key) && $0.value.names.count == 1 }
+        let owners = Set(bare?.values.compactMap { $0.column.path?.dropLast().last } ?? []).intersection(names)
+        let named = owners.union(text.tokens(in: returning.range).compactMap(text.name))
+        others = names.filter { (returning.items.contains(.all(of: nil)) || named.contains($0)) && table.position(ofColumn: $0) == nil }
+        opensOthers = !owners.isEmpty
+    }
+
     /// Rows given as a parameter of structures, as a relation.
     static func rows(_ parameter: Int, _ type: DataType) -> [TextPart] {
         [.text("(SELECT unnest(CAST("), .parameter(parameter), .text(" AS \(type)), max_depth := 2))")]

@@ -70,9 +70,10 @@ private struct ViewChangeText {
         }
         guard let returning = change.returning else { return }
         let all = shown.columns.map { "\(shown.value($0, of: own)) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")
+        let beside = (others.flatMap(text.fromNames) ?? []).map { sqlIdentifier($0) + ".*" }
         let items = try returning.items.map { (item) throws(LeibrixError) -> String in
             switch item {
-            case .all(let relation): return relation.map { $0.name == own ? all : sqlIdentifier($0.name) + ".*" } ?? all
+            case .all(let relation): return relation.map { $0.name == own ? all : sqlIdentifier($0.name) + ".*" } ?? ([all] + beside).joined(separator: ", ")
             case .column(let relation, let name, let alias):
                 let written = (relation.map { sqlIdentifier($0.name) + "." } ?? "") + sqlIdentifier(name.name)
                 return try expanded(written, own: own, isAlone: others == nil) + " AS " + sqlIdentifier((alias ?? name).name)

@@ -47,7 +47,8 @@ struct ChangeHandler: StatementWork {
     ) async throws(LeibrixError) -> Attempt<ChangeResult> {
         if !plan.table.triggers.isEmpty { try await TriggerFiring(context).fireStatement("BEFORE", plan.cause, control) }
         if plan.table.isInstead(plan.statement.command) {
-            var result = try await TriggerFiring(context).fireInstead(plan.steps[0], try await context.rows(of: plan.steps[0].plan, parameters, control), plan, control)
+            var result = try await TriggerFiring(context).fireInstead(
+                plan.steps[0], try await context.rows(of: plan.steps[0].plan, parameters, control, exempt: [plan.table.id]), plan, control)
             if let returning = plan.returningPlan { result.returned = try await returned(result, returning, plan, parameters, control) }
             try await TriggerFiring(context).fireStatement("AFTER", plan.cause, control)
             return .done(result)
@@ -57,7 +58,7 @@ struct ChangeHandler: StatementWork {
             if let constants = step.constants {
                 found.append(try constants.batches(tables))
             } else {
-                found.append(try await context.rows(of: step.plan, parameters, control))
+                found.append(try await context.rows(of: step.plan, parameters, control, exempt: [plan.table.id]))
             }
         }
         let run = ChangeRun(

@@ -101,17 +101,25 @@ extension ChangeText {
 
     private static func called(_ opens: String, _ parts: [TextPart], _ closes: String) -> [TextPart] { [.text(opens)] + parts + [.text(closes)] }
 
-    /// (a, b) = (SELECT x, y …): each takes its column of the query.
+    /// (a, b) = (SELECT x, y …): the query runs once, and the first column carries its row to `unpacked`.
     private func assign(_ names: [Identifier], _ query: Range<Int>, _ assigned: inout [Int: [TextPart]]) throws(LeibrixError) {
         let list = names.indices.map { "c\($0)" }.joined(separator: ", ")
         for (index, name) in names.enumerated() {
             let place = try claim(name, assigned)
             let column = table.columns[place]
             if column.generatedSQL != nil { throw onlyDefault(column, "Column \"\(column.name)\" is a generated column.", name.position) }
-            assigned[place] =
-                [.text("\(column.opensCast)(SELECT lbx_query.c\(index) FROM ("), .source(query)]
-                + [.text(") AS lbx_query (\(list)))\(column.closesCast)")]
+            assigned[place] = index > 0 ? [.text("NULL")] : [.text("(SELECT struct_pack(\(list)) FROM ("), .source(query), .text(") AS lbx_query (\(list)))")]
         }
+    }
+
+    private func unpacked(_ parts: [TextPart], _ assignments: [Assignment]) throws(LeibrixError) -> [TextPart] {
+        var items: [String] = []
+        for assignment in assignments {
+            guard case .query = assignment.source else { continue }
+            let columns = try places(assignment.columns).map { table.columns[$0] }
+            items += columns.enumerated().map { "\($1.opensCast)struct_extract(lbx_packed.\(quoted(columns[0].name)), 'c\($0)')\($1.closesCast) AS \(quoted($1.name))" }
+        }
+        return items.isEmpty ? parts : Self.called("SELECT * REPLACE (\(items.joined(separator: ", "))) FROM (", parts, ") AS lbx_packed")
     }
 
     private func claim(_ name: Identifier, _ assigned: [Int: [TextPart]]) throws(LeibrixError) -> Int {
@@ -157,7 +165,7 @@ extension ChangeText {
             parts.append(.text(" AS \(name)"))
         }
         for other in others { parts.append(.text(", \(quoted(other)) AS \(quoted(other))")) }
-        parts += [.text(" FROM ")] + from + condition
+        parts = try unpacked(parts + [.text(" FROM ")] + from + condition, assignments)
         guard whole else { return (withClause(with) + parts, columns) }
         let layered = try withReturning(withChecks(withGenerated(parts, hasRowID: true)), returning)
         return (withClause(with) + layered, columns + table.derived.indices.map { table.columns.count + $0 })

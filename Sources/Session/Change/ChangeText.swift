@@ -15,14 +15,18 @@ struct ChangeText {
     let defaultSQL: (TableColumn) throws(LeibrixError) -> String
     /// Relations beside the table that RETURNING names, by their names in the statement. Behind the changed rows each is a column of structures.
     var others: [String] = []
+    /// RETURNING names their columns without them.
+    var opensOthers = false
+    /// They stand in the place of RETURNING, which is computed once triggers have run.
+    var carriesOthers = false
     var isOfView = false
 
     static let rowID = "lbx_rowid"
 
     /// What tells a row: its id, or all of it where a view has none.
-    var identity: String {
-        isOfView ? "struct_pack(\(table.columns.map { "\(quoted($0.name)) := \(alias).\(quoted($0.name))" }.joined(separator: ", ")))" : "\(alias).rowid"
-    }
+    var identity: String { isOfView ? wholeRow : "\(alias).rowid" }
+
+    private var wholeRow: String { "struct_pack(\(table.columns.map { "\(quoted($0.name)) := \(alias).\(quoted($0.name))" }.joined(separator: ", ")))" }
 
     /// "schema"."table" AS "alias"; without an alias expressions may write the schema, too.
     var relation: String { "\(quoted(table.schema)).\(quoted(table.name))" + (target.alias == nil && target.name.last.name == table.name ? "" : " AS \(alias)") }
@@ -109,8 +113,11 @@ struct ChangeText {
     /// Behind that, what RETURNING names.
     func withReturning(_ parts: [TextPart], _ returning: Returning?) throws(LeibrixError) -> [TextPart] {
         guard let returning else { return parts }
-        let hidden = others.isEmpty ? "" : " EXCLUDE (\(others.map(quoted).joined(separator: ", ")))"
-        return [.text("SELECT *\(hidden), ")] + (try items(returning)) + [.text(" FROM (")] + parts + [.text(") AS \(alias)")]
+        let list = others.map(quoted).joined(separator: ", ")
+        let hidden = others.isEmpty ? "" : " EXCLUDE (\(list))"
+        let opened = opensOthers ? others.enumerated().map { ", LATERAL (SELECT unnest(\(alias).\(quoted($1)), max_depth := 1)) AS lbx_other\($0)" }.joined() : ""
+        return [.text("SELECT \(opensOthers ? alias + "." : "")*\(hidden), ")] + (carriesOthers ? [.text(list)] : try items(returning)) + [.text(" FROM (")] + parts
+            + [.text(") AS \(alias)\(opened)")]
     }
 
     /// The items of RETURNING, for a select list over the changed rows.
@@ -127,6 +134,8 @@ struct ChangeText {
                 try check(qualifier)
                 let own = table.columns.map { "\(alias).\(quoted($0.name))" }
                 parts.append(.text((own + (qualifier == nil ? others.map { quoted($0) + ".*" } : [])).joined(separator: ", ")))
+            case .column(nil, let name, let alias) where name.name == target.reference.name && table.position(ofColumn: name.name) == nil:
+                parts.append(.text(wholeRow + " AS " + quoted((alias ?? name).name)))
             case .column(let qualifier, let name, let alias):
                 let prefix = qualifier.map { quoted($0.name) + "." } ?? ""
                 let suffix = " AS " + quoted((alias ?? name).name)

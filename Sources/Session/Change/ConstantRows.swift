@@ -32,7 +32,7 @@ struct ConstantRows: Sendable {
                 sequences.append((place, identity.sequence))
             } else if let sql = column.defaultSQL {
                 let owner = SequenceDefinition.Ownership(table: table.id, attributeNumber: column.attributeNumber)
-                guard sql.hasPrefix("nextval("), let own = catalog.sequences.first(where: { $0.ownedBy == owner }) else { return nil }
+                guard let own = catalog.sequences.first(where: { $0.ownedBy == owner }), sql == own.nextValueSQL(in: nil) else { return nil }
                 sequences.append((place, own.id))
             }
         }

@@ -31,7 +31,9 @@ public struct SimpleView {
     ]
 
     public init?(_ view: ViewDefinition, in catalog: TableCatalog) {
-        guard view.partition == nil, !view.isMaterialized, let text = try? SQLText(view.definition), let items = text.selectItems, let from = items.last?.endIndex else {
+        guard view.partition == nil, !view.isMaterialized, let text = try? SQLText(catalog.qualified(view.definition, of: view)), let items = text.selectItems,
+            let from = items.last?.endIndex
+        else {
             return nil
         }
         let outer = text.outermost
@@ -40,7 +42,7 @@ public struct SimpleView {
         let relation = outer[(from + 1)..<end].filter { !text.isWord($0, "only") && !text.isWord($0, "as") }
         guard relation.allSatisfy({ $0.isName || $0.kind == .dot }), let reference = relation.last.flatMap(text.name) else { return nil }
         let name = text.name(relation[relation.lastIndex { $0.kind == .dot }.map { $0 + 1 } ?? 0])
-        let read = view.reads.compactMap { catalog.table($0) ?? catalog.view($0).map { TriggerOwner($0).table } }.filter { $0.name == name }
+        let read = view.reads.compactMap(catalog.asTable).filter { $0.name == name }
         // Inside a subquery the relation's name may be another relation's.
         let isShadowed = text.columnMentions().contains { $0.subquery != nil && $0.relation == nil && $0.name == reference }
         guard read.count == 1, !isShadowed,

@@ -11,6 +11,8 @@ internal import TableEngine
 struct RefitPlan: Sendable {
     var step: ChangeStep
     var parameter: Int
+    /// Relations of FROM, whose rows come behind each of the table's for RETURNING.
+    var others: [String] = []
 }
 
 /// A row before and after a change; nil where it was not there, or is no more.
@@ -25,19 +27,28 @@ struct ChangedRow: Sendable {
 struct TriggerCause: Sendable {
     var table: TableDefinition
     var events: Set<String>
-    /// The columns that an UPDATE names, by attribute number; nil for anything else.
+    /// The columns that an UPDATE names, by attribute number; nil where they are not known.
     var assigned: [Int16]?
 
     /// UPDATE OF: whether one of its columns is assigned.
-    func concerns(_ trigger: TriggerDefinition) -> Bool { trigger.columns.isEmpty || assigned?.contains(where: trigger.columns.contains) ?? true }
+    func concerns(_ trigger: TriggerDefinition, _ event: String) -> Bool {
+        event != "UPDATE" || trigger.columns.isEmpty || assigned?.contains(where: trigger.columns.contains) ?? true
+    }
 }
 
 extension ChangePlan {
     var cause: TriggerCause {
         var cause = TriggerCause(table: table, events: Set(steps.map(\.kind.event) + (conflict?.update == nil ? [] : ["UPDATE"])))
-        if case .update(let update) = statement {
-            cause.assigned = update.assignments.flatMap(\.columns).compactMap { table.position(ofColumn: $0.name) }.map { table.columns[$0].attributeNumber }
+        var assignments: [Assignment] = []
+        switch statement {
+        case .update(let update): assignments = update.assignments
+        case .insert(let insert): if case .update(let own, _)? = insert.conflict?.action { assignments = own }
+        case .merge(let merge): for case .update(let own) in merge.clauses.map(\.action) { assignments += own }
+        case .delete: break
         }
+        let named = assignments.flatMap(\.columns).compactMap { table.position(ofColumn: $0.name) }.map { table.columns[$0] }
+        let generated = table.columns.filter { column in named.contains { StoredExpression.mentions(column.generatedSQL, $0.name) } }
+        cause.assigned = (named + generated).map(\.attributeNumber)
         return cause
     }
 }
@@ -68,25 +79,31 @@ extension TriggerDefinition {
     /// WHEN, as a query over one row.
     func conditionQuery(_ row: ChangedRow, _ table: TableDefinition) throws(LeibrixError) -> String? {
         guard let condition else { return nil }
+        return "SELECT CAST((\(try filled(condition, row, table))) AS BOOLEAN)"
+    }
+
+    /// With the row's values in the place of OLD and NEW.
+    fileprivate func filled(_ sql: String, _ row: ChangedRow, _ table: TableDefinition) throws(LeibrixError) -> String {
         var known = ProcedureVariables()
         known.open()
         if isOfRows {
             known.declare("old", .row(table.fields, row.old))
             known.declare("new", .row(table.fields, row.new))
         }
-        let text = try SQLText(condition)
-        return "SELECT CAST((\(try ProcedureText(text, 0..<text.bytes.count, known).filled())) AS BOOLEAN)"
+        let text = try SQLText(sql)
+        return try ProcedureText(text, 0..<text.bytes.count, known).filled()
     }
 }
 
 extension ChangePlanner {
     /// For rows that triggers may have changed; nil where none can.
-    func refit(_ kind: ChangeStep.Kind, returning: Returning?) async throws(LeibrixError) -> RefitPlan? {
+    func refit(_ kind: ChangeStep.Kind, returning: Returning?, after first: ChangeStep? = nil) async throws(LeibrixError) -> RefitPlan? {
         guard !writer.table.triggers("BEFORE", kind.event, isOfRows: true).isEmpty, kind != .delete else { return nil }
         let table = writer.table
         let hasRowID = kind == .update
         let number = highestParameter + 1
-        let fields = (hasRowID ? [DataType.Field(ChangeText.rowID, .bigInt)] : []) + table.columns.map { DataType.Field($0.name, $0.type) }
+        let others = zip(writer.others, first?.plan.description.columns.suffix(writer.others.count) ?? []).map { DataType.Field($0, $1.type) }
+        let fields = (hasRowID ? [DataType.Field(ChangeText.rowID, .bigInt)] : []) + table.fields + others
         let names = fields.map { writer.quoted($0.name) }.joined(separator: ", ")
         let rows: [TextPart] = [.text("SELECT \(names) FROM ")] + ChangeText.rows(number, .list(.structure(fields))) + [.text(" AS \(writer.quoted(table.name))")]
         let parts = try writer.withReturning(writer.withChecks(writer.withGenerated(rows, hasRowID: hasRowID)), returning)
@@ -94,7 +111,7 @@ extension ChangePlanner {
         let width = (hasRowID ? 1 : 0) + table.storedTypes.count + table.checks.count
         let step = ChangeStep(
             kind: kind, plan: plan, columns: Array(table.storedTypes.indices), checks: table.checks, returning: plan.description.columns.count - width)
-        return RefitPlan(step: step, parameter: number)
+        return RefitPlan(step: step, parameter: number, others: writer.others)
     }
 }
 
@@ -155,7 +172,8 @@ struct TriggerFiring: StatementWork {
                 }
                 guard let result = try await fire(triggers, changed, cause, control) else { continue }
                 kept.append(row)
-                if step.kind != .delete { rows.append((step.hasRowID ? [id] : []) + result) }
+                let others = batch.columns.indices.suffix(plan.refits[step.kind]?.others.count ?? 0).map { batch.value(row: row, column: $0) }
+                if step.kind != .delete { rows.append((step.hasRowID ? [id] : []) + result + others) }
             }
             if step.kind == .delete { left.append(kept.count == batch.rowCount ? batch : batch.picked(kept)) }
         }
@@ -167,7 +185,7 @@ struct TriggerFiring: StatementWork {
     private func computed(
         _ rows: [[Value]], _ refit: RefitPlan, _ table: TableDefinition, _ parameters: [Value], _ control: StatementControl
     ) async throws(LeibrixError) -> [Batch] {
-        let names = (refit.step.hasRowID ? [ChangeText.rowID] : []) + table.columns.map(\.name)
+        let names = (refit.step.hasRowID ? [ChangeText.rowID] : []) + table.columns.map(\.name) + refit.others
         var batches: [Batch] = []
         var next = 0
         while next < rows.count {
@@ -185,7 +203,7 @@ struct TriggerFiring: StatementWork {
     func fire(_ triggers: [TriggerDefinition], _ changed: ChangedRow, _ cause: TriggerCause, _ control: StatementControl) async throws(LeibrixError) -> [Value]? {
         let table = cause.table
         var changed = changed
-        for trigger in triggers where cause.concerns(trigger) {
+        for trigger in triggers where cause.concerns(trigger, changed.event) {
             guard let result = try await fire(trigger, changed, changed.event, table, control) else { continue }
             guard let row = result.record else { return nil }
             guard row.count == table.columns.count else {
@@ -219,7 +237,7 @@ struct TriggerFiring: StatementWork {
     func fireStatement(_ timing: String, _ cause: TriggerCause, _ control: StatementControl, rows: [ChangedRow] = []) async throws(LeibrixError) {
         let order = ["INSERT", "UPDATE", "DELETE"]
         for event in timing == "BEFORE" ? order : order.reversed() where cause.events.contains(event) {
-            for trigger in cause.table.triggers(timing, event, isOfRows: false) where cause.concerns(trigger) {
+            for trigger in cause.table.triggers(timing, event, isOfRows: false) where cause.concerns(trigger, event) {
                 _ = try await fire(trigger, ChangedRow(), event, cause.table, control, all: rows)
             }
         }
@@ -227,7 +245,7 @@ struct TriggerFiring: StatementWork {
 
     func fireAfter(_ rows: [ChangedRow], _ cause: TriggerCause, _ control: StatementControl) async throws(LeibrixError) {
         for row in rows {
-            for trigger in cause.table.triggers("AFTER", row.event, isOfRows: true) where cause.concerns(trigger) {
+            for trigger in cause.table.triggers("AFTER", row.event, isOfRows: true) where cause.concerns(trigger, row.event) {
                 try control.check()
                 _ = try await fire(trigger, row, row.event, cause.table, control, all: rows)
             }
@@ -243,18 +261,33 @@ struct TriggerFiring: StatementWork {
 
     // MARK: One trigger
 
+    /// The partition that a row is in. That takes a query, so it is found only for a function that asks.
+    private func home(of row: ChangedRow, in table: TableDefinition, _ trigger: TriggerDefinition, _ function: FunctionDefinition) async throws(LeibrixError)
+        -> TableDefinition
+    {
+        guard table.partitioning != nil, trigger.isOfRows, case let body = function.body.lowercased(), body.contains("tg_table_") || body.contains("tg_rel") else {
+            return table
+        }
+        let columns = table.columns.map { "\(row.new == nil ? "old" : "new").\(sqlIdentifier($0.name)) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")
+        let number = PartitionText(catalog: context.tableCatalog, table: table).number(below: table.id)
+        let answer = try await context.answer(to: "SELECT \(number) FROM (SELECT \(try trigger.filled(columns, row, table))) AS lbx_row")
+        guard case .integer(let id)? = answer.rows.first?.first else { return table }
+        return context.tableCatalog.asTable(TableID(UInt32(clamping: id))) ?? table
+    }
+
     /// nil where WHEN does not hold. `all` are the statement's rows, for transition tables.
     private func fire(
         _ trigger: TriggerDefinition, _ row: ChangedRow, _ event: String, _ table: TableDefinition, _ control: StatementControl, all: [ChangedRow] = []
     ) async throws(LeibrixError) -> ProcedureResult? {
-        guard !isReplica else { return nil }
+        guard !isReplica, !context.work.movesRows else { return nil }
         guard let function = context.tableCatalog.function(trigger.function) else {
             throw LeibrixError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" does not exist", hint: "DROP TRIGGER, or create it again.")
         }
         if let query = try trigger.conditionQuery(row, table), try await context.answer(to: query).rows.first?.first != true { return nil }
+        let home = try await home(of: row, in: table, trigger, function)
         let texts = [
-            "tg_name": trigger.name, "tg_when": trigger.timing, "tg_level": trigger.isOfRows ? "ROW" : "STATEMENT", "tg_op": event, "tg_table_name": table.name,
-            "tg_relname": table.name, "tg_table_schema": table.schema,
+            "tg_name": trigger.name, "tg_when": trigger.timing, "tg_level": trigger.isOfRows ? "ROW" : "STATEMENT", "tg_op": event, "tg_table_name": home.name,
+            "tg_relname": home.name, "tg_table_schema": home.schema,
         ]
         return try await context.run(function, control) { run in
             for (side, values) in [("old", row.old), ("new", row.new)] { run.variables.declare(side, .row(table.fields, values)) }
@@ -262,7 +295,7 @@ struct TriggerFiring: StatementWork {
                 run.variables.declare(name, .relation(table.fields, all.filter { $0.event == event }.compactMap { side == "old" ? $0.old : $0.new }))
             }
             for (name, value) in texts { run.variables.declare(name, .plain("text", .string(value))) }
-            run.variables.declare("tg_relid", .plain("oid", .integer(Int64(table.id.rawValue))))
+            run.variables.declare("tg_relid", .plain("oid", .integer(Int64(home.id.rawValue))))
             run.variables.declare("tg_nargs", .plain("integer", .integer(Int64(trigger.arguments.count))))
             run.variables.declare("tg_argv", .plain("text[]", trigger.arguments.isEmpty ? .null : .list(trigger.arguments.map { .string($0) })))
         }

@@ -15,6 +15,11 @@ extension StatementContext {
         _ = try await atomically(control) { (tables) async throws(LeibrixError) -> Attempt<Bool> in Attempt(try await body(tables), true) }
     }
 
+    /// The transaction has changed definitions: plans from here on see them, and are its own.
+    func noteDefinitions() { work.definitions = server.nextTransaction() }
+
+    func run(_ statements: [String]) async throws(LeibrixError) { for sql in statements { _ = try await answer(to: sql) } }
+
     func requireStreams() throws(LeibrixError) -> StreamHost {
         if let streams = server.streams { return streams }
         throw LeibrixError(.notSupported, "this database has no streams", hint: "Connect to database \(SQLServerConfiguration.firstDatabase).")

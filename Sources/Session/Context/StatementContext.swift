@@ -81,8 +81,9 @@ struct StatementContext: Sendable {
         try await session.recorded(parsed, route: route, shown: shown, body)
     }
 
-    func rows(of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl) async throws(LeibrixError) -> [Batch] {
-        try await session.rows(of: plan, parameters, control)
+    /// The user needs no right to read what is `exempt`.
+    func rows(of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID] = []) async throws(LeibrixError) -> [Batch] {
+        try await session.rows(of: plan, parameters, control, exempt: exempt)
     }
 
     func tracked<T: Sendable>(_ body: (StatementControl) async throws(LeibrixError) -> T) async throws(LeibrixError) -> T { try await session.tracked(body) }
@@ -119,7 +120,7 @@ struct StatementContext: Sendable {
         let layers = settings.layers
         defer { session.settings.restore(["search_path"], of: layers) }
         try session.settings.set("search_path", [schema] + SessionSettings.listElements(settings.value("search_path") ?? ""), .local)
-        for sql in statements { _ = try await answer(to: sql) }
+        try await run(statements)
     }
 
     func run(

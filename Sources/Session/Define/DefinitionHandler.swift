@@ -23,18 +23,15 @@ struct DefinitionHandler: StatementWork {
         _ = try context.requireTables()
         // Readers may keep a table from being altered.
         if case .lock(let lock) = statement, lock.isWeak {} else { try context.refuseReadOnly(statement.tag) }
-        if let (steps, isWhole) = try PartitionHandler(context).partitionSteps(statement, parsed) {
-            for sql in steps { _ = try await context.answer(to: sql) }
-            if isWhole { return SQLExecution(tag: .fixed(statement.tag)) }
-        }
-        for sql in try TypeHandler(context).columnDrops(statement) { _ = try await context.answer(to: sql) }
+        if try await PartitionMoves(context).perform(statement, parsed) { return SQLExecution(tag: .fixed(statement.tag)) }
+        try await context.run(try Dependents(context).cascading(statement).map(\.drop))
         let defined = try await context.recorded(parsed, route: "control") { (control) async throws(LeibrixError) -> Defined in
             if case .maintenance = statement { return try await perform(statement, parsed, control) }
             return try await anew(control) { () async throws(LeibrixError) in try await perform(statement, parsed, control) }
         }
         switch statement {
         case .maintenance, .lock: break
-        default: context.work.definitions = context.server.nextTransaction()
+        default: context.noteDefinitions()
         }
         if case .createSchema(let name, _, _, let elements) = statement { try await define(elements.map { parsed.text.string($0) }, inSchema: name.name) }
         return SQLExecution(tag: .fixed(defined.tag ?? statement.tag), notices: defined.notices)
@@ -56,7 +53,7 @@ struct DefinitionHandler: StatementWork {
         let defined = try await context.tracked { (control) async throws(LeibrixError) in
             try await anew(control) { () async throws(LeibrixError) in try await perform(statement, parsed, control) }
         }
-        context.work.definitions = context.server.nextTransaction()
+        context.noteDefinitions()
         return defined
     }
 
@@ -94,6 +91,8 @@ struct DefinitionHandler: StatementWork {
             return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in
                 try await CreateTableHandler(context).createTableAs(create, parsed, control)
             }
+        case .alter(let alter) where alter.kind == .schema: return try await SchemaHandler(context).alterSchema(alter, control)
+        case .drop(let drop) where drop.kind == .schema: return try await SchemaHandler(context).dropSchemas(drop, control)
         case .alter(let alter): return try await AlterTableHandler(context).alterRelation(alter, parsed, control)
         case .drop(let drop): return try await DropHandler(context).dropRelations(drop, control)
         case .truncate(let truncate): return try await MaintenanceHandler(context).truncate(truncate, control)
@@ -119,7 +118,7 @@ struct DefinitionHandler: StatementWork {
         case .commentTrigger(let name, let table, let text): return try await TriggerHandler(context).alterTrigger(name, table, control) { $0.comment = text }
         case .createTrigger(let create): return try await TriggerHandler(context).createTrigger(create, parsed, control)
         case .dropTrigger(let name, let table, let ifExists): return try await TriggerHandler(context).dropTrigger(name, table, ifExists, control)
-        case .createSchema(let name, let ifNotExists, let owner, _): return try await DropHandler(context).createSchema(name, ifNotExists, owner, control)
+        case .createSchema(let name, let ifNotExists, let owner, _): return try await SchemaHandler(context).createSchema(name, ifNotExists, owner, control)
         case .comment(let comment): return try await CommentHandler(context).comment(comment, control)
         case .maintenance(let maintenance): return try await MaintenanceHandler(context).maintain(maintenance, control)
         case .lock(let lock): return try await MaintenanceHandler(context).lockTables(lock, control)

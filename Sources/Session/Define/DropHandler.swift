@@ -4,12 +4,11 @@ internal import Columnar
 internal import SQLSyntax
 internal import TableEngine
 
-/// DROP of relations with what depends on them; CREATE and DROP SCHEMA.
+/// DROP of relations with what depends on them.
 struct DropHandler: StatementWork {
     let context: StatementContext
 
     func dropRelations(_ drop: DropRelations, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        if drop.kind == .schema { return try await dropSchemas(drop, control) }
         if drop.kind == .type || drop.kind == .domain { return try await TypeHandler(context).dropTypes(drop, control) }
         var notices: [LeibrixError] = []
         var found: [(NamedRelation, SQLSyntax.ObjectName)] = []
@@ -63,7 +62,7 @@ struct DropHandler: StatementWork {
             let outcome: WriteOutcome
             switch relation {
             case .table(let id): outcome = try drop(table: id, among: dropped, cascade: cascade, tables)
-            case .sequence(let id): outcome = try drop(sequence: id, cascade: cascade, tables)
+            case .sequence(let id): outcome = try drop(sequence: id, among: dropped, cascade: cascade, tables)
             case .index(let id, let table): outcome = try drop(index: id, of: table, cascade: cascade, tables)
             case .view(let id): outcome = try drop(view: id, among: dropped, cascade: cascade, tables)
             }
@@ -85,7 +84,7 @@ struct DropHandler: StatementWork {
         let outcome = try dropViews(reading: id, "table \(table.name)", among: dropped, cascade: cascade, tables)
         if outcome != .done { return outcome }
         for sequence in tables.catalog.sequences where sequence.ownedBy?.table == id {
-            let outcome = try tables.drop(sequence.id)
+            let outcome = try drop(sequence: sequence.id, among: dropped, cascade: cascade, tables)
             if outcome != .done { return outcome }
         }
         return try tables.drop(id)
@@ -96,7 +95,7 @@ struct DropHandler: StatementWork {
     ) throws(LeibrixError) -> WriteOutcome {
         for view in tables.catalog.views where view.reads.contains(id) && !dropped.contains(view.id) {
             guard cascade || view.partition != nil else { throw Self.depended(what, "view \(view.name)") }
-            let outcome = try drop(view: view.id, among: dropped, cascade: true, tables)
+            let outcome = try drop(view: view.id, among: dropped, cascade: cascade, tables)
             if outcome != .done { return outcome }
         }
         return .done
@@ -112,40 +111,20 @@ struct DropHandler: StatementWork {
         return outcome == .done ? try tables.drop(id) : outcome
     }
 
-    private func drop(sequence id: TableID, cascade: Bool, _ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
+    private func drop(sequence id: TableID, among dropped: Set<TableID>, cascade: Bool, _ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
         guard let sequence = tables.catalog.sequence(id) else { return .done }
-        if let owner = sequence.ownedBy, var table = tables.catalog.table(owner.table),
-            let place = table.position(ofAttribute: owner.attributeNumber)
-        {
-            let column = table.columns[place]
-            if column.identity?.sequence == id || !cascade && column.defaultSQL?.contains(sequence.name) == true {
-                throw Self.depended("sequence \(sequence.name)", "default value for column \(column.name) of table \(table.name)")
-            }
-            if column.defaultSQL?.contains(sequence.name) == true {
-                table.columns[place].defaultSQL = nil
-                let outcome = try tables.alterTable(table)
-                if outcome != .done { return outcome }
-            }
+        let what = "sequence \(sequence.name)"
+        if let table = sequence.ownedBy.flatMap({ tables.catalog.table($0.table) }), !dropped.contains(table.id) {
+            try table.columns.filter { $0.identity?.sequence == id }.map { Dependent($0, of: table) }.refuse(dropOf: what)
         }
-        for var table in tables.catalog.tables {
-            for place in table.columns.indices where table.columns[place].defaultSQL.map({ Self.draws($0, from: sequence) }) ?? false {
-                guard cascade else { throw Self.depended("sequence \(sequence.name)", "default value for column \(table.columns[place].name) of table \(table.name)") }
-                table.columns[place].defaultSQL = nil
-            }
-            let outcome = table == tables.catalog.table(table.id) ? .done : try tables.alterTable(table)
+        for (user, place) in tables.catalog.defaults(from: sequence) where !dropped.contains(user.id) {
+            var table = tables.catalog.table(user.id) ?? user
+            guard cascade else { throw Self.depended(what, Dependent(defaultOf: table.columns[place], of: table).name) }
+            table.columns[place].defaultSQL = nil
+            let outcome = try tables.alterTable(table)
             if outcome != .done { return outcome }
         }
         return try tables.drop(id)
-    }
-
-    /// Whether a default asks a sequence for its next number.
-    private static func draws(_ sql: String, from sequence: SequenceDefinition) -> Bool {
-        guard sql.contains("nextval"), let text = try? SQLText(sql) else { return false }
-        return text.tokens.contains { token in
-            guard let name = text.stringValue(token), let parts = try? SQLText(name) else { return false }
-            let names = parts.tokens.compactMap { parts.name($0) }
-            return names.last == sequence.name && (names.count == 1 || names[names.count - 2] == sequence.schema)
-        }
     }
 
     private func drop(index id: TableID, of table: TableID, cascade: Bool, _ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
@@ -155,6 +134,7 @@ struct DropHandler: StatementWork {
                 .syntax, "cannot drop index \(key.name) because constraint \(key.name) on table \(definition.name) requires it",
                 hint: "You can drop constraint \(key.name) on table \(definition.name) instead.", sqlState: "2BP01")
         }
+        try Dependents(context).of(index: id, in: definition).refuse(dropOf: "index \(definition.index(id)?.name ?? "")")
         return try tables.dropIndex(id, of: table)
     }
 
@@ -162,72 +142,6 @@ struct DropHandler: StatementWork {
         LeibrixError(
             .objectInUse, "cannot drop \(what) because other objects depend on it", detail: "\(by) depends on \(what)",
             hint: "Use DROP ... CASCADE to drop the dependent objects too.", sqlState: "2BP01")
-    }
-
-    // MARK: Schemas
-
-    func createSchema(_ name: Identifier, _ ifNotExists: Bool, _ owner: Identifier?, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        if context.tableCatalog.hasSchema(name.name) || ["pg_catalog", "information_schema", "leibrix", "main"].contains(name.name) {
-            guard ifNotExists else {
-                throw LeibrixError(.duplicateObject, "schema \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position, sqlState: "42P06")
-            }
-            return Defined(notices: [LeibrixError(.duplicateObject, "schema \"\(name.name)\" already exists, skipping", sqlState: "42P06")])
-        }
-        guard !name.name.hasPrefix("pg_") else {
-            throw LeibrixError(
-                .invalidName, "unacceptable schema name \"\(name.name)\"", detail: "The prefix \"pg_\" is reserved for system schemas.",
-                hint: "Choose another name.", position: name.position, sqlState: "42939")
-        }
-        let schema = SchemaDefinition(
-            id: try context.requireTables().makeID(), name: name.name, owner: try owner.map(context.privileges.existingUser) ?? context.user.name)
-        try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(schema) }
-        return Defined()
-    }
-
-    private func dropSchemas(_ drop: DropRelations, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        var notices: [LeibrixError] = []
-        var schemas: [SchemaDefinition] = []
-        for name in drop.names {
-            if let schema = context.tableCatalog.schema(name.last.name), schema.name != "public" {
-                try context.privileges.requireOwner(schema.owner, "schema", schema.name)
-                schemas.append(schema)
-            } else if drop.ifExists {
-                notices.append(LeibrixError(.undefinedSchema, "schema \"\(name.last.name)\" does not exist, skipping", sqlState: "00000"))
-            } else if ["public", "leibrix", "pg_catalog", "information_schema"].contains(name.last.name) {
-                throw Self.depended("schema \(name.last.name)", "the database")
-            } else {
-                throw LeibrixError(.undefinedSchema, "schema \"\(name.last.name)\" does not exist", hint: "SHOW SCHEMAS lists what there is.", position: name.position)
-            }
-        }
-        let found = schemas
-        let catalog = context.tableCatalog
-        for schema in found where drop.cascade {
-            try await StreamHandler(context).dropStreams(on: catalog.tables.filter { $0.schema == schema.name }, cascade: true, nil)
-        }
-        try await context.defining(control) { (tables) async throws(LeibrixError) in
-            for schema in found {
-                let inside = Self.relations(in: schema.name, tables.catalog)
-                if let first = inside.first, !drop.cascade { throw Self.depended("schema \(schema.name)", first.what) }
-                let dropped = try self.drop(inside.map(\.relation), cascade: true, tables)
-                if dropped != .done { return dropped }
-                for type in tables.catalog.types where type.schema == schema.name {
-                    if !drop.cascade { throw Self.depended("schema \(schema.name)", "type \(type.name)") }
-                    let outcome = try tables.drop(type.id)
-                    if outcome != .done { return outcome }
-                }
-                let functions = tables.catalog.functions.filter { $0.schema == schema.name }
-                if let function = functions.first, !drop.cascade { throw Self.depended("schema \(schema.name)", "function \(function.name)") }
-                let gone = try FunctionHandler.drop(functions, cascade: true, tables)
-                if gone != .done { return gone }
-                let outcome = try tables.dropSchema(schema.name)
-                if outcome != .done { return outcome }
-            }
-            return .done
-        }
-        for function in catalog.functions where context.tableCatalog.function(function.id) == nil {
-            try await FunctionHandler(context).announce(function: function.name, control)
-        }
-        return Defined(notices: notices)
     }
 
     static func relations(in schema: String, _ catalog: TableCatalog) -> [(relation: NamedRelation, what: String)] {

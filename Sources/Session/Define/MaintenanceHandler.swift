@@ -22,12 +22,8 @@ struct MaintenanceHandler: StatementWork {
             let table = wanted[next]
             next += 1
             for (child, key) in context.tableCatalog.foreignKeys(referencing: table.id) where !wanted.contains(where: { $0.id == child.id }) {
-                guard truncate.cascade else {
-                    throw LeibrixError(
-                        .notSupported, "cannot truncate a table referenced in a foreign key constraint",
-                        detail: "Table \"\(child.name)\" references \"\(table.name)\" (\(key.name)).",
-                        hint: "Truncate table \"\(child.name)\" at the same time, or use TRUNCATE ... CASCADE.")
-                }
+                guard truncate.cascade else { throw Self.referenced(table.name, by: key, of: child) }
+                try context.privileges.require(.truncate, on: child)
                 wanted.append(child)
             }
         }
@@ -48,17 +44,20 @@ struct MaintenanceHandler: StatementWork {
         return Defined(notices: context.takeFunctionNotices())
     }
 
+    static func referenced(_ name: String, by key: ForeignKey, of child: TableDefinition) -> LeibrixError {
+        LeibrixError(
+            .notSupported, "cannot truncate a table referenced in a foreign key constraint", detail: "Table \"\(child.name)\" references \"\(name)\" (\(key.name)).",
+            hint: "Truncate table \"\(child.name)\" at the same time, or use TRUNCATE ... CASCADE.")
+    }
+
     func lockTables(_ lock: LockTables, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        var wanted: [TableDefinition] = []
-        for name in lock.names {
-            // A partition's rows are its table's.
-            let whole = try PartitionHandler(context).partition(name).flatMap { context.tableCatalog.table($0.partition.table) }
-            if let whole { wanted.append(whole) } else { wanted.append(try context.names.table(name)) }
-        }
+        let all = try lock.names.map(context.names.wholeTable)
         try context.requireBlock("LOCK TABLE")
-        let all = wanted
         // Readers and writers of rows do not stand in each other's way; the stronger modes keep writers out.
         guard !lock.isWeak else { return Defined() }
+        for table in all where ![.update, .delete].contains(where: { (try? context.privileges.require($0, on: table)) != nil }) {
+            try context.privileges.require(.truncate, on: table)
+        }
         try await context.defining(control) { (tables) async throws(LeibrixError) in
             for table in all {
                 let outcome = try tables.lockTable(table.id)
@@ -96,7 +95,7 @@ struct MaintenanceHandler: StatementWork {
             // A materialized view has no old versions of rows, and no statistics that could be stale.
             if try ComputedViewHandler(context).computedView(name) != nil { return [] }
             if context.names.streamObject(name)?.kind == .view { return [] }
-            return [try context.names.table(name)]
+            return [try context.names.wholeTable(name)]
         }
     }
 
@@ -122,6 +121,7 @@ struct MaintenanceHandler: StatementWork {
         }
         guard command.isFull || command.command == .reindex else { return Defined() }
         for table in wanted {
+            try context.privileges.requireOwner(table.owner, "table", table.name)
             try await context.defining(control) { (tables) async throws(LeibrixError) in
                 guard let current = tables.catalog.table(table.id) else { return .done }
                 var smaller = current

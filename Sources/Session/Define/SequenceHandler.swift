@@ -55,6 +55,7 @@ struct SequenceHandler: StatementWork {
             throw LeibrixError(.syntax, "invalid OWNED BY option", hint: "Specify OWNED BY table.column or OWNED BY NONE.", position: owner.position)
         }
         let table = try context.names.table(SQLSyntax.ObjectName(Array(owner.parts.dropLast())))
+        try context.privileges.requireOwner(table.owner, "table", table.name)
         let number = try TableBuilder.attributes([owner.last], of: table)[0]
         return .some(SequenceDefinition.Ownership(table: table.id, attributeNumber: number))
     }

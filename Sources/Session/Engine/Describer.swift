@@ -22,7 +22,6 @@ struct Describer {
     let volatileNames: Set<String>
     let datasetNames: Set<String>
     let tableNames: Set<String>
-    let hasViews: Bool
     let output: OutputQuestion?
     /// Of parameters that stand in ANY(…) and have no type of the client's.
     private(set) var arrays: [Int: DataType] = [:]
@@ -37,7 +36,14 @@ struct Describer {
         var whole = self
         whole.arrays = arrayTypes(executor)
         whole.leaders = AbridgedText(text([:]).sql)?.leaders ?? [:]
-        return try whole.described(executor)
+        var names = AskedNames()
+        var description = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in try whole.described(executor) }
+        description.named = names
+        // The list of relations may be that of the text alone, without what its functions read.
+        if !names.functions.isEmpty || names.relations.contains(where: { tableNames.contains($0.name.lowercased()) }) {
+            (description.readsTables, description.isCacheable) = (!tableNames.isEmpty, false)
+        }
+        return description
     }
 
     private func described(_ executor: Executor) throws(LeibrixError) -> Description {
@@ -65,7 +71,7 @@ struct Describer {
         return Description(
             parameterTypes: parameterTypes(bindTypes.merging(documents.map { ($0, .jsonb) }) { $1 }), bindTypes: bindTypes, columns: columns ?? [],
             casts: arrays.merging(casts) { $1 },
-            relations: relations, named: named(sql, relations, executor), isCacheable: known != nil && isCacheable(relations),
+            relations: relations, isCacheable: known != nil && isCacheable(relations),
             readsTables: known == nil ? !tableNames.isEmpty : readsTables(relations),
             output: outputs(sql, relations, executor))
     }
@@ -86,13 +92,6 @@ struct Describer {
         }
         question = AbridgedText(question)?.sql ?? question
         if let names = try? executor.connection.tableNames(of: question) { return names }
-        let query = prefix.isEmpty ? sql : String(sql.dropFirst(prefix.count))
-        return executor.connection.syntaxTree(of: AbridgedText(query)?.sql ?? query).flatMap(ViewText.references)?.map(\.sqlName)
-    }
-
-    /// The engine's own list has the relations behind a view in its place.
-    private func named(_ sql: String, _ relations: [String], _ executor: Executor) -> [String]? {
-        guard hasViews, !relations.isEmpty else { return nil }
         let query = prefix.isEmpty ? sql : String(sql.dropFirst(prefix.count))
         return executor.connection.syntaxTree(of: AbridgedText(query)?.sql ?? query).flatMap(ViewText.references)?.map(\.sqlName)
     }

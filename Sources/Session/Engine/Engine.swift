@@ -102,7 +102,7 @@ final class Engine: Sendable {
         var result = try run(plan, request, executor)
         if isHit, let expected = request.expected, !Self.describes(expected, result.columns) {
             // Made before a relation of that name was another one.
-            result = try executor.plan(request.text.sql, request.caution, isAnew: true).plan.execute(request.parameters)
+            result = try run(try executor.plan(request.text.sql, request.caution, isAnew: true).plan, request, executor)
         }
         if let expected = request.expected { try Self.check(expected, result.columns) }
         executor.settleEarlier()
@@ -115,13 +115,29 @@ final class Engine: Sendable {
     private func run(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError) -> QueryResult {
         var plan = plan
         for _ in 0..<Self.replansMax {
-            do throws(LeibrixError) { return try plan.execute(request.parameters) } catch where error.message.contains(Engine.replanMark) {
+            do throws(LeibrixError) { return try runOnce(plan, request, executor) } catch  where error.message.contains(Engine.replanMark) {
                 executor.forgetPlans()
                 replans.add()
                 plan = try executor.plan(request.text.sql, request.caution).plan
             }
         }
-        return try plan.execute(request.parameters)
+        return try runOnce(plan, request, executor)
+    }
+
+    /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.
+    private func runOnce(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError) -> QueryResult {
+        guard let requireReadable = request.requireReadable else { return try plan.execute(request.parameters) }
+        try requireReadable(plan.named)
+        var names = AskedNames()
+        defer { if !plan.named.covers(names) { plan.named = names } }
+        do throws(LeibrixError) {
+            let result = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in try plan.execute(request.parameters) }
+            try requireReadable(names)
+            return result
+        } catch {
+            try requireReadable(names)
+            throw error
+        }
     }
 
     /// Times that a statement is planned again before its client hears of it.

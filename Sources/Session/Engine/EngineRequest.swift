@@ -80,6 +80,8 @@ struct EngineRequest: Sendable {
     var session: Int32 = 0
     var replay: Replay?
     var caution = Caution()
+    /// Throws where the user may not read what the plan turns out to; nil for an administrator.
+    var requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)?
 }
 
 /// What is known of a statement before it runs.
@@ -93,8 +95,8 @@ struct Description: Sendable {
     var casts: [Int: DataType]
     /// Relations named, as the engine prints them.
     var relations: [String]
-    /// The same without what stands behind views: what a user must be allowed to read. nil where there are no views.
-    var named: [String]?
+    /// What a user must be allowed to read.
+    var named = AskedNames()
     /// Whether the answer depends on nothing but text, parameters, settings and the published relations.
     var isCacheable: Bool
     /// Whether it names tables, so that it must be read at a transaction's snapshot.

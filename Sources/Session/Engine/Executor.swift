@@ -57,7 +57,9 @@ final class Executor: @unchecked Sendable {
             return (plan, true)
         }
         _ = (connection.takePlanConstants(), connection.takeCalls())
-        let plan = CachedPlan(try connection.prepare(sql, caution))
+        var names = AskedNames()
+        let plan = try connection.namesAsked(into: &names) { () throws(LeibrixError) in CachedPlan(try connection.prepare(sql, caution)) }
+        plan.named = names
         plan.callsSession = connection.takeCalls()
         // Long texts are made by programs, with other constants each time; large constants that were computed would stay in the plan.
         let isKept = connection.takePlanConstants() <= SessionLimits.planConstantBytesMax && sql.utf8.count <= SessionLimits.parsedBytesMax
@@ -99,6 +101,8 @@ final class CachedPlan {
     private var openVersion: UInt64 = 0
     /// It has functions whose statements the session runs. With parameters that may show only when it is executed.
     var callsSession = false
+    /// What it was found to read, whenever it was bound.
+    var named = AskedNames()
 
     init(_ query: consuming PreparedQuery) {
         numbers = query.parameterNames.map { Int($0) ?? 0 }

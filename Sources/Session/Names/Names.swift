@@ -40,12 +40,18 @@ struct Names: StatementWork {
         throw try missing(name, wanted: "table")
     }
 
+    /// The same, or for a partition the table that has its rows.
+    func wholeTable(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> TableDefinition {
+        if let whole = try PartitionHandler(context).partition(name).flatMap({ context.tableCatalog.table($0.partition.table) }) { return whole }
+        return try table(name)
+    }
+
     /// The error for a name that is no `wanted`.
     func missing(_ name: SQLSyntax.ObjectName, wanted: String) throws(LeibrixError) -> LeibrixError {
         let (schema, last) = try split(name)
         if let table = try PartitionHandler(context).partition(name).flatMap({ context.tableCatalog.table($0.partition.table) }) {
             return LeibrixError(
-                .notSupported, "\"\(last.name)\" is a partition", detail: "Its columns, indexes and constraints are those of table \"\(table.name)\".",
+                .notSupported, "\"\(last.name)\" is a partition", detail: "Its columns, indexes, keys and triggers are those of table \"\(table.name)\".",
                 hint: "Name \"\(table.name)\".", position: name.position)
         }
         if try lookup(name) != nil {

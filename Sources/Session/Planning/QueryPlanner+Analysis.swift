@@ -50,8 +50,10 @@ extension QueryPlanner {
             : nil
     }
 
-    var namespace: Namespace {
-        Namespace(context.tableCatalog, searchPath: context.searchSchemas) { [numbers = context.server.relationNumbers] schema, name in
+    var namespace: Namespace { namespace(context.searchSchemas) }
+
+    func namespace(_ searchPath: [String]) -> Namespace {
+        Namespace(context.tableCatalog, searchPath: searchPath) { [numbers = context.server.relationNumbers] schema, name in
             numbers(schema, name).map { relation in
                 relation.columns.enumerated().map { place, column in
                     AnalyzedColumn(column.name, SQLType(column.type.oid, modifier: column.type.modifier), of: relation.oid, at: place, isDeclared: column.isDeclared)

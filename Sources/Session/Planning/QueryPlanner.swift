@@ -32,7 +32,7 @@ struct QueryPlanner: StatementWork {
         let names = context.server.datasets?.datasetNames ?? []
         let describer = Describer(
             rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
-            volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames, hasViews: !context.tableCatalog.views.isEmpty,
+            volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames,
             output: isClients ? outputQuestion(parsed, range) : nil)
         let profile = context.profile
         let key = DescriptionCache.Key(

@@ -30,7 +30,6 @@ final class PointStatement: Sendable {
     let readsAllRows: Bool
     /// The general plan that was made when it was first needed, and the settings that it was made with.
     let lateQuery = Lock<(profile: ExecutionProfile, plan: EnginePlan)?>(nil)
-    private let successor = Lock<(version: PlanVersion, plan: StatementPlan)?>(nil)
 
     init(
         parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], parameterTypes: [DataType], plan: PointPlan, general: General,
@@ -49,13 +48,6 @@ final class PointStatement: Sendable {
         usesLocalTime = plan.usesLocalTime
         readsAllRows = if case .select(let select) = plan, case .all = select.source.access { true } else { false }
     }
-
-    /// The plan for another version, where somebody has made it.
-    func successor(_ version: PlanVersion) -> StatementPlan? {
-        successor.withLock { $0.flatMap { $0.version == version ? $0.plan : nil } }
-    }
-
-    func succeed(_ version: PlanVersion, _ plan: StatementPlan) { successor.withLock { $0 = (version, plan) } }
 }
 
 extension PointPlan {

@@ -115,14 +115,12 @@ extension SQLSession {
         }
     }
 
-    /// The definitions have changed since it was planned.
+    /// The definitions have changed since the statement began.
     private func pointAnew(_ statement: PointStatement, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
         let version = planVersion
-        if let plan = statement.successor(version) { return try await run(plan, parameters) }
         let prepared = try await plan(statement.parsed, statement.text, statement.clientTypes)
         guard let plan = prepared.sessionPlan, planVersion == version else { return try await general(statement, parameters) }
-        guard prepared.isAlike(statement) else { throw Self.otherColumns }
-        if work.definitions == 0 { statement.succeed(version, plan) }
+        try statement.columns.requireAlike(prepared.columns)
         return try await run(plan, parameters)
     }
 
@@ -138,13 +136,9 @@ extension SQLSession {
         let profile = derived.profile
         if let known = statement.lateQuery.withLock({ $0 }), known.profile == profile { return known.plan }
         let plan = try await context.planner.enginePlan(statement.parsed, statement.clientTypes, tag: "SELECT")
-        guard plan.columns.map(\.type) == statement.layout.types else { throw Self.otherColumns }
+        try statement.columns.requireAlike(plan.columns)
         if statement.version == planVersion { statement.lateQuery.withLock { $0 = (profile, plan) } }
         return plan
-    }
-
-    private static var otherColumns: LeibrixError {
-        LeibrixError(.notSupported, "cached plan must not change result type", hint: "A table has changed its columns: prepare the statement again.")
     }
 
     /// Whether a small table is read without the engine. Only the engine counts rows against a tenant's max_scan_rows.
@@ -202,17 +196,6 @@ extension PointStatement {
             scalars.append(.wide(scaled))
         }
         return scalars.count == parameters.count ? scalars : nil
-    }
-}
-
-extension PreparedStatement {
-    /// Whether it takes and gives what the point statement did.
-    fileprivate func isAlike(_ statement: PointStatement) -> Bool {
-        switch outcome {
-        case .rows(let columns): columns == statement.columns
-        case .command: statement.columns.isEmpty
-        default: false
-        }
     }
 }
 

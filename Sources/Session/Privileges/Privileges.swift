@@ -28,53 +28,6 @@ struct Privileges: StatementWork {
         )
     }
 
-    /// SELECT on every table and view that a query names, as the engine prints the names.
-    func requireReadable(_ plan: EnginePlan, except target: TableID? = nil) throws(LeibrixError) {
-        guard !context.user.isAdministrator, context.server.tables != nil else { return }
-        for relation in try named(by: plan) {
-            switch relation {
-            case .relation(.table(let id)): if id != target, let table = context.tableCatalog.table(id) { try require(.select, on: table) }
-            case .relation(.view(let id)): if let view = context.tableCatalog.view(id) { try require(.select, on: view) }
-            case .relation(.sequence(let id)): if let sequence = context.tableCatalog.sequence(id) { try require(oneOf: [.select], on: sequence) }
-            case .relation(.index): continue
-            case .stream(let object): try require(.select, on: object)
-            }
-        }
-    }
-
-    /// What a query reads by name.
-    private enum Named {
-        case relation(NamedRelation)
-        case stream(StreamObject)
-    }
-
-    private func named(by plan: EnginePlan) throws(LeibrixError) -> [Named] {
-        var found: [Named] = []
-        for name in plan.description.named ?? plan.description.relations {
-            guard let text = try? SQLText(name) else { continue }
-            var parts = text.tokens.compactMap { token in text.name(token).map { Identifier($0, position: 1) } }
-            if parts.count > 1, parts[0].name == context.server.configuration.relationCatalog { parts.removeFirst() }
-            guard !parts.isEmpty, parts.count <= 3 else { continue }
-            let name = SQLSyntax.ObjectName(parts)
-            if let relation = try context.names.lookup(name, isEngineName: true) {
-                found.append(.relation(relation))
-            } else if let object = context.names.streamObject(name) {
-                found.append(.stream(object))
-            }
-        }
-        return found
-    }
-
-    /// SERIALIZABLE: the tables behind a query count as read also where the engine knows by their bounds that no row can match, and looks at none.
-    func noteReads(_ plan: EnginePlan, _ tables: TableTransaction) throws(LeibrixError) {
-        guard tables.isolation == .serializable else { return }
-        var open = try named(by: plan).compactMap { if case .relation(let relation) = $0 { relation.id } else { nil } }
-        var seen = Set(open)
-        while let id = open.popLast() {
-            if let view = context.tableCatalog.view(id) { open += view.reads.filter { seen.insert($0).inserted } } else { tables.noteScan(of: id) }
-        }
-    }
-
     func require(_ privilege: TablePrivilege, on table: TableDefinition) throws(LeibrixError) {
         guard !context.user.isAdministrator, table.owner != context.user.name else { return }
         if table.isSource, let object = context.server.streams?.object(table.name) { return try require(privilege, on: object) }
@@ -109,6 +62,13 @@ struct Privileges: StatementWork {
     func requireOwner(_ owner: String, _ kind: String, _ name: String) throws(LeibrixError) {
         guard !owns(owner) else { return }
         throw LeibrixError(.permissionDenied, "must be owner of \(kind) \(name)", hint: "Its owner is \(owner).")
+    }
+
+    /// Views and functions act with their owner's rights, so nobody gives one to a role that is not theirs.
+    func newOwner(_ name: Identifier) throws(LeibrixError) -> String {
+        let owner = try existingUser(name)
+        guard owns(owner) else { throw LeibrixError(.permissionDenied, "must be member of role \"\(owner)\"", hint: "Ask an administrator.", position: name.position) }
+        return owner
     }
 
     func existingUser(_ name: Identifier) throws(LeibrixError) -> String {

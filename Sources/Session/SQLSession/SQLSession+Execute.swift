@@ -12,7 +12,12 @@ extension SQLSession {
     /// Done at once: what never waits, and what waits for other transactions only, as long as none is in the way.
     public func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
         do throws(LeibrixError) {
-            let plan = try checkedPlan(statement, parameters)
+            try requireValues(statement, parameters)
+            // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
+            tables?.renewDefinitions()
+            guard let plan = try validPlan(statement) else {
+                return later { [self] () async throws(LeibrixError) in try await run(try await renewedPlan(statement), parameters) }
+            }
             switch plan {
             case .point(let point): return try step(point, parameters, shown: nil)
             case .lifted(let point, let values, let sql): return try step(point, values, shown: sql)
@@ -44,15 +49,13 @@ extension SQLSession {
         return .goesOn { [self] () async throws(LeibrixError) in try await guarded(rest) }
     }
 
-    private func checkedPlan(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) -> StatementPlan {
-        guard let plan = statement.sessionPlan else { throw LeibrixError(.internal, "the statement was prepared by another server") }
+    private func requireValues(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) {
         guard parameters.count == statement.parameterTypes.count else {
             throw LeibrixError(
                 .protocolViolation,
                 "the statement has \(statement.parameterTypes.count) parameters but \(parameters.count) values were bound",
                 hint: "Bind one value a parameter.")
         }
-        return plan
     }
 
     func run(_ plan: StatementPlan, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
@@ -141,10 +144,7 @@ extension SQLSession {
             values.append(batch.value(row: 0, column: 0))
             await execution.close().finished()
         }
-        guard let plan = statement.sessionPlan else {
-            throw LeibrixError(.internal, "the statement was prepared by another server")
-        }
-        return try await run(plan, values)
+        return try await run(try await renewedPlan(statement), values)
     }
 
     /// Runs a query: from the cache of exact results, or in one hop to the engine.
@@ -163,7 +163,7 @@ extension SQLSession {
         }
         let request = EngineRequest(
             text: text, profile: profile, parameters: bound(plan, parameters), expected: plan.description.columns,
-            scanToken: token)
+            scanToken: token, requireReadable: context.privileges.lateCheck(plan))
         let control = StatementControl()
         let deadline = arm(control)
         do throws(LeibrixError) {
@@ -198,15 +198,15 @@ extension SQLSession {
 
     /// A new snapshot of the tables for a query that names some, and the right to read them.
     private func beginReading(_ plan: EnginePlan) throws(LeibrixError) -> UInt64 {
+        try context.privileges.requireReadable(plan)
         let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
         guard plan.description.readsTables || usesSequences, server.tables != nil else {
             // What describes definitions shows a transaction its own.
             return work.definitions == 0 ? 0 : try tableTransaction().scanToken
         }
-        try context.privileges.requireReadable(plan)
         let tables = try tableTransaction()
         tables.beginStatement()
-        try context.privileges.noteReads(plan, tables)
+        context.privileges.noteReads(plan, tables)
         return tables.scanToken
     }
 

@@ -4,6 +4,7 @@
 //   READ COMMITTED   a row that was changed since the snapshot: undo, new snapshot, run again
 //   the others       the engine of tables throws 40001 instead
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import Platform
 internal import SQLSyntax
@@ -103,13 +104,14 @@ extension SQLSession {
 
     /// All rows of a query of the server's own, at the transaction's snapshot.
     func rows(
-        of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl
+        of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID] = []
     ) async throws(LeibrixError) -> [Batch] {
-        try context.privileges.noteReads(plan, try tableTransaction())
+        try context.privileges.requireReadable(plan, except: exempt)
+        context.privileges.noteReads(plan, try tableTransaction())
         let resolved = try resolve(plan.rewritten.references, parameters)
         let request = EngineRequest(
             text: plan.text { resolved[$0] ?? "NULL" }, profile: profile, parameters: bound(plan, parameters),
-            expected: plan.description.columns, scanToken: try tableTransaction().scanToken)
+            expected: plan.description.columns, scanToken: try tableTransaction().scanToken, requireReadable: context.privileges.lateCheck(plan, except: exempt))
         let started: Engine.Started
         do throws(LeibrixError) {
             started = try await takingLocks(control) { () async throws(LeibrixError) in try await start(request, control) }

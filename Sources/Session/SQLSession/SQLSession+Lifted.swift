@@ -42,8 +42,8 @@ extension SQLSession {
             guard case .point(let point)? = shape.sessionPlan, let values = Self.values(lifted.literals, shape.parameterTypes)
             else { break }
             server.counters.knownShapes.add()
-            sight.known = PreparedStatement(
-                text: statement, parameterTypes: [], outcome: shape.outcome, plan: StatementPlan.lifted(point, values, sql: statement.sql))
+            let plan = SessionPlan(.lifted(point, values, sql: statement.sql), PlanSource(sql: statement.sql, clientTypes: [], basis: derived.basis))
+            sight.known = PreparedStatement(text: statement, parameterTypes: [], outcome: shape.outcome, object: plan, declaredParameters: [:])
         }
         return sight
     }
@@ -137,7 +137,7 @@ extension StatementPlan {
     }
 
     /// Whether any session may run it.
-    fileprivate var isForAll: Bool {
+    var isForAll: Bool {
         switch self {
         case .point, .written: true
         case .change(let plan): plan.plans.allSatisfy { $0.isPlain && $0.sourceNames.isEmpty }

@@ -13,13 +13,23 @@ extension SQLSession {
         status.withLock { $0.isBusy = true }
         let sight = sight(of: statement, parameterTypes)
         if let known = sight?.known { return known }
-        return try await guarded { () async throws(LeibrixError) in
-            let parsed = try server.parsed.parse(statement.sql)
-            try refuseInFailedBlock(parsed.statement)
-            let prepared = try await plan(parsed, statement, parameterTypes)
-            if let sight { await keep(prepared, sight) }
-            return prepared
-        }
+        return try await guarded { () async throws(LeibrixError) in try await planAndKeep(statement, parameterTypes, sight) }
+    }
+
+    /// `prepare` in the middle of another call.
+    func knownOrPlanned(_ statement: StatementText, _ types: [DataType?]) async throws(LeibrixError) -> PreparedStatement {
+        let sight = sight(of: statement, types)
+        return if let known = sight?.known { known } else { try await planAndKeep(statement, types, sight) }
+    }
+
+    private func planAndKeep(_ statement: StatementText, _ types: [DataType?], _ sight: Sight?) async throws(LeibrixError) -> PreparedStatement {
+        let parsed = try server.parsed.parse(statement.sql)
+        try refuseInFailedBlock(parsed.statement)
+        tables?.renewDefinitions()
+        let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
+        let prepared = try await plan(parsed, statement, types).made(of: source)
+        if let sight { await keep(prepared, sight) }
+        return prepared
     }
 
     /// In a failed block only its end and ROLLBACK TO are accepted.
@@ -34,6 +44,8 @@ extension SQLSession {
     func plan(
         _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]
     ) async throws(LeibrixError) -> PreparedStatement {
+        // The body of PREPARE is planned by itself, each time under the search_path of that time.
+        if case .prepared(.prepare) = parsed.statement { return try await plannedOnce(parsed, text, types) }
         let parsed = try context.names.withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
         return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
     }

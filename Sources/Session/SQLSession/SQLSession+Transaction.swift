@@ -115,8 +115,12 @@ extension SQLSession {
         work.userChanges.removeSubrange(min(savepoint.userChangeCount, work.userChanges.count)...)
         endTransactionLocks(downTo: savepoint.lockCount)
         if let mark = savepoint.mark {
+            let undone = work.definitions == 0 ? nil : tableCatalog
             tables?.rollBack(to: mark)
-            if work.definitions != 0 { work.definitions = server.nextTransaction() }
+            if let undone {
+                context.noteDefinitions()
+                await TypeHandler(context).restore(from: undone)
+            }
         }
         await closeCursors(Set(cursors.keys).subtracting(savepoint.cursors))
         noteState("idle in transaction")

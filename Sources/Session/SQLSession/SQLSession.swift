@@ -259,7 +259,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     var derived: DerivedSettings {
         let version = planVersion
         // Only read where it can be: every change of `settings` looks at the role again.
-        if let known = settings.derived, known.version == version { return known }
+        if let known = settings.derived, known.basis.version == version { return known }
         return settings.derive(catalog: server.configuration.relationCatalog, user: user.name, version: version, temporary: context.names.temporaryIfAny) {
             server.tables == nil ? [] : tableCatalog.schemas.map(\.name)
         }

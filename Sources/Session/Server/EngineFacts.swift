@@ -20,6 +20,7 @@ struct EngineFacts {
             "SELECT DISTINCT function_name FROM duckdb_functions() WHERE stability IS DISTINCT FROM 'CONSISTENT' AND function_type = 'scalar'")
         volatileNames = Set(functions.compactMap(\.first?.text).map { $0.lowercased() }).union(Self.knownVolatile)
         try connection.hidePaths()
+        for name in Privileges.readersByText + Privileges.ofAdministrators { try connection.watch(function: name) }
         try Self.lock(connection)
     }
 

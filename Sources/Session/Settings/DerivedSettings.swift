@@ -3,7 +3,7 @@ internal import SQLSyntax
 
 /// What every statement asks of its session's settings, worked out once after each change of them or of the tables' schemas.
 final class DerivedSettings: Sendable {
-    let version: PlanVersion
+    let basis: PlanBasis
     let profile: ExecutionProfile
     /// Schemas in which names without one are looked up.
     let searchSchemas: [String]
@@ -21,9 +21,9 @@ final class DerivedSettings: Sendable {
     let scansRows: Bool
 
     init(_ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String], temporary: String?) {
-        self.version = version
         profile = settings.profile(catalog: catalog, user: user, tableSchemas: tableSchemas, temporary: temporary)
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
+        basis = PlanBasis(version: version, path: searchSchemas.hashValue)
         application = settings.value("application_name") ?? ""
         statementTimeoutMS = settings.integer("statement_timeout")
         idleTimeoutMS = settings.integer("idle_session_timeout")

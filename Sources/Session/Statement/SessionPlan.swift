@@ -1,11 +1,32 @@
 // The session's plans inside of the doors' statements.
+internal import Base
 internal import Columnar
 @_exported public import Doorway
+internal import Platform
+
+/// What the names in a statement depend on.
+struct PlanBasis: Sendable, Equatable {
+    var version: PlanVersion
+    /// A hash of the schemas in search_path.
+    var path: Int
+}
+
+/// What a plan was made of, so that it can be made again.
+struct PlanSource: Sendable {
+    var sql: String
+    var clientTypes: [DataType?]
+    var basis: PlanBasis
+}
 
 /// A plan as an object, so that a statement's class tells whose it is.
-private final class SessionPlan: Sendable {
+final class SessionPlan: Sendable {
     let plan: StatementPlan
-    init(_ plan: StatementPlan) { self.plan = plan }
+    /// nil where the plan looks its names up when it runs.
+    let source: PlanSource?
+    /// The last one that was made in its place.
+    let successor = Lock<(basis: PlanBasis, plan: StatementPlan)?>(nil)
+
+    init(_ plan: StatementPlan, _ source: PlanSource? = nil) { (self.plan, self.source) = (plan, source) }
 }
 
 extension PreparedStatement {
@@ -23,7 +44,29 @@ extension PreparedStatement {
 
     /// The same under another text.
     func renamed(_ text: StatementText) -> PreparedStatement {
-        guard let plan = sessionPlan else { return self }
-        return PreparedStatement(text: text, parameterTypes: parameterTypes, outcome: outcome, plan: plan, declaredParameters: declaredParameters)
+        guard let object else { return self }
+        return PreparedStatement(text: text, parameterTypes: parameterTypes, outcome: outcome, object: object, declaredParameters: declaredParameters)
+    }
+
+    func made(of source: PlanSource) -> PreparedStatement {
+        switch sessionPlan {
+        case nil, .empty?, .local?, .named?: self
+        case let plan?:
+            PreparedStatement(text: text, parameterTypes: parameterTypes, outcome: outcome, object: SessionPlan(plan, source), declaredParameters: declaredParameters)
+        }
+    }
+
+    var columns: [ResultColumn] {
+        switch outcome {
+        case .rows(let columns), .copyOut(_, let columns), .copyIn(_, let columns): columns
+        case .empty, .command: []
+        }
+    }
+}
+
+extension [ResultColumn] {
+    /// Throws unless a client that was told of these can read the others.
+    func requireAlike(_ others: [ResultColumn]) throws(LeibrixError) {
+        try Engine.check(map { DataType.Field($0.name, $0.type) }, others.map { DataType.Field($0.name, $0.type) })
     }
 }

@@ -5,6 +5,10 @@ internal import Catalog
 extension TableBuilder {
     mutating func add(like other: TableDefinition, including: Set<String>, _ position: Int) throws(LeibrixError) {
         func includes(_ part: String) -> Bool { including.contains("all") || including.contains(part) }
+        var other = other
+        let (schema, name) = (table.schema, other.name)
+        other.spellSequences(catalog) { $0.spelled(in: schema) }
+        other.rewriteRowExpressions { StoredExpression.unqualified($0, table: name) }
         var numbers: [Int16: Int16] = [:]
         for column in other.columns {
             guard table.position(ofColumn: column.name, isExact: true) == nil else {
@@ -27,7 +31,7 @@ extension TableBuilder {
             table.columns.append(copy)
         }
         if includes("constraints") {
-            table.checks += other.checks.map { check in
+            table.checks += other.checks.filter { $0.partition == nil }.map { check in
                 var copy = check
                 copy.id = makeID()
                 return copy

@@ -10,6 +10,7 @@ struct TableBuilder {
     /// To be made with the table: serial's and identity's.
     var sequences: [SequenceDefinition] = []
     let catalog: TableCatalog
+    let searchPath: [String]
     let text: SQLText
     let makeID: () -> TableID
     /// Columns that the engine knows the types of and PostgreSQL does not, by their names.
@@ -37,7 +38,7 @@ struct TableBuilder {
         (column.userType, column.elementType) = (declared.userType, declared.elementType)
         column.collation = syntax.type.collation
         column.isNotNull = syntax.isNotNull ?? false
-        column.defaultSQL = syntax.defaultValue.map { text.string($0) }
+        column.defaultSQL = syntax.defaultValue.map(defaultSQL)
         column.generatedSQL = syntax.generated.map { text.string($0) }
         if column.generatedSQL != nil, column.defaultSQL != nil || syntax.identity != nil || declared.isSerial {
             throw LeibrixError(
@@ -48,6 +49,9 @@ struct TableBuilder {
         table.columns.append(column)
         for constraint in syntax.constraints { try add(constraint, ofColumn: name) }
     }
+
+    /// A default draws from the sequences that its maker's search_path finds, not from those of whoever inserts.
+    func defaultSQL(_ range: Range<Int>) -> String { StoredExpression.spellingSequences(text.string(range), catalog, searchPath) { $0.spelled(in: table.schema) } }
 
     private func type(_ syntax: ColumnSyntax) throws(LeibrixError) -> ColumnType {
         if let type = try ColumnType(syntax.type) { return type }
@@ -164,16 +168,7 @@ struct TableBuilder {
                 .syntax, "there is no unique constraint matching given keys for referenced table \"\(parent.name)\"",
                 hint: "Reference a PRIMARY KEY or UNIQUE constraint.", position: key.table.position, sqlState: "42830")
         }
-        for (own, other) in zip(numbers, columns) {
-            guard let place = table.position(ofAttribute: own), let otherPlace = parent.position(ofAttribute: other) else { continue }
-            let (a, b) = (table.columns[place], parent.columns[otherPlace])
-            guard a.type.isComparable(to: b.type) else {
-                throw LeibrixError(
-                    .typeMismatch, "foreign key constraint cannot be implemented",
-                    detail: "Key columns \"\(a.name)\" and \"\(b.name)\" are of incompatible types: \(a.type.postgresName) and \(b.type.postgresName).",
-                    hint: "Give both the same type.", position: syntax.position)
-            }
-        }
+        try Self.requireComparable(numbers, of: table, columns, of: parent, syntax.position)
         let name = try constraintName(syntax, fallback: MadeName(names.map(\.name), "fkey"))
         var made = ForeignKey(
             id: makeID(), name: name, columns: numbers, referencedTable: parent.id, referencedColumns: columns,
@@ -188,6 +183,19 @@ struct TableBuilder {
                 position: other.position, sqlState: "42P10")
         }
         table.foreignKeys.append(made)
+    }
+
+    static func requireComparable(_ numbers: [Int16], of table: TableDefinition, _ columns: [Int16], of parent: TableDefinition, _ position: Int?) throws(LeibrixError) {
+        for (own, other) in zip(numbers, columns) {
+            guard let place = table.position(ofAttribute: own), let otherPlace = parent.position(ofAttribute: other) else { continue }
+            let (a, b) = (table.columns[place], parent.columns[otherPlace])
+            guard a.type.isComparable(to: b.type) else {
+                throw LeibrixError(
+                    .typeMismatch, "foreign key constraint cannot be implemented",
+                    detail: "Key columns \"\(a.name)\" and \"\(b.name)\" are of incompatible types: \(a.type.postgresName) and \(b.type.postgresName).",
+                    hint: "Give both the same type.", position: position)
+            }
+        }
     }
 
     private func referencedColumns(_ key: ForeignKeySyntax, _ parent: TableDefinition, _ syntax: ConstraintSyntax) throws(LeibrixError) -> [Int16] {
@@ -223,16 +231,20 @@ struct TableBuilder {
     /// The name that is written, which must be free among the table's constraints, or one that is.
     private func constraintName(_ syntax: ConstraintSyntax, fallback: MadeName) throws(LeibrixError) -> String {
         guard let name = syntax.name else { return freeName(fallback) }
+        try requireFreeConstraint(name)
+        return name.name
+    }
+
+    func requireFreeConstraint(_ name: Identifier) throws(LeibrixError) {
         guard !constraintNames.contains(name.name) else {
             throw LeibrixError(
                 .duplicateObject, "constraint \"\(name.name)\" for relation \"\(table.name)\" already exists", hint: "Choose another name.",
                 position: name.position)
         }
-        return name.name
     }
 
     private var constraintNames: Set<String> {
-        Set(table.keys.map(\.name) + table.checks.map(\.name) + table.foreignKeys.map(\.name))
+        Set(table.keys.map(\.name) + table.checks.filter { $0.partition == nil }.map(\.name) + table.foreignKeys.map(\.name))
     }
 
     /// A name that neither the schema nor the table has: with a number behind it if need be.
@@ -281,5 +293,7 @@ extension DataType {
 
 extension SequenceDefinition {
     /// The default of a serial column.
-    var nextValueSQL: String { "nextval('\(sqlIdentifierIfNeeded(schema == "public" ? "" : schema, name))'::regclass)" }
+    var nextValueSQL: String { nextValueSQL(in: schema) }
+
+    func nextValueSQL(in schema: String?) -> String { "nextval(\(sqlString(spelled(in: schema)))::regclass)" }
 }

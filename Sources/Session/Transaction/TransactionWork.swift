@@ -13,6 +13,8 @@ final class TransactionWork: @unchecked Sendable {
     var announcedTypes: Set<String> = []
     /// The same of functions.
     var announcedFunctions: Set<String> = []
+    /// While rows go into or out of a partition as a whole.
+    var movesRows = false
     /// Once the session has made a temporary relation.
     var hasTemporary = false
     /// What a commit does to temporary tables.

@@ -7,9 +7,11 @@ enum Kernel {
 
     @inline(__always)
     static func sumInt(_ state: Memory, _ value: Int64, _ weight: Int64) {
-        let (low, carry) = state.load(0, as: UInt64.self).addingReportingOverflow(UInt64(bitPattern: value &* weight))
+        // The smallest bigint has no negative in 64 bits.
+        let product = value.multipliedFullWidth(by: weight)
+        let (low, carry) = state.load(0, as: UInt64.self).addingReportingOverflow(product.low)
         state.store(low, at: 0)
-        state.store(state.load(8, as: Int64.self) &+ ((value &* weight) >> 63) &+ (carry ? 1 : 0), at: 8)
+        state.store(state.load(8, as: Int64.self) &+ product.high &+ (carry ? 1 : 0), at: 8)
     }
 
     @inline(__always)

@@ -127,10 +127,16 @@ struct Binder {
     }
 
     private func conjunction(_ function: ScalarFunction, _ parts: [Expression], _ expression: Expression) throws(LeibrixError) -> Scalar {
-        var result = try boolean(parts[0])
-        for part in parts.dropFirst() { result = .call(function, [result, try boolean(part)], .boolean) }
-        return result
+        let scalars = try parts.map(boolean)
+        let whole = scalars.dropFirst().reduce(scalars[0]) { .call(function, [$0, $1], .boolean) }
+        guard scope.isExact, let last = scalars.lastIndex(where: \.mayFail), last > 0, whole.size <= Self.guardedSizeMax else { return whole }
+        // As in a SELECT, `b = 0 OR a / b > 1` does not fail for a row that an earlier part has decided.
+        let decided = Scalar.constant(.boolean(function == .or), .boolean)
+        return .choose(scalars[..<last].map { .init(function == .or ? $0 : .call(.not, [$0], .boolean), decided) }, otherwise: whole, .boolean)
     }
+
+    /// Guarding repeats the earlier parts, so conjunctions inside each other would double with each level.
+    private static let guardedSizeMax = 2_000
 
     static let comparisons: [SQLPlanning.Comparison: ScalarFunction] = [
         .equal: .equal, .notEqual: .notEqual, .less: .less, .lessOrEqual: .lessOrEqual, .greater: .greater,
@@ -194,7 +200,9 @@ struct Binder {
         try checkZone([scalar.type, type], expression)
         // Such a type has a canonical text, and only exact streams hold numerics of any size.
         let isLibrarys = type == .numeric ? !scope.isExact : scalar.type != type && (scope.needsKey(type) || scope.needsKey(scalar.type))
-        guard !isLibrarys, let cast = Typing.cast(scalar, to: type, isTry: isTry) else {
+        // The engine's instructions read ISO 8601 alone.
+        let isRead = scope.isExact && scalar.type == .varchar && (type.isTimestamp || type == .date || type == .boolean)
+        guard !isLibrarys, !isRead, let cast = Typing.cast(scalar, to: type, isTry: isTry) else {
             throw Self.unsupported("a cast from \(scalar.type) to \(type)", expression)
         }
         return cast

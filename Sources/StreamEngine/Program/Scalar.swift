@@ -27,6 +27,28 @@ indirect enum Scalar: Hashable, Sendable {
 
     static func null(_ type: DataType) -> Scalar { .constant(.null, type) }
 
+    private var parts: [Scalar] {
+        switch self {
+        case .column, .constant: []
+        case .cast(let inner, _, _): [inner]
+        case .call(_, let arguments, _): arguments
+        case .choose(let branches, let otherwise, _): branches.flatMap { [$0.condition, $0.value] } + [otherwise]
+        }
+    }
+
+    var size: Int { parts.reduce(1) { $0 + $1.size } }
+
+    /// Whether some row may have an error for it.
+    var mayFail: Bool {
+        switch self {
+        case .cast(let inner, _, false): inner.hasColumns
+        case .call(let function, _, _) where !Self.unfailing.contains(function): true
+        default: parts.contains(where: \.mayFail)
+        }
+    }
+
+    private static let unfailing = Set<ScalarFunction>([.and, .or, .not, .isNull, .isNotNull] + Binder.comparisons.values)
+
     var hasColumns: Bool {
         var found = false
         eachColumn { _ in found = true }

@@ -168,7 +168,7 @@ public final class StreamHost: @unchecked Sendable {
     func library(_ object: StreamObject) -> EngineFunctions {
         libraries.withLock { libraries in
             if let known = libraries[Self.libraryKey(object)] { return known }
-            let made = EngineFunctions(database, refusals, timeZone: object.meaning?.timeZone, isExact: object.isExact)
+            let made = EngineFunctions(database, refusals, object.meaning)
             libraries[Self.libraryKey(object)] = made
             return made
         }

@@ -8,14 +8,12 @@ internal import StreamEngine
 internal import Platform
 
 final class EngineFunctions: FunctionLibrary {
-    private let database: Database
+    private let engine: Engine
     private let refusals: FunctionRefusals
-    /// Whose TIMESTAMPTZ it reads and writes; nil: the instance's.
-    private let timeZone: String?
     let isExact: Bool
 
-    init(_ database: Database, _ refusals: FunctionRefusals, timeZone: String? = nil, isExact: Bool = false) {
-        (self.database, self.refusals, self.timeZone, self.isExact) = (database, refusals, timeZone, isExact)
+    init(_ database: Database, _ refusals: FunctionRefusals, _ meaning: QueryMeaning? = nil) {
+        (engine, self.refusals, isExact) = (Engine(database: database, meaning: meaning), refusals, meaning?.isExact ?? false)
     }
 
     private let last = Lock<String?>(nil)
@@ -23,7 +21,7 @@ final class EngineFunctions: FunctionLibrary {
     var lastFailure: String? { last.withLock { $0 } }
 
     /// The engine's own instructions know UTC alone.
-    var hasOwnZone: Bool { timeZone.map { !["UTC", "Etc/UTC"].contains($0) } ?? false }
+    var hasOwnZone: Bool { engine.meaning.map { !["UTC", "Etc/UTC"].contains($0.timeZone) } ?? false }
 
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression {
         try refusals.check(functions)
@@ -35,7 +33,7 @@ final class EngineFunctions: FunctionLibrary {
     }
 
     private func queried(_ sql: String, _ types: [DataType], as type: DataType? = nil) throws(LeibrixError) -> QueriedExpression {
-        try QueriedExpression(Engine(database: database, timeZone: timeZone), "SELECT \(sql) AS v FROM \(rows(types))", types, as: type) { [weak self] error in
+        try QueriedExpression(engine, "SELECT \(sql) AS v FROM \(rows(types))", types, as: type) { [weak self] error in
             self?.last.withLock { $0 = error.message }
         }
     }
@@ -48,7 +46,7 @@ final class EngineFunctions: FunctionLibrary {
     func elements(_ sql: [String], _ types: [DataType], functions: [String]) throws(LeibrixError) -> (columns: [DataType], source: any LookupSource) {
         try refusals.check(functions)
         let list = sql.enumerated().map { "unnest(\($0.element)) AS u\($0.offset)" }.joined(separator: ", ")
-        let made = try QueriedExpression(Engine(database: database, timeZone: timeZone), "SELECT i, \(list) FROM \(rows(types))", types)
+        let made = try QueriedExpression(engine, "SELECT i, \(list) FROM \(rows(types))", types)
         return (Array(made.columns.dropFirst()), QueriedElements(made))
     }
 
@@ -105,11 +103,14 @@ final class FunctionRefusals: Sendable {
 /// Where expressions are evaluated: connections are alike.
 private struct Engine: Sendable {
     let database: Database
-    let timeZone: String?
+    /// nil: the instance's own time zone and casts.
+    let meaning: QueryMeaning?
 
     func connect() throws(LeibrixError) -> Connection {
         let connection = try database.connect()
-        if let timeZone { try connection.execute("SET TimeZone = \(Value.string(timeZone).duckDBLiteral)") }
+        guard let meaning else { return connection }
+        try connection.execute("SET TimeZone = \(Value.string(meaning.timeZone).duckDBLiteral)")
+        if meaning.isExact, meaning.dialect == .postgres { connection.setTranslated(meaning.dayOrder) }
         return connection
     }
 }

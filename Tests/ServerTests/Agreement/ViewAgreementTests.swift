@@ -72,6 +72,13 @@ import Testing
         return (views.differences.map { "seed \(seed): \($0)" }, kept)
     }
 
+    /// Seeds that have found something.
+    @Test func earlierFindingsStayMended() throws {
+        let folder = TemporaryFolder("views")
+        let server = try ServerProcess(dataDirectory: folder.path + "/data")
+        for seed in [234, 273, 519, 547, 566] as [UInt64] { #expect(try run(seed, server).differences == []) }
+    }
+
     @Test func aViewIsItsSelect() throws {
         let folder = TemporaryFolder("views")
         let server = try ServerProcess(dataDirectory: folder.path + "/data")

@@ -21,12 +21,12 @@ struct DeferredKeys {
 }
 
 extension ConstraintChecks {
-    /// Only inside a block: a statement of its own is told of a breach itself, not at the Sync behind it.
+    /// Outside a block too: a trigger, or the next statement before the Sync, may bring the missing row.
     func isDeferred(_ key: ForeignKey) -> Bool { key.isDeferrable && isDeferred(key.id, key.isDeferred) }
 
     /// The same of any constraint that is DEFERRABLE.
     func isDeferred(_ id: TableID, _ isInitially: Bool) -> Bool {
-        context.transaction.isBlock && (context.work.deferred.chosen.single[id] ?? context.work.deferred.chosen.all ?? isInitially)
+        context.work.deferred.chosen.single[id] ?? context.work.deferred.chosen.all ?? isInitially
     }
 
     /// No two rows may have one of these values of a DEFERRABLE key.

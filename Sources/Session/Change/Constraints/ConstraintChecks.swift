@@ -75,7 +75,7 @@ struct ConstraintChecks: StatementWork {
         for (child, key) in tables.catalog.foreignKeys(referencing: table.id) {
             // MERGE may have done both.
             for (action, gone) in [(key.onDelete, work.gone.filter { $0.new == nil }), (key.onUpdate, work.gone.filter { $0.new != nil })] where !gone.isEmpty {
-                let outcome = try await settle(gone, action, key, child: child, parent: table, tables, control, depth)
+                let outcome = try await settle(gone, context.work.movesRows ? .restrict : action, key, child: child, parent: table, tables, control, depth)
                 if outcome != .done { return outcome }
             }
         }
@@ -132,7 +132,8 @@ struct ConstraintChecks: StatementWork {
         _ values: [[Value]], _ key: ForeignKey, _ child: TableDefinition, _ parent: TableDefinition, _ control: StatementControl
     ) async throws(LeibrixError) -> [(id: RowID, key: [Value])] {
         let columns = key.columns.compactMap { number in child.columns.first { $0.attributeNumber == number } }
-        let fields = columns.enumerated().map { DataType.Field("k\($0.offset)", $0.element.type) }
+        // The referenced key may be a wider integer.
+        let fields = columns.enumerated().map { DataType.Field("k\($0)", [.tinyInt, .smallInt, .integer].contains($1.type) ? .bigInt : $1.type) }
         let list = columns.map { "c.\(sqlIdentifier($0.name))" }.joined(separator: ", ")
         let condition = columns.enumerated().map { "c.\(sqlIdentifier($0.element.name)) = k.k\($0.offset)" }.joined(separator: " AND ")
         let type = DataType.list(.structure(fields))
@@ -143,7 +144,7 @@ struct ConstraintChecks: StatementWork {
         let plan = try await context.planner.enginePlan(try context.server.parsed.parse(sql), [type], tag: "SELECT")
         let parameter = Value.list(values.map { value in .structure(zip(fields, value).map { .init($0.name, $1) }) })
         var found: [(id: RowID, key: [Value])] = []
-        for batch in try await context.rows(of: plan, [parameter], control) {
+        for batch in try await context.rows(of: plan, [parameter], control, exempt: [child.id]) {
             for row in 0..<batch.rowCount {
                 guard case .integer(let number) = batch.value(row: row, column: 0) else { continue }
                 let values = columns.indices.map { batch.value(row: row, column: $0 + 1) }
@@ -164,7 +165,7 @@ struct ConstraintChecks: StatementWork {
         case .noAction, .restrict: throw .stillReferenced(key, parent, from: child, values: found[0].key)
         case .cascade, .setNull, .setDefault: break
         }
-        let defaults = action == .setDefault ? try await defaultValues(of: child, control) : [:]
+        let defaults = action == .setDefault ? try await defaultValues(of: PartitionHandler(context).withRules(child), key.columns, control) : [:]
         let places = key.columns.compactMap { child.position(ofAttribute: $0) }
         var rows: [(id: RowID, change: ChangedRow)] = []
         for (id, old) in found {
@@ -172,7 +173,7 @@ struct ConstraintChecks: StatementWork {
             let moved = changes[old] ?? nil
             var new = action == .cascade && moved == nil ? nil : row
             for (index, place) in places.enumerated() where moved != nil || key.setColumns.isEmpty || key.setColumns.contains(key.columns[index]) {
-                new?[place] = action == .cascade ? moved?[index] ?? .null : defaults[place] ?? .null
+                new?[place] = action == .cascade ? try child.columns[place].fitted(moved?[index] ?? .null) : defaults[place] ?? .null
             }
             rows.append((id, ChangedRow(old: row, new: new)))
         }
@@ -184,11 +185,13 @@ struct ConstraintChecks: StatementWork {
         return try await follow(rows, key, PartitionHandler(context).withRules(child), tables, control, depth)
     }
 
-    /// Defaults of all columns, computed now.
-    private func defaultValues(of table: TableDefinition, _ control: StatementControl) async throws(LeibrixError) -> [Int: Value] {
+    /// Defaults of some columns, computed now, by their places.
+    private func defaultValues(of table: TableDefinition, _ wanted: [Int16], _ control: StatementControl) async throws(LeibrixError) -> [Int: Value] {
         let facts = context.describing()
         var items: [String] = []
-        for column in table.columns { items.append(column.opensCast + (try ChangeHandler.defaultSQL(column, facts)) + column.closesCast) }
+        for column in table.columns {
+            items.append(wanted.contains(column.attributeNumber) ? column.opensCast + (try ChangeHandler.defaultSQL(column, facts)) + column.closesCast : "NULL")
+        }
         let plan = try await context.planner.enginePlan(try context.server.parsed.parse("SELECT " + items.joined(separator: ", ")), [], tag: "SELECT")
         guard let batch = try await context.rows(of: plan, [], control).first else { return [:] }
         return Dictionary(uniqueKeysWithValues: table.columns.indices.map { ($0, batch.value(row: 0, column: $0)) })

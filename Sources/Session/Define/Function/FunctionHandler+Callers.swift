@@ -6,10 +6,7 @@ internal import SQLSyntax
 extension FunctionHandler {
     /// Refuses to go on while something calls one of the functions; with `cascade`, drops that. A name that keeps an overload is left alone.
     func dropCallers(of functions: [FunctionDefinition], cascade: Bool) async throws(LeibrixError) {
-        let staying = context.tableCatalog.functions.filter { function in !functions.contains { $0.id == function.id } }
-        for function in functions {
-            let others = staying.filter { $0.name == function.name }
-            guard !others.contains(where: { $0.schema == function.schema || !$0.isNamesake && !function.isNamesake }) else { continue }
+        for function in functions where isLast(function, without: functions) {
             var done: Set<String> = []
             while let caller = context.tableCatalog.callers(of: function).first(where: { !done.contains($0.drop) }) {
                 guard cascade else { throw DropHandler.depended("function \(function.name)", caller.name) }
@@ -18,35 +15,31 @@ extension FunctionHandler {
             }
         }
     }
+
+    /// What calls a function goes on calling it under its new name.
+    func renameCalls(of old: FunctionDefinition, to new: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) {
+        guard (old.schema, old.name) != (new.schema, new.name), isLast(old, without: [old]) else { return }
+        try await context.rewriteTexts(control) { StoredExpression.renaming(old, to: new, in: $0) }
+    }
+
+    /// Whether no overload stays that a call of its name could mean.
+    private func isLast(_ function: FunctionDefinition, without gone: [FunctionDefinition]) -> Bool {
+        !context.tableCatalog.functions.contains { other in
+            other.name == function.name && !gone.contains { $0.id == other.id } && (other.schema == function.schema || !other.isNamesake && !function.isNamesake)
+        }
+    }
 }
 
 extension TableCatalog {
-    /// Each with the statement that drops it.
-    fileprivate func callers(of function: FunctionDefinition) -> [(name: String, drop: String)] {
-        func calls(_ sql: String?) -> Bool {
-            guard let text = sql.flatMap({ try? SQLText($0) }) else { return false }
-            return text.tokens.indices.dropLast().contains { place in
-                guard text.token(at: place + 1).kind == .leftParen, text.name(text.tokens[place]) == function.name else { return false }
-                return place > 1 && text.token(at: place - 1).kind == .dot ? text.name(text.token(at: place - 2)) == function.schema : !function.isNamesake
-            }
-        }
-        var found = views.filter { $0.partition == nil && calls($0.definition) }.map { view in
-            (name: "view \(view.name)", drop: "DROP \(view.isMaterialized ? "MATERIALIZED " : "")VIEW \(sqlIdentifier(view.schema)).\(sqlIdentifier(view.name)) CASCADE")
-        }
+    fileprivate func callers(of function: FunctionDefinition) -> [Dependent] {
+        func calls(_ sql: String?) -> Bool { StoredExpression(sql)?.calls(of: function).isEmpty == false }
+        var found = views.filter { $0.partition == nil && calls($0.definition) }.map { Dependent($0) }
         for table in tables {
-            let alter = "ALTER TABLE \(table.quotedName)"
-            for index in table.indexes where index.derivedSQL.contains(where: calls) {
-                found.append(("index \(index.name)", "DROP INDEX \(sqlIdentifier(table.schema)).\(sqlIdentifier(index.name))"))
-            }
-            for check in table.checks where calls(check.sql) {
-                found.append(("constraint \(check.name) on table \(table.name)", "\(alter) DROP CONSTRAINT \(sqlIdentifier(check.name))"))
-            }
-            for column in table.columns where calls(column.defaultSQL) || calls(column.generatedSQL) {
-                let name = sqlIdentifier(column.name)
-                found.append(
-                    ("column \(column.name) of table \(table.name)", column.generatedSQL == nil ? "\(alter) ALTER \(name) DROP DEFAULT" : "\(alter) DROP \(name) CASCADE")
-                )
-            }
+            found += table.indexes.filter { $0.derivedSQL.contains(where: calls) }.map { Dependent($0, of: table) }
+            found += table.checks.filter { calls($0.sql) }.map { Dependent(constraint: $0.name, of: $0.partition.flatMap(asTable) ?? table) }
+            found += table.triggers.filter { calls($0.condition) }.map { Dependent($0, of: table) }
+            found += table.columns.filter { calls($0.defaultSQL) }.map { Dependent(defaultOf: $0, of: table) }
+            found += table.columns.filter { calls($0.generatedSQL) }.map { Dependent($0, of: table) }
         }
         return found
     }

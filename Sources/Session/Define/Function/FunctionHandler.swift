@@ -297,12 +297,7 @@ struct FunctionHandler: StatementWork {
         var function = old
         switch action {
         case .comment(let text): function.comment = text
-        case .owner(let owner):
-            function.owner = try context.privileges.existingUser(owner)
-            // With SECURITY DEFINER it would run with that user's rights.
-            guard context.privileges.owns(function.owner) else {
-                throw LeibrixError(.permissionDenied, "must be member of role \"\(function.owner)\"", hint: "Ask an administrator.", position: owner.position)
-            }
+        case .owner(let owner): function.owner = try context.privileges.newOwner(owner)
         case .setSchema(let schema): function.schema = try context.names.newName(SQLSyntax.ObjectName([schema, name.name.last])).schema
         case .rename(let new): function.name = new.name
         case .options(let options):
@@ -314,6 +309,7 @@ struct FunctionHandler: StatementWork {
             function.isNamesake = try await isNamesake(function, control)
         }
         try await put(function, control)
+        try await renameCalls(of: old, to: function, control)
         if function.name != old.name { try await announce(function: old.name, control) }
         return Defined()
     }

@@ -11,13 +11,13 @@ extension AlterTableHandler {
     ) async throws(LeibrixError) {
         switch action {
         case .addColumn(let column, let ifNotExists): try await addColumn(column, ifNotExists, &alteration, parsed)
-        case .dropColumn(let name, let ifExists, let cascade): try dropColumn(name, ifExists, cascade, &alteration)
+        case .dropColumn(let name, let ifExists, _): try dropColumn(name, ifExists, &alteration)
         case .setType(let name, let type, let using): try await setType(name, type, using, &alteration, parsed)
         case .setDefault(let name, let range):
             let place = try alteration.place(name)
             try refuseComputed(alteration.table.columns[place], name)
             try await ExpressionChecks(context).checkDefault(range, alteration.table.columns[place], parsed)
-            alteration.table.columns[place].defaultSQL = parsed.text.string(range)
+            alteration.table.columns[place].defaultSQL = alteration.builder.defaultSQL(range)
         case .dropDefault(let name):
             let place = try alteration.place(name)
             try refuseComputed(alteration.table.columns[place], name)
@@ -33,7 +33,7 @@ extension AlterTableHandler {
             }
             alteration.table.columns[place].generatedSQL = nil
         case .addConstraint(let constraint): try await addConstraint(constraint, &alteration, parsed)
-        case .dropConstraint(let name, let ifExists, let cascade): try dropConstraint(name, ifExists, cascade, &alteration)
+        case .dropConstraint(let name, let ifExists, _): try dropConstraint(name, ifExists, &alteration)
         case .validateConstraint(let name): try validateConstraint(name, &alteration)
         case .alterConstraint(let name, let isDeferrable, let isDeferred):
             guard let place = alteration.table.foreignKeys.firstIndex(where: { $0.name == name.name }) else { throw noForeignKey(name, alteration.table) }
@@ -43,7 +43,12 @@ extension AlterTableHandler {
         case .renameConstraint(let old, let new): try renameConstraint(old, new, &alteration)
         case .rename(let new): try renameTable(new, alteration.table.schema, &alteration)
         case .setSchema(let schema): try setSchema(schema, &alteration)
-        case .owner(let owner): alteration.table.owner = try context.privileges.existingUser(owner)
+        case .owner(let owner):
+            alteration.table.owner = try context.privileges.newOwner(owner)
+            for var sequence in context.tableCatalog.sequences where sequence.ownedBy?.table == alteration.table.id {
+                sequence.owner = alteration.table.owner
+                alteration.sequences.append(sequence)
+            }
         case .setTrigger(let name, let isEnabled, let withForeignKeys):
             try TriggerHandler(context).set(name, of: &alteration.table, isEnabled: isEnabled, withForeignKeys: withForeignKeys)
         case .attachPartition(let name, _), .detachPartition(let name):
@@ -97,7 +102,7 @@ extension AlterTableHandler {
         return TypeHandler(context).checked(value, for: column)
     }
 
-    private func dropColumn(_ name: Identifier, _ ifExists: Bool, _ cascade: Bool, _ alteration: inout Alteration) throws(LeibrixError) {
+    private func dropColumn(_ name: Identifier, _ ifExists: Bool, _ alteration: inout Alteration) throws(LeibrixError) {
         guard let place = alteration.table.position(ofColumn: name.name) else {
             guard ifExists else { _ = try alteration.place(name); return }
             alteration.notices.append(
@@ -106,54 +111,24 @@ extension AlterTableHandler {
         }
         let table = alteration.table
         let number = table.columns[place].attributeNumber
-        let what = "column \(name.name) of table \(table.name)"
-        for (child, key) in context.tableCatalog.foreignKeys(referencing: table.id) where child.id != table.id && key.referencedColumns.contains(number) {
-            throw DropHandler.depended(what, "constraint \(key.name) on table \(child.name)")
-        }
         try PartitionHandler(context).refusePartitionKey(table.columns[place], of: table, "drop", name.position)
-        if let view = view(reading: table.columns[place].name, of: table) { throw DropHandler.depended(what, "view \(view.name)") }
-        for column in table.columns where column.attributeNumber != number && mentions(column.generatedSQL, table.columns[place].name) {
-            throw DropHandler.depended(what, "column \(column.name) of table \(table.name)")
-        }
+        try Dependents(context).of(table.columns[place], in: table).refuse(dropOf: "column \(name.name) of table \(table.name)")
         let columnName = table.columns[place].name
         let gone = Set(
             table.indexes.filter { index in
-                index.keys.contains { $0.part == .column(number) } || index.included.contains(number) || index.derivedSQL.contains { mentions($0, columnName) }
+                index.keys.contains { $0.part == .column(number) } || index.included.contains(number)
+                    || index.derivedSQL.contains { StoredExpression.mentions($0, columnName) }
             }.map(\.id))
         alteration.table.indexes.removeAll { gone.contains($0.id) }
         alteration.table.keys.removeAll { gone.contains($0.index) }
         alteration.table.foreignKeys.removeAll { $0.columns.contains(number) || $0.referencedTable == table.id && $0.referencedColumns.contains(number) }
-        alteration.table.checks.removeAll { mentions($0.sql, table.columns[place].name) }
+        alteration.table.checks.removeAll { StoredExpression.mentions($0.sql, table.columns[place].name) }
         alteration.droppedSequences += context.tableCatalog.sequences.filter { $0.ownedBy == .init(table: table.id, attributeNumber: number) }.map(\.id)
         alteration.table.columns.remove(at: place)
         alteration.computed[number] = nil
         guard !alteration.table.columns.isEmpty else {
             throw LeibrixError(.notSupported, "a table needs at least one column", hint: "DROP TABLE instead.", position: name.position)
         }
-    }
-
-    func view(reading column: String, of table: TableDefinition) -> ViewDefinition? { views(reading: column, of: table).first }
-
-    /// Those that need a column of a table: they name it, or have it from a star.
-    func views(reading column: String, of table: TableDefinition) -> [ViewDefinition] {
-        let folded = column.lowercased()
-        return context.tableCatalog.views.filter { view in
-            guard view.partition == nil, view.reads.contains(table.id), let text = try? SQLText(view.sql) else { return false }
-            let hasAll = view.columns.contains { $0.name.lowercased() == folded }
-            return text.tokens.indices.contains { place in
-                let token = text.tokens[place]
-                if text.name(token)?.lowercased() == folded || text.isWord(token, "natural") { return true }
-                guard hasAll, text.isSymbol(token, "*"), place > 0 else { return false }
-                let before = text.token(at: place - 1)
-                return before.kind == .comma || before.kind == .dot || ["select", "distinct", "all"].contains { text.isWord(before, $0) }
-            }
-        }
-    }
-
-    /// Whether an expression names a column.
-    func mentions(_ sql: String?, _ column: String) -> Bool {
-        guard let sql, let text = try? SQLText(sql) else { return false }
-        return text.tokens.contains { text.name($0) == column }
     }
 
     private func setType(
@@ -165,7 +140,7 @@ extension AlterTableHandler {
         if column.generatedSQL != nil, using != nil {
             throw LeibrixError(.syntax, "cannot specify USING when altering type of generated column", hint: "Leave USING out.", position: name.position)
         }
-        if let view = view(reading: column.name, of: alteration.table) {
+        if let view = ViewHandler(context).views(reading: column.name, of: alteration.table).first {
             throw LeibrixError(
                 .notSupported, "cannot alter type of a column used by a view or rule", detail: "view \(view.name) reads the column", hint: "Drop the view first.",
                 position: name.position)
@@ -211,9 +186,11 @@ extension AlterTableHandler {
         if isNotNull { requireNoNull(column, &alteration) }
     }
 
-    /// Rows that are there must not have NULL in the column.
+    /// Rows that are there must not have NULL in the column. Those that are computed anew are checked as they are written.
     func requireNoNull(_ column: TableColumn, _ alteration: inout Alteration) {
-        guard let place = alteration.original.position(ofAttribute: column.attributeNumber), !alteration.original.columns[place].isNotNull else { return }
+        guard let place = alteration.original.position(ofAttribute: column.attributeNumber), !alteration.original.columns[place].isNotNull,
+            alteration.computed[column.attributeNumber] == nil
+        else { return }
         let table = alteration.original
         let error = LeibrixError(
             .constraint, "column \"\(column.name)\" of relation \"\(table.name)\" contains null values", hint: "UPDATE them first.", sqlState: "23502"
@@ -286,22 +263,7 @@ extension AlterTableHandler {
         alteration.views += try viewsReading(table.columns[place].name, of: table, as: new)
         let before = table.columns[place].name
         alteration.table.columns[place].name = new.name
-        for index in table.checks.indices { alteration.table.checks[index].sql = renamed(table.checks[index].sql, before, new.name) }
-        alteration.table.renameDerived { renamed($0, before, new.name) }
-        for index in table.columns.indices { alteration.table.columns[index].generatedSQL = table.columns[index].generatedSQL.map { renamed($0, before, new.name) } }
-    }
-
-    /// An expression of the definition with a column's name replaced.
-    func renamed(_ sql: String, _ old: String, _ new: String) -> String {
-        guard let text = try? SQLText(sql) else { return sql }
-        var result = ""
-        var copied = 0
-        for (index, token) in text.tokens.enumerated() where token.isName && text.name(token) == old {
-            if index + 1 < text.tokens.count, text.token(at: index + 1).kind == .leftParen { continue }
-            result += text.string(copied..<token.start) + sqlIdentifierIfNeeded(new)
-            copied = token.end
-        }
-        return result + text.string(copied..<text.bytes.count)
+        alteration.table.rewriteRowExpressions { StoredExpression.renaming(column: before, to: new.name, in: $0) }
     }
 
     /// Views go on reading a relation that has another name now.
@@ -317,10 +279,12 @@ extension AlterTableHandler {
 
     private func renameConstraint(_ old: Identifier, _ new: Identifier, _ alteration: inout Alteration) throws(LeibrixError) {
         let table = alteration.table
+        try alteration.builder.requireFreeConstraint(new)
         if let place = table.keys.firstIndex(where: { $0.name == old.name }) {
+            try requireFree(new, table.schema)
             alteration.table.keys[place].name = new.name
             for index in table.indexes.indices where table.indexes[index].id == table.keys[place].index { alteration.table.indexes[index].name = new.name }
-        } else if let place = table.checks.firstIndex(where: { $0.name == old.name }) {
+        } else if let place = table.position(ofCheck: old.name) {
             alteration.table.checks[place].name = new.name
         } else if let place = table.foreignKeys.firstIndex(where: { $0.name == old.name }) {
             alteration.table.foreignKeys[place].name = new.name
@@ -334,23 +298,23 @@ extension AlterTableHandler {
         guard context.tableCatalog.lookup(schema: schema, exactly: new.name) == nil else {
             throw LeibrixError(.duplicateRelation, "relation \"\(new.name)\" already exists", hint: "Choose another name.", position: new.position)
         }
+        let old = alteration.table.name
+        // In a trigger's condition these two are its rows.
+        if old != "old", old != "new" { alteration.table.rewriteRowExpressions { StoredExpression.unqualified($0, table: old) } }
         alteration.table.name = new.name
         alteration.table.schema = schema
     }
 
     /// The indexes and the sequences that columns own go along.
     private func setSchema(_ schema: Identifier, _ alteration: inout Alteration) throws(LeibrixError) {
-        guard context.tableCatalog.hasSchema(schema.name) else {
-            throw LeibrixError(.undefinedSchema, "schema \"\(schema.name)\" does not exist", hint: "CREATE SCHEMA makes one.", position: schema.position)
-        }
-        try renameTable(Identifier(alteration.table.name, position: schema.position), schema.name, &alteration)
-        for var sequence in context.tableCatalog.sequences where sequence.ownedBy?.table == alteration.table.id {
-            let old = sequence.nextValueSQL
-            sequence.schema = schema.name
-            for index in alteration.table.columns.indices where alteration.table.columns[index].defaultSQL == old {
-                alteration.table.columns[index].defaultSQL = sequence.nextValueSQL
-            }
-            alteration.sequences.append(sequence)
-        }
+        let table = alteration.table
+        guard schema.name != table.schema else { return }
+        try requireMove(from: table.schema, to: schema)
+        var owned = context.tableCatalog.sequences.filter { $0.ownedBy?.table == table.id }
+        for name in table.indexes.map(\.name) + owned.map(\.name) { try requireFree(Identifier(name, position: schema.position), schema.name) }
+        for place in owned.indices { owned[place].schema = schema.name }
+        alteration.table.spellSequences(context.tableCatalog) { old in (owned.first { $0.id == old.id } ?? old).spelled(in: schema.name) }
+        alteration.sequences += owned
+        try renameTable(Identifier(table.name, position: schema.position), schema.name, &alteration)
     }
 }

@@ -9,8 +9,8 @@ extension AlterTableHandler {
     /// The views that read a column, as they are when it has another name.
     func viewsReading(_ old: String, of table: TableDefinition, as new: Identifier) throws(LeibrixError) -> [ViewDefinition] {
         let catalog = context.tableCatalog
-        return try views(reading: old, of: table).map { (view) throws(LeibrixError) in
-            let others = view.reads.filter { $0 != table.id }.compactMap { catalog.table($0) ?? catalog.view($0).map { TriggerOwner($0).table } }
+        return try ViewHandler(context).views(reading: old, of: table).map { (view) throws(LeibrixError) in
+            let others = view.reads.filter { $0 != table.id }.compactMap(catalog.asTable)
             let rename = ColumnRename(old: old, new: new.name, table: table, others: others)
             guard let definition = rename.definition(view), let sql = rename.engineText(view) else {
                 throw LeibrixError(

@@ -18,8 +18,8 @@ struct Alteration {
     var computed: [Int16: [TextPart]] = [:]
     /// Queries that must give no row, with the error if one does.
     var checks: [(parts: [TextPart], error: LeibrixError)] = []
-    /// Foreign keys whose rows must be looked at.
-    var newForeignKeys: [ForeignKey] = []
+    /// Checks and foreign keys that the rows must meet once they are rewritten.
+    var unproven: Set<TableID> = []
     var sequences: [SequenceDefinition] = []
     /// Views as they are to be afterwards.
     var views: [ViewDefinition] = []
@@ -64,20 +64,32 @@ struct Alteration {
     }
 }
 
-/// ALTER of tables, views, sequences, indexes and schemas.
+/// ALTER of tables, views, sequences and indexes.
 struct AlterTableHandler: StatementWork {
     let context: StatementContext
 
     func alterRelation(_ alter: AlterTable, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        if alter.kind == .schema { return try await alterSchema(alter, control) }
         guard let relation = try context.names.lookup(alter.name) else {
             if let view = context.names.streamObject(alter.name), view.kind == .view { return try await alterKept(view, alter) }
             guard alter.ifExists else { throw try context.names.missing(alter.name, wanted: alter.kind.rawValue.lowercased()) }
             return Defined(notices: [LeibrixError(.undefinedRelation, "relation \"\(alter.name.text)\" does not exist, skipping", sqlState: "00000")])
         }
         if case .table(let id) = relation, let table = context.tableCatalog.table(id) { return try await self.alterTable(table, alter, parsed, control) }
+        guard alter.actions.count == 1, alter.actions[0].isOfAnyRelation else {
+            if let view = context.tableCatalog.view(relation.id), let table = view.partition.flatMap({ context.tableCatalog.table($0.table) }) {
+                return try await PartitionHandler(context).alter(view, of: table, alter, parsed, control)
+            }
+            throw try context.names.missing(alter.name, wanted: "table")
+        }
+        try await pinReaders(of: relation.id, alter, control)
         try await context.defining(control) { (tables) async throws(LeibrixError) in try alterNamed(relation, alter, tables) }
         return Defined()
+    }
+
+    private func pinReaders(of id: TableID, _ alter: AlterTable, _ control: StatementControl) async throws(LeibrixError) {
+        if case .renameColumn(_, let new)? = alter.actions.first { try await ViewHandler(context).pinReaders(of: id, against: [new.name], grows: false, control) }
+        let known = context.tableCatalog.table(id)?.columns.map(\.name) ?? []
+        try await ViewHandler(context).pinReaders(of: id, against: Set(alter.addedColumns.map(\.name.name)).subtracting(known), control)
     }
 
     /// Of a materialized view that a stream keeps only the owner changes.
@@ -88,7 +100,7 @@ struct AlterTableHandler: StatementWork {
                 .notSupported, "only the owner of materialized view \"\(view.name)\" can be changed", detail: "A stream keeps it.",
                 hint: "DROP it, and CREATE it as it should be.", position: alter.name.position)
         }
-        let (owner, host) = (try context.privileges.existingUser(name), try context.requireStreams())
+        let (owner, host) = (try context.privileges.newOwner(name), try context.requireStreams())
         guard owner != view.owner else { return Defined() }
         try context.privileges.requireNoBlock(forGrantsOn: [view], "ALTER MATERIALIZED VIEW", alter.name.position)
         try await host.pool.run { () throws(LeibrixError) in try host.setOwner(owner, of: view.name) }
@@ -123,14 +135,8 @@ struct AlterTableHandler: StatementWork {
                 throw LeibrixError(
                     .notSupported, "cannot move a sequence that a column owns", hint: "ALTER SEQUENCE … OWNED BY NONE first.", position: alter.name.position)
             }
-            let old = sequence.nextValueSQL
             try change(&sequence.schema, &sequence.name, &sequence.owner, alter)
-            for var table in catalog.tables where old != sequence.nextValueSQL && table.columns.contains(where: { $0.defaultSQL == old }) {
-                for place in table.columns.indices where table.columns[place].defaultSQL == old { table.columns[place].defaultSQL = sequence.nextValueSQL }
-                let outcome = try tables.alterTable(table)
-                if outcome != .done { return outcome }
-            }
-            return try tables.put(sequence)
+            return try tables.move(sequence)
         }
     }
 
@@ -139,39 +145,30 @@ struct AlterTableHandler: StatementWork {
         case .rename(let new)?:
             try requireFree(new, schema)
             name = new.name
-        case .setSchema(let new)?:
-            try requireSchema(new)
+        case .setSchema(let new)? where new.name != schema:
+            try requireMove(from: schema, to: new)
             try requireFree(Identifier(name, position: new.position), new.name)
             schema = new.name
-        case .owner(let new)?: owner = try context.privileges.existingUser(new)
+        case .owner(let new)?: owner = try context.privileges.newOwner(new)
         default: break
         }
     }
 
-    private func requireFree(_ name: Identifier, _ schema: String) throws(LeibrixError) {
+    func requireFree(_ name: Identifier, _ schema: String) throws(LeibrixError) {
         if let error = StreamHandler(context).streamInTheWay(schema, name) { throw error }
         let isDataset = schema == "public" && context.server.datasets?.datasetNames.contains(name.name) == true
         guard isDataset || context.tableCatalog.lookup(schema: schema, exactly: name.name) != nil else { return }
         throw LeibrixError(.duplicateRelation, "relation \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position)
     }
 
-    private func requireSchema(_ name: Identifier) throws(LeibrixError) {
-        guard !context.tableCatalog.hasSchema(name.name) else { return }
-        throw LeibrixError(.undefinedSchema, "schema \"\(name.name)\" does not exist", hint: "CREATE SCHEMA makes one.", position: name.position)
-    }
-
-    private func alterSchema(_ alter: AlterTable, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        let name = alter.name.last.name
-        guard context.tableCatalog.hasSchema(name) else { throw try context.names.missing(alter.name, wanted: "schema") }
-        var schema = try GrantHandler(context).definition(ofSchema: name, context.tableCatalog)
-        try context.privileges.requireOwner(schema.owner, "schema", schema.name)
-        guard case .owner(let owner)? = alter.actions.first else {
-            throw LeibrixError(.notSupported, "a schema cannot be renamed", hint: "Make another, and SET SCHEMA of what is in this one.", position: alter.name.position)
+    func requireMove(from old: String, to new: Identifier) throws(LeibrixError) {
+        guard !old.hasPrefix("pg_temp"), !new.name.hasPrefix("pg_temp") else {
+            throw LeibrixError(.notSupported, "cannot move objects into or out of temporary schemas", hint: "CREATE TABLE … AS copies rows.", position: new.position)
         }
-        schema.owner = try context.privileges.existingUser(owner)
-        let changed = schema
-        try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
-        return Defined()
+        guard context.tableCatalog.hasSchema(new.name) else {
+            throw LeibrixError(.undefinedSchema, "schema \"\(new.name)\" does not exist", hint: "CREATE SCHEMA makes one.", position: new.position)
+        }
+        try context.privileges.require(.create, onSchema: new.name)
     }
 
     // MARK: Tables
@@ -181,11 +178,12 @@ struct AlterTableHandler: StatementWork {
     ) async throws(LeibrixError) -> Defined {
         try context.privileges.requireOwner(table.owner, "table", table.name)
         try StreamHandler(context).refuseStreams(on: table, alter)
-        let added = alter.actions.compactMap { action -> ColumnSyntax? in if case .addColumn(let column, _) = action { column } else { nil } }
-        var alteration = Alteration(builder: try await CreateTableHandler(context).builder(of: table, added, parsed), original: table)
+        try await pinReaders(of: table.id, alter, control)
+        var alteration = Alteration(builder: try await CreateTableHandler(context).builder(of: table, alter.addedColumns, parsed), original: table)
         for action in alter.actions { try await apply(action, &alteration, alter, parsed) }
         if alteration.needsCopy || !alteration.computed.isEmpty { alteration.table.dropUnwanted() }
         try await IndexHandler(context).retype(&alteration, parsed)
+        try await checkRetyped(&alteration, control)
         let ready = alteration
         try await context.defining(control) { (tables) async throws(LeibrixError) in try await carryOut(ready, parsed, tables, control) }
         try await FunctionHandler(context).renewFunctions(over: .structure(table.fields), control)
@@ -209,7 +207,7 @@ struct AlterTableHandler: StatementWork {
         }
         for var sequence in alteration.sequences + alteration.builder.sequences {
             if tables.catalog.sequence(sequence.id) == nil { sequence.privileges = tables.catalog.defaultGrants(.sequence, in: sequence.schema, of: sequence.owner) }
-            let outcome = try tables.put(sequence)
+            let outcome = try tables.move(sequence, besides: table.id)
             if outcome != .done { return outcome }
         }
         let outcome: WriteOutcome
@@ -242,7 +240,9 @@ struct AlterTableHandler: StatementWork {
             let renamed = try renameInViews(table.id, (original.schema, original.name), (table.schema, table.name), tables)
             if renamed != .done { return renamed }
         }
-        return try PartitionHandler(context).renewPartitions(of: table.id, tables)
+        let renewed = try PartitionHandler(context).renewPartitions(of: table.id, tables)
+        if renewed == .done { try await prove(alteration.unproven, tables, control) }
+        return renewed
     }
 
     /// The rows as the engine computes them from the old ones take their place.
@@ -274,6 +274,19 @@ struct AlterTableHandler: StatementWork {
                 }
             }
             return .done
+        }
+    }
+}
+
+extension AlterTable {
+    fileprivate var addedColumns: [ColumnSyntax] { actions.compactMap { if case .addColumn(let column, _) = $0 { column } else { nil } } }
+}
+
+extension AlterTableAction {
+    fileprivate var isOfAnyRelation: Bool {
+        switch self {
+        case .rename, .renameColumn, .setSchema, .owner, .storage: true
+        default: false
         }
     }
 }

@@ -53,10 +53,14 @@ struct CreateTableHandler: StatementWork {
         var builder = try await self.builder(of: empty, create.columns, parsed)
         for (index, column) in create.columns.enumerated() {
             for like in create.likes where like.columnsBefore == index { try add(like, to: &builder) }
+            var column = column
+            column.constraints.removeAll(where: \.isForeignKey)
             try builder.add(column)
         }
         for like in create.likes where like.columnsBefore == create.columns.count { try add(like, to: &builder) }
-        for constraint in create.constraints { try builder.add(constraint) }
+        for constraint in create.constraints where !constraint.isForeignKey { try builder.add(constraint) }
+        // Last, since they may reference a key of this very table.
+        for constraint in create.columns.flatMap(\.constraints) + create.constraints where constraint.isForeignKey { try builder.add(constraint) }
         if let syntax = create.partitionBy { builder.table.partitioning = try await PartitionHandler(context).partitioning(syntax, of: builder.table, parsed) }
         return builder
     }
@@ -75,7 +79,7 @@ struct CreateTableHandler: StatementWork {
         }
         let engine = try context.requireTables()
         return TableBuilder(
-            table: table, catalog: context.tableCatalog, text: parsed.text, makeID: { engine.makeID() }, engineTypes: types,
+            table: table, catalog: context.tableCatalog, searchPath: context.searchSchemas, text: parsed.text, makeID: { engine.makeID() }, engineTypes: types,
             referenced: { [self] (name) throws(LeibrixError) in
                 let (schema, last) = try context.names.split(name)
                 if last.name == table.name, schema ?? table.schema == table.schema { return nil }
@@ -92,6 +96,12 @@ struct CreateTableHandler: StatementWork {
     }
 
     private func add(_ like: LikeSyntax, to builder: inout TableBuilder) throws(LeibrixError) {
-        try builder.add(like: try context.names.table(like.table), including: like.including, like.table.position)
+        let other = try context.names.wholeTable(like.table)
+        try context.privileges.require(.select, on: other)
+        try builder.add(like: other, including: like.including, like.table.position)
     }
+}
+
+extension ConstraintSyntax {
+    fileprivate var isForeignKey: Bool { if case .foreignKey = kind { true } else { false } }
 }

@@ -20,8 +20,10 @@ extension TypeHandler {
         try context.privileges.requireOwner(type.owner, "type", type.name)
         var altered = type
         switch action {
-        case .owner(let owner): altered.owner = try context.privileges.existingUser(owner)
-        case .rename(let new): return try await renameType(type, new, control)
+        case .owner(let owner): altered.owner = try context.privileges.newOwner(owner)
+        case .rename(let new): return try await renameType(type, type.schema, new, control)
+        case .setSchema(let schema) where schema.name == type.schema: return Defined()
+        case .setSchema(let schema): return try await renameType(type, schema.name, Identifier(type.name, position: schema.position), control)
         case .addField, .dropField, .renameField, .retypeField:
             guard !type.fields.isEmpty else {
                 throw LeibrixError(.readOnlyRelation, "\"\(type.name)\" is not a composite type", hint: "Name one.", position: name.position, sqlState: "42809")
@@ -124,6 +126,22 @@ extension TypeHandler {
         }
     }
 
+    /// Checks and indexes over the columns at `places` get the new label.
+    private func relabel(_ table: inout TableDefinition, _ places: [Int], _ label: (old: String, new: String)) throws(LeibrixError) {
+        let columns = table.columns
+        var doubtful: String?
+        table.rewriteRowExpressions { sql in
+            let named = columns.indices.filter { StoredExpression.mentions(sql, columns[$0].name) }
+            let changed = named.contains(where: places.contains) ? StoredExpression.replacing(constant: label.old, by: label.new, in: sql) : sql
+            if changed != sql, named.contains(where: { !places.contains($0) && (columns[$0].type.base == .varchar || columns[$0].userType != nil) }) { doubtful = sql }
+            return changed
+        }
+        guard let doubtful else { return }
+        throw LeibrixError(
+            .notSupported, "\(sqlString(label.old)) may be the label or another text in a rule of table \"\(table.name)\"", detail: doubtful,
+            hint: "Drop that constraint or index, rename, and make it again.")
+    }
+
     private func rewriteColumns(
         of type: TypeDefinition, as changed: TypeDefinition, _ action: AlterTypeAction, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) {
@@ -146,7 +164,10 @@ extension TypeHandler {
                     .notSupported, "table \"\(table.name)\" has a column of an array of \"\(type.name)\"", hint: "Make another type, and ALTER COLUMN … TYPE to it.")
             }
             // A view's text may have the label that goes; a materialized one has rows of the type as it was.
-            if let view = context.tableCatalog.views.first(where: { $0.reads.contains(table.id) && ($0.isMaterialized || !isAdded) }) {
+            func isHurt(_ view: ViewDefinition) -> Bool {
+                view.isMaterialized || renamed.map { view.definition.contains(sqlString($0.old)) || view.definition.contains("{") } ?? !isAdded
+            }
+            if let view = context.tableCatalog.views.first(where: { $0.reads.contains(table.id) && isHurt($0) }) {
                 throw LeibrixError(.notSupported, "view \"\(view.name)\" reads a column of type \"\(type.name)\"", hint: "Drop the view first, and create it again.")
             }
             var alteration = Alteration(builder: try await CreateTableHandler(context).builder(of: table, [], parsed), original: table)
@@ -160,6 +181,7 @@ extension TypeHandler {
                 if let renamed { alteration.table.columns[place].defaultSQL = column.defaultSQL?.replacing(sqlString(renamed.old), with: sqlString(renamed.new)) }
                 alteration.computed[column.attributeNumber] = [.text("CAST((\(value)) AS \(stored))")]
             }
+            if let renamed { try relabel(&alteration.table, places, renamed) }
             let ready = alteration
             try await context.defining(control) { (tables) async throws(LeibrixError) in try await AlterTableHandler(context).carryOut(ready, parsed, tables, control) }
         }

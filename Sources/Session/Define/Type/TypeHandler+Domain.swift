@@ -19,7 +19,13 @@ extension TypeDefinition {
     func announce(to connection: Connection) throws(LeibrixError) {
         for name in engineNames {
             try connection.makeSystemType(name, storedType)
-            try connection.makeDialectMacro(castMacro(Self.macro(name)))
+            guard let fitting = domain?.fitting else {
+                try connection.makeDialectMacro(castMacro(Self.macro(name)))
+                continue
+            }
+            let checked = Self.macro("checked " + name)
+            try connection.makeDialectMacro(castMacro(checked))
+            try connection.makeDialectMacro("CREATE OR REPLACE MACRO \(Self.macro(name))(\"value\") AS \(checkingMacro == nil ? "" : checked)(\(fitting))")
         }
         guard let checkingMacro, let elementsMacro else { return }
         let elements = if case .list = storedType { "items" } else { "pg_catalog.lbx_flat(items)" }
@@ -36,6 +42,17 @@ extension TypeDefinition {
             "WHEN NOT (\(ChangeText.engineText(check.sql))) THEN " + failure("23514", "value for domain \(name) violates check constraint \"\(check.name)\"")
         }
         return "CREATE OR REPLACE MACRO \(macro)(\"value\") AS CASE \((missing + checks).joined(separator: " ")) ELSE \"value\" END"
+    }
+}
+
+extension TypeDefinition.Domain {
+    /// What a cast makes of a value for the length or precision that the engine's type lacks.
+    fileprivate var fitting: String? {
+        switch (modifier, type) {
+        case (.length(let length)?, .varchar) where modifier != .anyLength: "left(\"value\", \(length))"
+        case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ), (.precision(let digits)?, .time): "lbx_rounded(\"value\", \(digits))"
+        default: nil
+        }
     }
 }
 
@@ -101,12 +118,8 @@ extension TypeHandler {
             for column in table.columns where column.namedType.map(types.contains) == true {
                 try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.lockTable(table.id) }
                 let value = column.elementType == nil ? sqlIdentifier(column.name) : "unnest(\(sqlIdentifier(column.name)))"
-                let query = "SELECT 1 FROM (SELECT \(value) AS \"value\" FROM \(table.quotedName)) AS lbx_values WHERE NOT (\(condition)) LIMIT 1"
-                guard
-                    try await !context.rows(of: try await context.planner.enginePlan(try ParsedQuery(query), [], tag: "SELECT"), [], control).contains(where: {
-                        $0.rowCount > 0
-                    })
-                else {
+                let query = "SELECT 1 FROM (SELECT \(value) AS \"value\" FROM \(table.quotedName)) AS lbx_values WHERE NOT (\(condition))"
+                guard try await !context.hasRows(query, control, exempt: [table.id]) else {
                     throw LeibrixError(
                         .constraint, "column \"\(column.name)\" of table \"\(table.name)\" contains \(what)", hint: "Change those rows first.", sqlState: state)
                 }

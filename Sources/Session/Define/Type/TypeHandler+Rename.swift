@@ -6,33 +6,22 @@ internal import SQLSyntax
 internal import TableEngine
 
 extension TypeHandler {
-    func renameType(_ type: TypeDefinition, _ new: Identifier, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        let name = SQLSyntax.ObjectName([Identifier(type.schema, position: new.position), new])
-        _ = try freeTypeName(name)
+    func renameType(_ type: TypeDefinition, _ schema: String, _ new: Identifier, _ control: StatementControl) async throws(LeibrixError) -> Defined {
+        _ = try freeTypeName(SQLSyntax.ObjectName([Identifier(schema, position: new.position), new]))
         var renamed = type
-        renamed.name = new.name
+        (renamed.schema, renamed.name) = (schema, new.name)
         renamed.isNamesake = isNamesake(renamed)
         let changed = renamed
-        try await context.defining(control) { (tables) async throws(LeibrixError) in
-            let outcome = try tables.put(changed)
-            if outcome != .done { return outcome }
-            let rename = { (sql: String) in Self.casts(in: sql, to: type, renamed: changed) }
-            for table in tables.catalog.tables {
-                var altered = table
-                altered.rewriteExpressions(rename)
-                let outcome = altered == table ? .done : try tables.alterTable(altered)
-                if outcome != .done { return outcome }
-            }
-            for view in tables.catalog.views {
-                var altered = view
-                (altered.sql, altered.definition) = (rename(view.sql), rename(view.definition))
-                let outcome = altered == view ? .done : try tables.put(altered)
-                if outcome != .done { return outcome }
-            }
-            return .done
-        }
+        try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
         try await announce(changed, control)
+        try await context.rewriteTexts(control) { Self.casts(in: $0, to: type, renamed: changed) }
         return Defined()
+    }
+
+    static func isCast(to type: TypeDefinition, in sql: String) -> Bool {
+        var other = type
+        other.name += "_"
+        return casts(in: sql, to: type, renamed: other) != sql
     }
 
     /// An expression with a type's name replaced where something is cast to it: x::name, x::schema.name, CAST(x AS name).
@@ -43,7 +32,7 @@ extension TypeHandler {
         for (place, token) in text.tokens.enumerated().dropFirst() {
             if place > 2, text.token(at: place - 1).kind == .dot {
                 guard text.name(token) == old.name, text.name(text.token(at: place - 2)) == old.schema, text.standsForType(place - 2) else { continue }
-                edits.replace(token.range, sqlIdentifierIfNeeded(new.name))
+                edits.replace(text.token(at: place - 2).start..<token.end, qualified)
             } else if text.standsForType(place), text.token(at: place + 1).kind != .dot {
                 // What a view has for the engine may be the engine's own name.
                 if text.name(token) == old.qualifiedName { edits.replace(token.range, sqlIdentifier(new.qualifiedName)) }
@@ -52,17 +41,5 @@ extension TypeHandler {
             }
         }
         return edits.sql
-    }
-}
-
-extension TableDefinition {
-    /// Defaults, checks, generated columns, and what indexes are over.
-    fileprivate mutating func rewriteExpressions(_ rewrite: (String) -> String) {
-        for place in columns.indices {
-            columns[place].defaultSQL = columns[place].defaultSQL.map(rewrite)
-            columns[place].generatedSQL = columns[place].generatedSQL.map(rewrite)
-        }
-        for place in checks.indices { checks[place].sql = rewrite(checks[place].sql) }
-        renameDerived(rewrite)
     }
 }

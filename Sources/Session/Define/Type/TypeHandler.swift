@@ -76,6 +76,18 @@ struct TypeHandler: StatementWork {
         let type = context.tableCatalog.withInherited(type)
         try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in try type.announce(to: executor.connection) }
         context.work.announcedTypes.insert(type.name.lowercased())
+        guard type.domain != nil else { return }
+        // A cast in a function's macro checks a domain only if that had constraints when the macro was made.
+        let casting = context.tableCatalog.functions.filter { !$0.runsStatements && $0.macro.lowercased().contains(type.name.lowercased()) }
+        for name in Set(casting.map(\.name)) { try await FunctionHandler(context).announce(function: name, control) }
+    }
+
+    /// After ROLLBACK TO: types and functions that are not as in the definitions that were undone.
+    func restore(from undone: TableCatalog) async {
+        let now = context.tableCatalog
+        for type in now.types where undone.type(type.id).map(undone.withInherited) != now.withInherited(type) { try? await announce(type, StatementControl()) }
+        let changed = (undone.functions + now.functions).filter { undone.function($0.id) != now.function($0.id) }
+        for name in Set(changed.map(\.name)) { try? await FunctionHandler(context).announce(function: name, StatementControl()) }
     }
 
     /// The transaction's types are gone: names have their meaning of before.
@@ -132,7 +144,7 @@ struct TypeHandler: StatementWork {
             if table.columns[place].defaultSQL == nil, table.columns[place].generatedSQL == nil { table.columns[place].defaultSQL = domain.defaultSQL }
             for check in domain.checks {
                 table.checks.append(
-                    CheckConstraint(id: check.id, name: check.name, sql: AlterTableHandler(context).renamed(check.sql, "value", table.columns[place].name)))
+                    CheckConstraint(id: check.id, name: check.name, sql: StoredExpression.renaming(column: "value", to: table.columns[place].name, in: check.sql)))
             }
         }
         return table
@@ -152,23 +164,13 @@ struct TypeHandler: StatementWork {
         }
     }
 
-    /// DROP TYPE … CASCADE: the statements that drop the columns of these types.
-    func columnDrops(_ statement: TableStatement) throws(LeibrixError) -> [String] {
-        guard case .drop(let drop) = statement, drop.cascade, drop.kind == .type || drop.kind == .domain else { return [] }
-        let types = Set(try drop.names.map(context.names.userType).compactMap { $0?.id }.flatMap { [$0] + context.tableCatalog.domains(over: $0).map(\.id) })
-        return context.tableCatalog.tables.flatMap { table in
-            table.columns.filter { $0.namedType.map(types.contains) ?? false }.map { "ALTER TABLE \(table.quotedName) DROP COLUMN \(sqlIdentifier($0.name)) CASCADE" }
-        }
-    }
-
     func dropTypes(_ drop: DropRelations, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         var notices: [LeibrixError] = []
         var types: [TypeDefinition] = []
         for name in drop.names {
             if let type = try context.names.userType(name), (type.domain != nil) == (drop.kind == .domain) || drop.kind == .type {
                 try context.privileges.requireOwner(type.owner, "type", type.name)
-                let user = context.tableCatalog.tables.lazy.compactMap { table in table.columns.first { $0.namedType == type.id }.map { (table, $0) } }.first
-                if let (table, column) = user { throw DropHandler.depended("type \(type.name)", "column \(column.name) of table \(table.name)") }
+                try Dependents(context).of([type]).refuse(dropOf: "type \(type.name)")
                 types.append(type)
             } else if drop.ifExists {
                 notices.append(LeibrixError(.undefinedObject, "\(drop.kind.rawValue.lowercased()) \"\(name.text)\" does not exist, skipping", sqlState: "00000"))

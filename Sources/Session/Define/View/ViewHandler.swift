@@ -24,6 +24,7 @@ struct ViewHandler: StatementWork {
             return Defined(notices: [LeibrixError(.notSupported, "view \"\(name)\" will be a temporary view", sqlState: "00000")])
         }
         try requirePermanentReads(made, create)
+        if let old { try await pinReaders(of: old.id, against: Set(made.columns.dropFirst(old.columns.count).map(\.name)), control) }
         try await context.defining(control) { (tables) async throws(LeibrixError) in
             let outcome = made.schema == context.names.temporarySchema ? try TemporaryRelations(context).makeTemporarySchema(tables) : .done
             return outcome == .done ? try tables.put(made) : outcome
@@ -47,7 +48,7 @@ struct ViewHandler: StatementWork {
                 .duplicateRelation, "relation \"\(name)\" already exists", hint: "Choose another name, or write CREATE OR REPLACE VIEW.",
                 position: create.name.position)
         }
-        guard case .view(let id) = relation, let view = context.tableCatalog.view(id) else {
+        guard case .view(let id) = relation, let view = context.tableCatalog.view(id), view.partition == nil else {
             throw LeibrixError(.readOnlyRelation, "\"\(name)\" is not a view", hint: "Choose another name.", position: create.name.position)
         }
         try context.privileges.requireOwner(view.owner, "view", view.name)
@@ -63,7 +64,7 @@ struct ViewHandler: StatementWork {
         try refuseState(plan, create)
         try context.privileges.requireReadable(plan)
         let columns = try viewColumns(create, plan)
-        let (sql, reads) = try await viewText(plan, columns, create)
+        let (sql, reads) = try await viewText(plan, columns, create.name.position)
         let id = try context.requireTables().makeID()
         var view = ViewDefinition(
             id: old?.id ?? id, schema: schema, name: name, sql: sql, columns: columns, reads: reads, owner: old?.owner ?? context.user.name,
@@ -163,9 +164,7 @@ struct ViewHandler: StatementWork {
     }
 
     /// The engine's text, and the tables and views that it reads.
-    private func viewText(
-        _ plan: EnginePlan, _ columns: [ColumnDefinition], _ create: CreateView
-    ) async throws(LeibrixError) -> (sql: String, reads: [TableID]) {
+    func viewText(_ plan: EnginePlan, _ columns: [ColumnDefinition], _ position: Int?) async throws(LeibrixError) -> (sql: String, reads: [TableID]) {
         let fixed = context.describing()
         let text = plan.text(session: { $0.question ?? fixed($0) }).sql
         let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken
@@ -177,7 +176,7 @@ struct ViewHandler: StatementWork {
         }
         guard let tree, let references = ViewText.references(in: tree) else {
             throw LeibrixError(
-                .notSupported, "this query cannot be made a view", hint: "Leave PIVOT, BETWEEN SYMMETRIC and DESCRIBE out.", position: create.name.position)
+                .notSupported, "this query cannot be made a view", hint: "Leave PIVOT, BETWEEN SYMMETRIC and DESCRIBE out.", position: position)
         }
         // The engine looks there last, also under the empty search_path that a dump is restored with.
         let path = context.searchSchemas + ["public"]

@@ -1,0 +1,17 @@
+// What a statement asks for by name, which its user must be allowed to read: relations in its text and in the functions that it calls, but not those
+// behind a view. The binder's own lookups tell it, so no way to spell a name is missed.
+#pragma once
+#include "engine.hpp" // before any of DuckDB's headers
+
+#include "duckdb/catalog/entry_lookup_info.hpp"
+#include "duckdb/parser/query_node.hpp"
+
+namespace lbx {
+
+// A lookup of our own, which does not count.
+duckdb::EntryLookupInfo UnnamedLookup(const string &relation);
+// Makes the lookups for a view's relations such ones.
+void MarkBehindView(duckdb::QueryNode &query);
+void NoteLookup(ClientContext &context, const duckdb::EntryLookupInfo &lookup, const string &schema, const string &relation);
+
+} // namespace lbx
