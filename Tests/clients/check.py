@@ -22,6 +22,11 @@ def check(name, function):
         print(f"     at {last.filename}:{last.lineno}: {last.line}")
 
 
+def checked(function):
+    """Runs a function as the check that its docstring names."""
+    check(function.__doc__, function)
+
+
 def equal(got, want):
     if got != want:
         raise AssertionError(f"expected {want!r}, got {got!r}")

@@ -5,8 +5,25 @@ import os
 import subprocess
 import time
 
-import lakes  # noqa: F401 - finds psycopg
+import lakes  # finds psycopg
 import psycopg
+
+
+def refusal(connection, sql):
+    """The error that a server answers a statement with."""
+    try:
+        connection.execute(sql)
+    except psycopg.Error as error:
+        assert error.sqlstate, f"the connection is lost: {error}"
+        return error
+    raise AssertionError(f"accepted: {sql}")
+
+
+def parquet_lake(folder):
+    """Writes a table t of 200,000 rows. The statements that serve it."""
+    os.makedirs(folder, exist_ok=True)
+    lakes.duckdb.sql(f"COPY (SELECT i, hash(i) % 1000000 AS h FROM range(200000) r(i)) TO '{folder}/t.parquet'")
+    return f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}'); CREATE DATASET t FROM lake.t; REFRESH DATASET t"
 
 
 class Server:
@@ -31,8 +48,14 @@ class Server:
         self.process.kill()
         self.process.wait()
 
-    def connect(self):
-        return psycopg.connect(host="127.0.0.1", port=self.port, user="admin", dbname="leibrix", autocommit=True, prepare_threshold=None)
+    def connect(self, user="admin", password="p"):
+        return psycopg.connect(host="127.0.0.1", port=self.port, user=user, password=password, dbname="leibrix", autocommit=True, prepare_threshold=None)
+
+    def tenant(self, name, options="queue = 64"):
+        """A connection of a new tenant's administrator, who has its name."""
+        for sql in f"CREATE TENANT {name} WITH ({options})", f"CREATE USER {name} PASSWORD 'p' TENANT {name}", f"GRANT admin TO {name}":
+            self.execute(sql)
+        return self.connect(name)
 
     def family(self):
         """The fields behind the name in /proc/PID/stat, of the server and its children, by process id."""
