@@ -158,14 +158,6 @@ void lbx_catalog_facts_changed(lbx_catalog *catalog) {
 	catalog->catalog->FactsChanged();
 }
 
-void lbx_function_keep_token(duckdb_init_info info) {
-	duckdb_client_context context = nullptr;
-	duckdb_scalar_function_init_get_client_context(info, &context);
-	uint64_t token = ScanContext::Of(reinterpret_cast<duckdb::CClientContextWrapper *>(context)->context)->token;
-	duckdb_destroy_client_context(&context);
-	duckdb_scalar_function_init_set_state(info, reinterpret_cast<void *>(token), nullptr);
-}
-
 void lbx_connection_set_token(duckdb_connection connection, uint64_t token) {
 	ScanContext::Of(*ConnectionOf(connection).context)->token = token;
 }

@@ -215,9 +215,20 @@ def a_function_that_is_being_replaced():
         owner.execute("DROP SCHEMA sessions_f CASCADE; DROP ROLE sessions_caller")
 
 
+def starting_over():
+    with connect() as c:
+        c.execute("CREATE DATABASE sessions_anew")
+        with connect(dbname="sessions_anew") as other:
+            for _ in range(2):
+                other.execute("CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE t (id serial, m mood); CREATE VIEW v AS TABLE t; INSERT INTO t (m) VALUES ('ok')")
+                equal(other.execute("TABLE v").fetchall(), [(1, "ok")])
+                other.execute("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+        c.execute("DROP DATABASE sessions_anew WITH (FORCE)")
+
+
 for function in [
     notifications, idle_listener_is_woken, advisory_locks, advisory_deadlock, lock_timeout, ending_another, one_of_each, defaults_ask_their_own_session,
-    a_schema_for_each_customer, a_function_that_is_being_replaced,
+    a_schema_for_each_customer, a_function_that_is_being_replaced, starting_over,
 ]:
     check(function.__name__.replace("_", " "), function)
 done()

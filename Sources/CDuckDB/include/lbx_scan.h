@@ -168,8 +168,6 @@ uint64_t lbx_catalog_publish(lbx_catalog *catalog, const lbx_change *changes, si
 void lbx_catalog_facts_changed(lbx_catalog *catalog);
 // What the connection's next statements read live relations at, and whose overlay they see. While none runs.
 void lbx_connection_set_token(duckdb_connection connection, uint64_t token);
-// For duckdb_scalar_function_set_init: the function's state is the scan token of the connection that calls it.
-void lbx_function_keep_token(duckdb_init_info info);
 // Bytes of working memory that the connection's instance holds now. Costs one read.
 uint64_t lbx_connection_memory(duckdb_connection connection);
 // Bytes of large constants that DuckDB has computed for the connection's plans since the last call: those plans are better not kept.

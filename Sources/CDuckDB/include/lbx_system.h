@@ -21,6 +21,17 @@ char *lbx_system_cast(duckdb_connection connection, duckdb_logical_type source, 
 // Lets a list type with an alias pass for any list, as functions over lists want it.
 char *lbx_system_list_cast(duckdb_connection connection, duckdb_logical_type source);
 
+// A caller is the connection whose statement runs a function or a cast; it is valid during that call.
+// For duckdb_scalar_function_set_init: the function's state is its caller.
+void lbx_function_keep_caller(duckdb_init_info info);
+uint64_t lbx_caller_token(void *caller);
+// NULL behind the last schema of its search path.
+const char *lbx_caller_schema(void *caller, idx_t index);
+// Casts flat `input`. It returns NULL or a message from malloc; with `is_try` it goes on behind a value that fails. `caller` may be NULL.
+typedef char *(*lbx_cast)(void *data, void *caller, bool is_try, idx_t count, duckdb_vector input, duckdb_vector output);
+char *lbx_system_own_cast(duckdb_connection connection, duckdb_logical_type source, duckdb_logical_type target, int64_t implicit_cost, void *data,
+                          void (*release)(void *data), lbx_cast cast);
+
 // Takes the machine's paths out of what duckdb_settings() and its kind tell.
 char *lbx_system_hide_paths(duckdb_connection connection);
 

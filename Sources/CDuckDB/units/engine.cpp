@@ -12,5 +12,6 @@
 #include "../snapshot.cpp"
 #include "../system.cpp"
 // behind it: uses what it has
+#include "../caller.cpp"
 #include "../named.cpp"
 #include "../paths.cpp"

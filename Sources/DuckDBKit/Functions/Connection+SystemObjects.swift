@@ -55,7 +55,7 @@ extension Connection {
         }
     }
 
-    private func check(_ message: UnsafeMutablePointer<CChar>?) throws(LeibrixError) {
+    func check(_ message: UnsafeMutablePointer<CChar>?) throws(LeibrixError) {
         if unsafe message != nil { throw unsafe .taken(message) }
     }
 }

@@ -17,8 +17,6 @@ public struct ScalarFunction: Sendable {
     public var body: @Sendable ([Value]) throws(LeibrixError) -> Value
     /// Called with the last row's arguments once `body` has seen all rows that the engine had ready.
     public var endsRows: (@Sendable ([Value]) throws(LeibrixError) -> Void)?
-    /// While a body runs: the scan token of the connection whose statement calls it.
-    @TaskLocal package static var scanToken: UInt64 = 0
 
     public init(
         _ name: String, _ parameters: [DataType], isVariadic: Bool = false, returns: DataType, isVolatile: Bool = false,
@@ -74,11 +72,10 @@ extension Connection {
         unsafe duckdb_scalar_function_set_extra_info(made, context.toOpaque()) { context in
             unsafe Unmanaged<FunctionContext>.fromOpaque(context!).release()
         }
-        unsafe duckdb_scalar_function_set_init(made, lbx_function_keep_token)
+        unsafe duckdb_scalar_function_set_init(made, lbx_function_keep_caller)
         unsafe duckdb_scalar_function_set_function(made) { info, chunk, output in
             let context = unsafe Unmanaged<FunctionContext>.fromOpaque(duckdb_scalar_function_get_extra_info(info)!)
-            let token = unsafe UInt64(UInt(bitPattern: duckdb_scalar_function_get_state(info)))
-            ScalarFunction.$scanToken.withValue(token) { unsafe context.takeUnretainedValue().run(info, chunk!, output!) }
+            unsafe FunctionCaller.with(duckdb_scalar_function_get_state(info)) { unsafe context.takeUnretainedValue().run(info, chunk!, output!) }
         }
         guard unsafe duckdb_register_scalar_function(handle, made) == DuckDBSuccess else {
             throw LeibrixError(.internal, "function \(function.name) cannot be registered")
@@ -87,24 +84,17 @@ extension Connection {
 
     /// Adds a cast to the instance. It stands before DuckDB's own.
     public func register(_ cast: CastFunction) throws(LeibrixError) {
-        var made: duckdb_cast_function? = unsafe duckdb_create_cast_function()
-        defer { unsafe duckdb_destroy_cast_function(&made) }
         let source = LogicalType(cast.source)
         let target = LogicalType(cast.target)
-        unsafe duckdb_cast_function_set_source_type(made, source.handle)
-        unsafe duckdb_cast_function_set_target_type(made, target.handle)
-        unsafe duckdb_cast_function_set_implicit_cast_cost(made, cast.implicitCost)
-        let context = unsafe Unmanaged.passRetained(CastContext(cast))
-        unsafe duckdb_cast_function_set_extra_info(made, context.toOpaque()) { context in
-            unsafe Unmanaged<CastContext>.fromOpaque(context!).release()
-        }
-        unsafe duckdb_cast_function_set_function(made) { info, count, input, output in
-            let context = unsafe Unmanaged<CastContext>.fromOpaque(duckdb_cast_function_get_extra_info(info)!)
-            return unsafe context.takeUnretainedValue().run(info, Int(count), input!, output!)
-        }
-        guard unsafe duckdb_register_cast_function(handle, made) == DuckDBSuccess else {
-            throw LeibrixError(.internal, "the cast from \(cast.source) to \(cast.target) cannot be registered")
-        }
+        let failure = unsafe lbx_system_own_cast(
+            handle, source.handle, target.handle, cast.implicitCost, Unmanaged.passRetained(CastContext(cast)).toOpaque(),
+            { unsafe Unmanaged<CastContext>.fromOpaque($0!).release() },
+            { data, caller, isTry, count, input, output in
+                let context = unsafe Unmanaged<CastContext>.fromOpaque(data!).takeUnretainedValue()
+                let error = unsafe FunctionCaller.with(caller) { unsafe context.run(Int(count), input!, output!, isTry: isTry) }
+                return unsafe error.flatMap { unsafe strdup($0.codedText) }
+            })
+        unsafe try check(failure)
     }
 }
 
@@ -146,21 +136,20 @@ private final class CastContext: Sendable {
     init(_ cast: CastFunction) { self.cast = cast }
 
     /// In TRY_CAST a value that cannot be cast becomes NULL, and the others go on.
-    func run(_ info: duckdb_function_info?, _ count: Int, _ input: duckdb_vector, _ output: duckdb_vector) -> Bool {
+    func run(_ count: Int, _ input: duckdb_vector, _ output: duckdb_vector, isTry: Bool) -> LeibrixError? {
         let column = unsafe DataChunk.column(input, cast.source, count)
         let writer = unsafe VectorWriter(output, cast.target)
-        let isTry = unsafe duckdb_cast_function_get_cast_mode(info) == DUCKDB_CAST_TRY
-        var succeeded = true
+        var failure: LeibrixError?
         for row in 0..<count {
             let value = column.value(at: row)
             do {
                 try writer.write(value.isNull ? .null : cast.body(value), at: row)
             } catch {
-                succeeded = false
-                unsafe duckdb_cast_function_set_row_error(info, error.codedText, idx_t(row), output)
-                if !isTry { return false }
+                guard isTry else { return error }
+                failure = error
+                try? writer.write(.null, at: row)
             }
         }
-        return succeeded
+        return failure
     }
 }

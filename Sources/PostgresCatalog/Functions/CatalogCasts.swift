@@ -63,7 +63,7 @@ struct CatalogCasts: Sendable {
         switch type {
         case "regclass": { (model, text) throws(LeibrixError) in try model.requiredRelation(text).oid }
         case "regtype": { (model, text) throws(LeibrixError) in
-                guard let oid = TypeNames.oid(text, model) else { throw undefined("type", text) }
+                guard let oid = TypeNames.oid(text, model, schemas: FunctionCaller.schemas) else { throw undefined("type", text) }
                 return oid
             }
         case "regproc", "regprocedure": { (model, text) throws(LeibrixError) in
@@ -97,9 +97,9 @@ struct CatalogCasts: Sendable {
     private static func spelling(_ type: String) -> @Sendable (PostgresModel, UInt32) -> String? {
         switch type {
         case "regconfig": { _, oid in searchConfigurations.first { $0.value == oid }?.key }
-        case "regclass": { model, oid in model.relation(oid: oid)?.sqlName }
+        case "regclass": { model, oid in model.relation(oid: oid).map { model.name(of: $0, in: FunctionCaller.schemas) } }
         case "regtype": { model, oid in
-                let name = TypeNames.sqlName(oid, modifier: nil, model)
+                let name = model.name(ofType: oid, modifier: nil, in: FunctionCaller.schemas)
                 return name == "???" ? nil : name
             }
         case "regproc": { model, oid in model.function(oid: oid)?.name }

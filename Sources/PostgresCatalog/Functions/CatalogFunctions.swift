@@ -82,7 +82,7 @@ struct CatalogFunctions: Sendable {
             strict("pg_get_userbyid", [.bigInt], SystemType.name) { model, values in .string(model.roleName(values[0].number)) },
             strict("to_regclass", [.varchar], SystemType.number("regclass")) { [published] _, values in
                 if let number = UInt32(values[0].text) { return .integer(Int64(number)) }
-                return (try? SQLName(values[0].text)).flatMap { published(nil).relation($0) }.map { .integer(Int64($0.oid)) } ?? .null
+                return (try? SQLName(values[0].text)).flatMap { published(nil).callersRelation($0) }.map { .integer(Int64($0.oid)) } ?? .null
             },
             strict("to_regnamespace", [.varchar], SystemType.number("regnamespace")) { model, values in
                 model.schemas.first { $0.name == values[0].text }.map { .integer(Int64($0.oid)) } ?? .null
@@ -95,10 +95,7 @@ struct CatalogFunctions: Sendable {
             },
         ]
         functions += alongPath("format_type", [.bigInt, .bigInt], .varchar) { model, schemas, values in
-            if let relation = model.relation(rowType: values[0].number) { return .string(model.name(of: relation, in: schemas)) }
-            if let relation = model.relation(arrayType: values[0].number) { return .string(model.name(of: relation, in: schemas) + "[]") }
-            let name = TypeNames.sqlName(values[0].number, modifier: values[1].isNull ? nil : Int32(truncatingIfNeeded: values[1].signed), model)
-            return .string(TypeNames.neededSchema(values[0].number, in: schemas, model).map { "\(SQLName.quoted($0)).\(name)" } ?? name)
+            .string(model.name(ofType: values[0].number, modifier: values[1].isNull ? nil : Int32(truncatingIfNeeded: values[1].signed), in: schemas))
         }
         functions += alongPath("to_regtype", [.varchar], SystemType.number("regtype")) { model, schemas, values in
             TypeNames.oid(values[0].text, model, schemas: schemas).map { .integer(Int64($0)) } ?? .null

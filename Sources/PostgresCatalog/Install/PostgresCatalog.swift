@@ -123,7 +123,7 @@ public final class PostgresCatalog: Sendable {
 
     /// What the transaction sees whose statement calls a function.
     private var callersModel: PostgresModel {
-        let token = ScalarFunction.scanToken
+        let token = FunctionCaller.scanToken
         return drafts.withLock { $0.last { $0.token == token } }?.model() ?? model
     }
 

@@ -1,15 +1,29 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 
 extension PostgresModel {
     /// A relation by a name in SQL's spelling, or by its number as text.
     func requiredRelation(_ text: String) throws(LeibrixError) -> DescribedRelation {
         if let number = UInt32(text.trimmed), let relation = relation(oid: number) { return relation }
-        guard let relation = relation(try SQLName(text)) else {
+        let name = try SQLName(text)
+        // A stored definition may name a relation of `public` whatever its reader's schemas are.
+        guard let relation = callersRelation(name) ?? relation(name) else {
             throw LeibrixError(.undefinedRelation, "relation \"\(text)\" does not exist", hint: "SELECT relname FROM pg_class lists all.")
         }
         return relation
+    }
+
+    func callersRelation(_ name: SQLName) -> DescribedRelation? {
+        name.schema != nil ? relation(name) : FunctionCaller.schemas.lazy.compactMap { self.relation(SQLName(schema: $0, name: name.name)) }.first
+    }
+
+    func name(ofType oid: UInt32, modifier: Int32?, in schemas: [String]) -> String {
+        if let relation = relation(rowType: oid) { return name(of: relation, in: schemas) }
+        if let relation = relation(arrayType: oid) { return name(of: relation, in: schemas) + "[]" }
+        let name = TypeNames.sqlName(oid, modifier: modifier, self)
+        return TypeNames.neededSchema(oid, in: schemas, self).map { "\(SQLName.quoted($0)).\(name)" } ?? name
     }
 
     func roleName(_ oid: UInt32) -> String { roles.first { $0.oid == oid }?.name ?? "unknown (OID=\(oid))" }

@@ -44,7 +44,7 @@ struct SchemaHandler: StatementWork {
             } else if ["leibrix", "pg_catalog", "information_schema"].contains(name.last.name) {
                 throw DropHandler.depended("schema \(name.last.name)", "the database")
             } else {
-                throw LeibrixError(.undefinedSchema, "schema \"\(name.last.name)\" does not exist", hint: "SHOW SCHEMAS lists what there is.", position: name.position)
+                throw Self.missing(name.last)
             }
         }
         let found = schemas
@@ -81,7 +81,7 @@ struct SchemaHandler: StatementWork {
 
     func alterSchema(_ alter: AlterTable, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         let name = alter.name.last.name
-        guard context.tableCatalog.hasSchema(name) else { throw try context.names.missing(alter.name, wanted: "schema") }
+        guard context.tableCatalog.hasSchema(name) else { throw Self.missing(alter.name.last) }
         var schema = try GrantHandler(context).definition(ofSchema: name, context.tableCatalog)
         try context.privileges.requireOwner(schema.owner, "schema", schema.name)
         switch alter.actions.first {
@@ -99,6 +99,10 @@ struct SchemaHandler: StatementWork {
         let changed = schema
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
         return Defined()
+    }
+
+    private static func missing(_ schema: Identifier) -> LeibrixError {
+        LeibrixError(.undefinedSchema, "schema \"\(schema.name)\" does not exist", hint: "SHOW SCHEMAS lists what there is.", position: schema.position)
     }
 
     /// Functions first: they are named by the types of their arguments.
