@@ -39,6 +39,7 @@ extension ChangeHandler {
         let planner = ChangePlanner(context: context, parsed: parsed, types: types, writer: writer)
         var steps: [ChangeStep] = []
         var conflict: ConflictPlan?
+        var drawn: DrawnSource?
         if case .insert(let insert) = change { conflict = try await planner.conflict(insert) }
         // Of DO UPDATE and INSTEAD OF the rows are known only when they are applied.
         let isLate = conflict?.update != nil || isInstead
@@ -50,7 +51,9 @@ extension ChangeHandler {
         case .delete(var delete):
             if isLate { delete.returning = nil }
             steps = [try await planner.delete(delete)]
-        case .merge(let merge): steps = try await planner.merge(merge)
+        case .merge(let merge):
+            drawn = try await planner.drawnSource(merge)
+            steps = try await planner.merge(merge, drawn: drawn)
         }
         var returningPlan: ReturningPlan?
         if let returning = change.returning, isLate { returningPlan = try await planner.returning(returning) }
@@ -68,7 +71,7 @@ extension ChangeHandler {
         }
         return ChangePlan(
             parsed: parsed, text: text, clientTypes: types, statement: change, table: table, version: version, steps: steps, conflict: conflict,
-            returningPlan: returningPlan, refits: refits, returned: returned)
+            returningPlan: returningPlan, refits: refits, drawn: drawn, returned: returned)
     }
 
     /// Of a change that could not be analyzed as a whole.
@@ -100,7 +103,7 @@ struct ChangePlanner {
     let types: [DataType?]
     let writer: ChangeText
 
-    private var table: TableDefinition { writer.table }
+    var table: TableDefinition { writer.table }
 
     func described(_ parts: [TextPart], tag: String) async throws(LeibrixError) -> EnginePlan {
         let composed = try parsed.text.composed(parts, database: context.server.configuration.database)
@@ -222,67 +225,6 @@ struct ChangePlanner {
             with: delete.with, from: writer.sources(delete.using), condition: writer.filter(delete.condition), returning: delete.returning)
         let plan = try await described(parts, tag: "DELETE")
         return ChangeStep(kind: .delete, plan: plan, columns: [], checks: [], returning: returned(plan, before: 1))
-    }
-
-    // MARK: MERGE
-
-    /// One query a clause: the pairs that it is the first to take.
-    func merge(_ merge: MergeStatement) async throws(LeibrixError) -> [ChangeStep] {
-        if let returning = merge.returning {
-            throw LeibrixError(
-                .notSupported, "RETURNING of MERGE is not supported", hint: "Use INSERT … ON CONFLICT … RETURNING.",
-                position: parsed.text.characters(before: returning.range.lowerBound) + 1)
-        }
-        var steps: [ChangeStep] = []
-        for (index, clause) in merge.clauses.enumerated() {
-            let earlier = merge.clauses[..<index].filter { $0.match == clause.match }
-            let (from, condition) = rows(of: clause, earlier.map(\.condition), merge)
-            switch clause.action {
-            case .nothing: break
-            case .delete:
-                let plan = try await described(writer.delete(with: merge.with, from: from, condition: condition, returning: nil), tag: "MERGE")
-                steps.append(ChangeStep(kind: .delete, plan: plan, columns: [], checks: [], returning: 0, isOnce: true))
-            case .update(let assignments):
-                let (parts, columns) = try writer.update(assignments, with: merge.with, from: from, condition: condition, returning: nil)
-                let checks = writer.needsWholeRow(nil) ? table.checks : []
-                steps.append(
-                    ChangeStep(
-                        kind: .update, plan: try await described(parts, tag: "MERGE"), columns: columns, checks: checks, returning: 0, isOnce: true))
-            case .insert(let columns, let overriding, let values):
-                let insert = InsertStatement(
-                    target: merge.target, columns: columns, overriding: overriding, source: values.map { .values([$0], 0..<0) } ?? .defaults)
-                let parts = writer.withClause(merge.with) + (try writer.mergeInsert(insert, from: from, condition: condition))
-                steps.append(
-                    ChangeStep(
-                        kind: .insert, plan: try await described(parts, tag: "MERGE"), columns: Array(table.storedTypes.indices), checks: table.checks,
-                        returning: 0))
-            }
-        }
-        return steps
-    }
-
-    /// FROM and WHERE of the pairs of a clause: its condition holds, and none of an earlier one of its kind.
-    private func rows(
-        of clause: MergeStatement.Clause, _ earlier: [Range<Int>?], _ merge: MergeStatement
-    ) -> (from: [TextPart], condition: [TextPart]) {
-        let rowID = "\(writer.alias).rowid"
-        var from: [TextPart] = [.source(merge.source), .text(" LEFT JOIN \(writer.relation) ON ("), .source(merge.condition), .text(")")]
-        var condition: [TextPart]
-        switch clause.match {
-        case .matched: condition = [.text(" WHERE \(rowID) IS NOT NULL")]
-        case .notMatchedByTarget:
-            // The clause sees the source alone: its columns need no name in front.
-            from = [.source(merge.source)]
-            condition = [.text(" WHERE NOT EXISTS (SELECT 1 FROM \(writer.relation) WHERE "), .source(merge.condition), .text(")")]
-        case .notMatchedBySource:
-            from = [.text(writer.relation)]
-            condition = [.text(" WHERE NOT EXISTS (SELECT 1 FROM "), .source(merge.source), .text(" WHERE "), .source(merge.condition), .text(")")]
-        }
-        if let own = clause.condition { condition += [.text(" AND ("), .source(own), .text(")")] }
-        for other in earlier {
-            condition += other.map { [.text(" AND ("), .source($0), .text(") IS NOT TRUE")] } ?? [.text(" AND false")]
-        }
-        return (from, condition)
     }
 }
 

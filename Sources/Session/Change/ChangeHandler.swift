@@ -54,11 +54,13 @@ struct ChangeHandler: StatementWork {
             return .done(result)
         }
         var found: [[Batch]] = []
+        var values = parameters
+        if let drawn = plan.drawn { values = drawn.appended(try await context.rows(of: drawn.plan, parameters, control), to: parameters) }
         for step in plan.steps {
             if let constants = step.constants {
                 found.append(try constants.batches(tables))
             } else {
-                found.append(try await context.rows(of: step.plan, parameters, control, exempt: [plan.table.id]))
+                found.append(try await context.rows(of: step.plan, values, control, exempt: [plan.table.id]))
             }
         }
         let run = ChangeRun(

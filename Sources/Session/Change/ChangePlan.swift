@@ -68,6 +68,7 @@ final class ChangePlan: Sendable {
     let returningPlan: ReturningPlan?
     /// Where triggers may change rows.
     let refits: [ChangeStep.Kind: RefitPlan]
+    let drawn: DrawnSource?
     /// All queries of it.
     let plans: [EnginePlan]
     let parameterTypes: [DataType]
@@ -77,7 +78,7 @@ final class ChangePlan: Sendable {
     init(
         parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], statement: ChangeStatement, table: TableDefinition,
         version: PlanVersion, steps: [ChangeStep], conflict: ConflictPlan? = nil, returningPlan: ReturningPlan? = nil,
-        refits: [ChangeStep.Kind: RefitPlan] = [:], returned: [ResultColumn]?
+        refits: [ChangeStep.Kind: RefitPlan] = [:], drawn: DrawnSource? = nil, returned: [ResultColumn]?
     ) {
         self.parsed = parsed
         self.text = text
@@ -89,10 +90,11 @@ final class ChangePlan: Sendable {
         self.conflict = conflict
         self.returningPlan = returningPlan
         self.refits = refits
+        self.drawn = drawn
         self.returned = returned
-        plans = steps.map(\.plan) + [conflict?.update?.plan, returningPlan?.plan].compactMap { $0 } + refits.values.map(\.step.plan)
-        parameterTypes = Self.parameterTypes(
-            plans, clientTypes, own: [conflict?.existingParameter, conflict?.excludedParameter, returningPlan?.parameter] + refits.values.map { Optional($0.parameter) })
+        plans = steps.map(\.plan) + [conflict?.update?.plan, returningPlan?.plan, drawn?.plan].compactMap { $0 } + refits.values.map(\.step.plan)
+        let own = [conflict?.existingParameter, conflict?.excludedParameter, returningPlan?.parameter, drawn?.parameter]
+        parameterTypes = Self.parameterTypes(plans, clientTypes, own: own + refits.values.map { Optional($0.parameter) })
     }
 
     /// The client's parameters, over all queries: what the client says, or what the first query to name one wants.

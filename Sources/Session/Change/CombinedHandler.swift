@@ -218,7 +218,7 @@ struct CombinedHandler: StatementWork {
             case .changed: return .changed
             case .done(let (returned, keys)):
                 if let keys { work.append(keys) }
-                if let fields = part.fields { values.append(.list(Self.structures(returned, fields))) }
+                if let fields = part.fields { values.append(.list(returned.structures(fields))) }
             }
         }
         var answer = ChangeResult()
@@ -259,9 +259,11 @@ struct CombinedHandler: StatementWork {
             }
         }
     }
+}
 
-    private static func structures(_ batches: [Batch], _ fields: [DataType.Field]) -> [Value] {
-        batches.flatMap { batch in
+extension [Batch] {
+    func structures(_ fields: [DataType.Field]) -> [Value] {
+        flatMap { batch in
             (0..<batch.rowCount).map { row in .structure(fields.enumerated().map { .init($1.name, batch.value(row: row, column: $0)) }) }
         }
     }

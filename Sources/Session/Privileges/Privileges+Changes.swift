@@ -21,6 +21,7 @@ extension Privileges {
         for privilege in wanted { try require(privilege, on: plan.table) }
         guard !context.user.isAdministrator else { return }
         if reads(plan) { try require(.select, on: plan.table) }
+        if let drawn = plan.drawn { try requireReadable(drawn.plan) }
         for step in plan.steps { try requireReadable(step.plan, except: step.kind == .insert ? [] : [plan.table.id]) }
     }
 
