@@ -17,47 +17,30 @@ struct Agreement {
         _ = try server.query(sql)
     }
 
+    enum Verdict: Equatable {
+        case same
+        /// They differ in which fault of the data they meet, or whether: see `isOfOrder`.
+        case otherOrder
+        case different(String)
+    }
+
     /// nil when both say the same.
     func difference(_ statement: GeneratedStatement, isBinary: Bool) throws -> String? {
+        if case .different(let difference) = try verdict(statement, isBinary: isBinary) { difference } else { nil }
+    }
+
+    func verdict(_ statement: GeneratedStatement, isBinary: Bool) throws -> Verdict {
         let expected = try Self.answer(postgres, statement, isBinary: isBinary)
         let got = try Self.answer(server, statement, isBinary: isBinary)
-        if case .refused(let state) = expected, state.hasPrefix("22"), case .result = got, try failsInEmptyBranch(statement, expected) { return nil }
-        if try skipsRows(statement, expected, got) || avoidsOverflow(statement, expected, got, isBinary: isBinary) { return nil }
-        if let difference = Self.compare(expected, got, productions: statement.productions.count) { return difference }
-        guard let table = statement.changes else { return nil }
+        let difference = Self.compare(expected, got)
+        if let difference, try !isOfOrder(statement, expected, got) { return .different(difference) }
+        guard difference == nil else { return .otherOrder }
+        return try statement.changes.flatMap(self.difference(in:)).map { .different("afterwards: \($0)") } ?? .same
+    }
+
+    func difference(in table: String) throws -> String? {
         let whole = GeneratedStatement(sql: "SELECT * FROM \(table)")
-        let (wanted, found) = (try Self.answer(postgres, whole, isBinary: false), try Self.answer(server, whole, isBinary: false))
-        return Self.compare(wanted, found, productions: 0).map { "afterwards: \($0)" }
-    }
-
-    /// PostgreSQL computes the constants of a set operation's branch while it plans, also where only the other branch has rows.
-    private func failsInEmptyBranch(_ statement: GeneratedStatement, _ expected: Answer) throws -> Bool {
-        guard let word = [" UNION ALL ", " UNION ", " EXCEPT "].first(where: { statement.sql.contains($0) }) else { return false }
-        let branches = statement.sql.split(separator: word)
-        guard branches.count == 2 else { return false }
-        return try [(0, 1), (1, 0)].contains { chosen, other in
-            // The other branch is never planned, and gives its parameters their types.
-            let alone = GeneratedStatement(sql: "WITH unused AS (\(branches[other])) \(branches[chosen])", parameters: statement.parameters)
-            guard case .result(_, _, let rows, _) = try Self.answer(server, alone, isBinary: false), rows.isEmpty else { return false }
-            return try Self.answer(postgres, alone, isBinary: false) == expected
-        }
-    }
-
-    /// For the least or greatest of constants PostgreSQL stops at the first row. Made to count all, it meets the same fault.
-    private func skipsRows(_ statement: GeneratedStatement, _ expected: Answer, _ got: Answer) throws -> Bool {
-        guard case .result = expected, case .refused = got, statement.sql.hasPrefix("SELECT max(") || statement.sql.hasPrefix("SELECT min(") else { return false }
-        let counting = GeneratedStatement(sql: "SELECT count(*), " + statement.sql.dropFirst(7), parameters: statement.parameters)
-        return try Self.answer(postgres, counting, isBinary: false) == got
-    }
-
-    /// The engine compares `i + 100 <> 1` as `i <> -99`, which cannot overflow. PostgreSQL gives the same rows once its columns are wide enough.
-    private func avoidsOverflow(_ statement: GeneratedStatement, _ expected: Answer, _ got: Answer, isBinary: Bool) throws -> Bool {
-        guard expected == .refused("22003"), case .result = got, statement.changes == nil, let start = statement.sql.firstRange(of: " WHERE ")?.upperBound else {
-            return false
-        }
-        let condition = statement.sql[start...].replacing(/\b[a-z]\.i\d\b/) { "(\($0.output)::numeric)" }
-        return try Self.answer(postgres, GeneratedStatement(sql: String(statement.sql[..<start] + condition), parameters: statement.parameters), isBinary: isBinary)
-            == got
+        return Self.compare(try Self.answer(postgres, whole, isBinary: false), try Self.answer(server, whole, isBinary: false))
     }
 
     static func answer(_ connection: PostgresConnection, _ statement: GeneratedStatement, isBinary: Bool) throws -> Answer {
@@ -84,15 +67,10 @@ struct Agreement {
         return false
     }
 
-    /// Which of two faults of the data is met first no standard says.
-    static func compare(_ expected: Answer, _ got: Answer, productions: Int) -> String? {
+    static func compare(_ expected: Answer, _ got: Answer) -> String? {
         guard expected != got else { return nil }
         switch (expected, got) {
-        case (.refused(let one), .refused(let other)):
-            return productions > 1 && (one.hasPrefix("22") && other.hasPrefix("22") || (one, other) == ("23505", "23502"))
-                ? nil : "SQLSTATE \(one) expected, \(other) got"
-        // PostgreSQL computes constants while it plans, whether or not a row asks for them.
-        case (.refused(let state), .result(_, _, _, let tag)) where state.hasPrefix("22") && tag.hasSuffix(" 0"): return nil
+        case (.refused(let one), .refused(let other)): return "SQLSTATE \(one) expected, \(other) got"
         case (.refused(let state), .result(_, _, let rows, let tag)): return "SQLSTATE \(state) expected, got \(tag) \(rows.first.map(shown) ?? "")"
         case (.result(_, _, let rows, let tag), .refused(let state)): return "\(tag) \(rows.first.map(shown) ?? "") expected, SQLSTATE \(state) got"
         case (.result(let fields, let types, let rows, let tag), .result(let otherFields, let otherTypes, let otherRows, let otherTag)):

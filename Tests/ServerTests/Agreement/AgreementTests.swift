@@ -5,8 +5,8 @@ import Testing
 
 @Suite(.enabled(if: PostgresServer.isInstalled, "PostgreSQL 15 is not installed")) struct AgreementTests {
     private static let environment = ProcessInfo.processInfo.environment
-    /// Statements over one set of tables.
-    static let length = 40
+    /// Statements over one set of tables. Making them would take a third of a soak's time.
+    static let length = environment["LEIBRIX_SOAK"] == nil ? 40 : 200
 
     private struct Servers {
         let postgres: PostgresServer
@@ -30,7 +30,7 @@ import Testing
     /// The tables of a seed with their first rows; what differs already.
     private func prepare(_ generator: inout StatementGenerator, _ seed: UInt64, _ agreement: Agreement) throws -> String? {
         try agreement.run("DROP TABLE IF EXISTS g1, g2, g3")
-        try agreement.run("SET TimeZone = '\(["UTC", "Europe/Berlin", "America/New_York"][Int(seed % 3)])'")
+        try agreement.run("SET synchronous_commit = off; SET TimeZone = '\(["UTC", "Europe/Berlin", "America/New_York"][Int(seed % 3)])'")
         // These tables are small: with it the evaluator of single rows reads them, without it the engine.
         try agreement.run("SET enable_seqscan = \(seed % 2 == 0)")
         for sql in generator.preparation() {
@@ -39,41 +39,51 @@ import Testing
         return nil
     }
 
+    private struct Tally {
+        var answered = 0
+        var inOtherOrder = 0
+        var differences: [String] = []
+    }
+
     /// Statements over the tables of a seed, until one of them leaves the tables different.
-    private func differences(_ seed: UInt64, _ agreement: Agreement, answered: inout Int) throws -> [String] {
+    private func ask(_ seed: UInt64, _ agreement: Agreement, _ tally: inout Tally) throws {
         var generator = StatementGenerator(seed: seed, leavingOut: Restriction.left)
-        if let difference = try prepare(&generator, seed, agreement) { return [difference] }
-        var found: [String] = []
+        if let difference = try prepare(&generator, seed, agreement) { return tally.differences.append(difference) }
         for number in 0..<Self.length {
             let statement = generator.next()
-            answered += 1
-            guard let difference = try agreement.difference(statement, isBinary: number % 3 == 0) else { continue }
-            found.append("seed \(seed), statement \(number): \(difference)\n  \(statement.sql)\n  \(statement.parameters.map { $0 ?? "NULL" })")
-            if statement.changes != nil { break }
+            tally.answered += 1
+            switch try agreement.verdict(statement, isBinary: number % 3 == 0) {
+            case .same: continue
+            case .otherOrder: tally.inOtherOrder += 1
+            case .different(let difference):
+                tally.differences.append("seed \(seed), statement \(number): \(difference)\n  \(statement.sql)\n  \(statement.parameters.map { $0 ?? "NULL" })")
+            }
+            if try statement.changes.flatMap(agreement.difference(in:)) != nil { return }
         }
-        return found
     }
 
     @Test func generatedStatementsMeanTheSame() throws {
         let servers = try Servers()
         let agreement = try servers.connect()
         var run = SeedRun("statements", short: 600, long: 20_000)
-        var differences: [String] = []
-        while !run.isOver && differences.count < 20 {
-            var answered = 0
-            differences += try self.differences(run.seed, agreement, answered: &answered)
-            try run.advance(by: max(answered, 1), isClean: differences.isEmpty)
+        var tally = Tally()
+        while !run.isOver && tally.differences.count < 100 {
+            try ask(run.seed, agreement, &tally)
+            try run.advance(by: tally.answered - run.done, isClean: tally.differences.isEmpty)
         }
-        print("generated statements: \(run.summary)")
-        #expect(differences.isEmpty, "\(differences.count) of \(run.done) differ:\n\(differences.joined(separator: "\n"))")
+        print("generated statements, of which \(tally.inOtherOrder) met faults in another order: \(run.summary)")
+        #expect(tally.differences.isEmpty, "\(tally.differences.count) of \(run.done) differ:\n\(tally.differences.joined(separator: "\n"))")
+        // Many of them would mean that errors get lost.
+        #expect(tally.inOtherOrder <= 10 + run.done / 100)
     }
 
     /// Seeds that have found something.
     @Test func earlierFindingsStayMended() throws {
         let servers = try Servers()
         let agreement = try servers.connect()
-        var answered = 0
-        for seed in [52, 69, 1_010, 1_075, 1_120, 1_122, 1_129] as [UInt64] { #expect(try differences(seed, agreement, answered: &answered) == []) }
+        var tally = Tally()
+        for seed in [52, 69, 1_010, 1_075, 1_120, 1_122, 1_129] as [UInt64] { try ask(seed, agreement, &tally) }
+        #expect(tally.differences == [])
     }
 
     @Test func parametersHaveTheTypesOfTheirPlaces() throws {

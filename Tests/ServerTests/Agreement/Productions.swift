@@ -108,7 +108,8 @@ enum Productions {
             "stddev({int4})", "var_pop({int4})",
         ],
         .int4: ["min({int4})", "max({int4})", "bit_and({int4})", "bit_or({int4})"],
-        .float8: ["min({float8})", "max({float8})", "percentile_cont(0.5) WITHIN GROUP (ORDER BY {int4})"],
+        // Of 0 and -0 either is the least; the sum makes them one.
+        .float8: ["min({float8}) + 0", "max({float8}) + 0", "percentile_cont(0.5) WITHIN GROUP (ORDER BY {int4})"],
         .text: [
             "min({text})", "max({text})", "string_agg({text}, ',' ORDER BY a.id)", "array_agg({int4} ORDER BY a.id)::text",
             "array_agg({text} ORDER BY a.id)::text",

@@ -9,6 +9,9 @@ struct GeneratedStatement {
     var changes: String?
     /// What it was made of.
     var productions: [String] = []
+    /// Its expressions, inner ones first, and the FROM whose columns they name.
+    var parts: [String] = []
+    var source = ""
 }
 
 struct StatementGenerator {
@@ -33,6 +36,7 @@ struct StatementGenerator {
     var random: SeededRandom
     /// Productions that are not made; see Restriction.
     let left: Set<String>
+    private let expressions: [SQLKind: [String]]
     var tables: [Table] = []
     var scope: [(text: String, kind: SQLKind)] = []
     var statement = GeneratedStatement(sql: "")
@@ -44,6 +48,7 @@ struct StatementGenerator {
     init(seed: UInt64, leavingOut left: Set<String>) {
         random = SeededRandom(seed: seed)
         self.left = left
+        expressions = Productions.expressions.mapValues { $0.filter { !left.contains($0) } }
         for number in 1...3 { tables.append(table("g\(number)")) }
     }
 
@@ -117,8 +122,7 @@ struct StatementGenerator {
     }
 
     mutating func expression(_ kind: SQLKind, depth: Int, isInner: Bool = false) -> String {
-        let productions = (Productions.expressions[kind] ?? []).filter { !left.contains($0) }
-        guard depth > 0, !productions.isEmpty, random.chance(75) else { return leaf(kind) }
+        guard depth > 0, let productions = expressions[kind], !productions.isEmpty, random.chance(75) else { return leaf(kind) }
         let text = filled(random.pick(productions), depth: depth - 1)
         return isInner ? "(\(text))" : text
     }
@@ -139,6 +143,7 @@ struct StatementGenerator {
                 rest = rest[open...].dropFirst()
             }
         }
+        statement.parts.append(text + rest)
         return text + rest
     }
 
@@ -148,7 +153,7 @@ struct StatementGenerator {
 
     /// `table` is what columns are of, as a.
     mutating func begin(_ table: Table?) {
-        statement = GeneratedStatement(sql: "")
+        statement = GeneratedStatement(sql: "", source: table.map { "\($0.name) a" } ?? "")
         isBound = random.chance(40) && !isForView
         scope = table?.columns.map { ("a.\($0.name)", $0.kind) } ?? []
     }
@@ -206,6 +211,7 @@ struct StatementGenerator {
         case "GROUP BY", "HAVING": return groups(source, hasCondition: shape == "HAVING")
         case "JOIN", "LEFT JOIN", "FULL JOIN":
             scope = first.columns.map { ("a.\($0.name)", $0.kind) } + second.columns.map { ("b.\($0.name)", $0.kind) }
+            statement.source += ", \(second.name) b"
             let condition = shape == "FULL JOIN" ? "a.id = b.id" : random.pick(["a.id = b.id", "a.id = b.id + 1", "a.id = b.id AND \(column(.bool) ?? "true")"])
             return "SELECT \(list(kinds(3, from: SQLKind.allCases), depth: 1)) FROM \(source) \(shape) \(second.name) b ON \(condition)\(filter())"
         case "UNION", "UNION ALL", "EXCEPT", "INTERSECT":

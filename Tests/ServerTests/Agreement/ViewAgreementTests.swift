@@ -28,7 +28,7 @@ import Testing
         mutating func compare(after event: String) throws {
             for (name, query) in queries.sorted(by: { $0.key < $1.key }) {
                 guard case let expected = try answer(query), case .result = expected,
-                    let difference = Agreement.compare(expected, try answer("SELECT * FROM \(name)"), productions: 0)
+                    let difference = Agreement.compare(expected, try answer("SELECT * FROM \(name)"))
                 else { continue }
                 differences.append("\(difference)\n  \(query)\n  after \(event)")
                 queries[name] = nil
