@@ -121,7 +121,7 @@ const RelationSchema::Entries *RelationSchema::EntriesOf(const Schemas &schemas)
 
 optional_ptr<CatalogEntry> RelationSchema::LookupEntry(CatalogTransaction transaction, const EntryLookupInfo &lookup) {
 	if (!IsRelation(lookup.GetCatalogType()) || !transaction.transaction) {
-		return nullptr;
+		return transaction.context ? Drafts::Lookup(*transaction.context, lookup) : nullptr;
 	}
 	auto &own = transaction.transaction->Cast<RelationTransaction>();
 	auto overlay = transaction.context ? own.CurrentOverlay(*transaction.context) : nullptr;

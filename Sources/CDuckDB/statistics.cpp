@@ -16,7 +16,23 @@ static void SetIntegerBounds(BaseStatistics &statistics, const lbx_statistics &k
 	NumericStats::SetMax<T>(statistics, static_cast<T>(known.max.low));
 }
 
+// A table's bounds leave room to grow, so they may be numbers that are no moments. The optimiser computes with them as if they were.
+template <class T>
+static void SetMoments(BaseStatistics &statistics, const lbx_statistics &known, int64_t per_day) {
+	const int64_t usual = 100'000'000 * per_day, infinity = std::numeric_limits<T>::max();
+	auto low = static_cast<int64_t>(known.min.low), high = static_cast<int64_t>(known.max.low);
+	NumericStats::SetMin<T>(statistics, static_cast<T>(low < -usual ? -infinity : std::min(low, usual)));
+	NumericStats::SetMax<T>(statistics, static_cast<T>(high > usual ? infinity : std::max(high, -usual)));
+}
+
 static void SetIntegers(BaseStatistics &statistics, const lbx_statistics &known) {
+	auto type = statistics.GetType().id();
+	if (type == LogicalTypeId::DATE) {
+		return SetMoments<int32_t>(statistics, known, 1);
+	}
+	if (type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ) {
+		return SetMoments<int64_t>(statistics, known, duckdb::Interval::MICROS_PER_DAY);
+	}
 	switch (statistics.GetType().InternalType()) {
 	case PhysicalType::BOOL:
 		NumericStats::SetMin<bool>(statistics, known.min.low != 0);

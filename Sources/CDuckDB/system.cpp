@@ -22,7 +22,7 @@ namespace lbx {
 
 using namespace duckdb;
 
-static char *InTransaction(duckdb_connection connection, const std::function<void(ClientContext &, Catalog &)> &body) {
+char *InTransaction(duckdb_connection connection, const std::function<void(ClientContext &, Catalog &)> &body) {
 	try {
 		auto &context = *reinterpret_cast<Connection *>(connection)->context;
 		context.RunFunctionInTransaction([&]() { body(context, Catalog::GetSystemCatalog(context)); });
@@ -32,7 +32,7 @@ static char *InTransaction(duckdb_connection connection, const std::function<voi
 	}
 }
 
-static void MakeInternal(CreateInfo &info, const string &schema) {
+void MakeInternal(CreateInfo &info, const string &schema) {
 	info.catalog = SYSTEM_CATALOG;
 	info.schema = schema;
 	info.temporary = true;
@@ -72,11 +72,8 @@ char *lbx_system_view(duckdb_connection connection, const char *schema, const ch
 }
 
 char *lbx_system_type(duckdb_connection connection, const char *name, duckdb_logical_type type) {
-	return InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
-		CreateTypeInfo info(name, TypeOf(type));
-		MakeInternal(info, DEFAULT_SCHEMA);
-		catalog.CreateType(context, info);
-	});
+	return InTransaction(
+		connection, [&](ClientContext &context, Catalog &) { Drafts::Define(context, CatalogType::TYPE_ENTRY, name, make_uniq<CreateTypeInfo>(name, TypeOf(type))); });
 }
 
 char *lbx_system_macro(duckdb_connection connection, const char *statement) {

@@ -73,18 +73,6 @@ struct RealSum : public SumBase {
 	}
 };
 
-struct AverageData final : public FunctionData {
-	explicit AverageData(int scale) : scale(scale) {
-	}
-	unique_ptr<FunctionData> Copy() const override {
-		return make_uniq<AverageData>(scale);
-	}
-	bool Equals(const FunctionData &other) const override {
-		return scale == other.Cast<AverageData>().scale;
-	}
-	const int scale; // of the values
-};
-
 struct Average : public SumBase {
 	template <class STATE, class OP>
 	static void Combine(const STATE &source, STATE &target, AggregateInputData &) {
@@ -97,7 +85,7 @@ struct Average : public SumBase {
 			data.ReturnNull();
 			return;
 		}
-		int scale = data.input.bind_data ? data.input.bind_data->template Cast<AverageData>().scale : 0;
+		int scale = data.input.bind_data ? data.input.bind_data->template Cast<HeldScale>().scale : 0;
 		target = Keep(data.result, OpenOf(state.value, scale) / OpenNumeric::Whole(static_cast<int64_t>(state.count)));
 	}
 };
@@ -138,7 +126,7 @@ unique_ptr<FunctionData> BindDecimalAverage(ClientContext &, AggregateFunction &
 		Become(function, AggregateFunction::UnaryAggregate<SumState<Wide>, hugeint_t, string_t, WideAverage>(type, OpenType()));
 	}
 	function.SetOrderDependent(AggregateOrderDependent::NOT_ORDER_DEPENDENT);
-	return make_uniq<AverageData>(ScaleOf(type));
+	return make_uniq<HeldScale>(ScaleOf(type));
 }
 
 template <class T>

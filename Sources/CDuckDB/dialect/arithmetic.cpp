@@ -58,6 +58,21 @@ static unique_ptr<FunctionData> BindNumbers(ClientContext &, ScalarFunction &fun
 // The engine's own product of decimals: exact, with the digits of both sides behind the point. The same for every instance.
 static std::atomic<bind_scalar_function_t> engine_product{nullptr};
 
+// Beside a constant NULL the engine would not bind such a function at all, and its result would have no type.
+template <char OPERATOR>
+static void AddDecimal(Functions &functions, ScalarFunction function) {
+	static const auto bind = function.GetBindCallback();
+	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	function.SetBindCallback([](ClientContext &context, ScalarFunction &function, vector<Bound> &arguments) {
+		function.SetNullHandling(FunctionNullHandling::DEFAULT_NULL_HANDLING);
+		for (auto &argument : arguments) {
+			argument = argument->return_type.id() == LogicalTypeId::SQLNULL ? CastTo(context, std::move(argument), INT4) : std::move(argument);
+		}
+		return bind(context, function, arguments);
+	});
+	functions.Replace(function);
+}
+
 static unique_ptr<FunctionData> BindProduct(ClientContext &context, ScalarFunction &function, vector<Bound> &arguments) {
 	int width = 0;
 	int widest = 0;
@@ -200,11 +215,16 @@ void AddArithmetic(ClientContext &context, Functions &functions) {
 			if (types.size() == 2 && types[0] == types[1] && types[0].IsIntegral() && RankOf(types[0].id()) >= 0) {
 				AddNumeric(functions, function);
 			}
-			if (string(name) == "*" && types.size() == 2 && types[0].id() == LogicalTypeId::DECIMAL && types[1].id() == LogicalTypeId::DECIMAL) {
+			if (types.size() != 2 || types[0].id() != LogicalTypeId::DECIMAL || types[1].id() != LogicalTypeId::DECIMAL) {
+				continue;
+			}
+			if (name[0] != '*') {
+				(name[0] == '+' ? AddDecimal<'+'> : AddDecimal<'-'>)(functions, function);
+			} else {
 				auto product = function;
 				engine_product = product.GetBindCallback();
 				product.SetBindCallback(BindProduct);
-				functions.Replace(product);
+				AddDecimal<'*'>(functions, product);
 			}
 		}
 	}

@@ -318,6 +318,9 @@ void AddArrays(ClientContext &context, Functions &functions) {
 		return array;
 	}));
 	functions.Macro("array_positions(a, e) AS list_filter(generate_series(1, len(a)), lambda i: a[i] IS NOT DISTINCT FROM e)::INTEGER[]");
+	functions.Macro("lbx_position_from(a, e, start) AS (list_position(a[greatest(start, 1):], e) + greatest(start, 1) - 1)::INTEGER");
+	functions.Macro("lbx_num_nonnulls(a) AS list_count(a)::INTEGER");
+	functions.Macro("lbx_num_nulls(a) AS (len(a) - list_count(a))::INTEGER");
 	functions.Macro("array_replace(a, x, y) AS list_transform(a, lambda e: CASE WHEN e IS NOT DISTINCT FROM x THEN y ELSE e END)");
 	functions.Macro("array_to_string(a, d) AS lbx_joined(a, d, NULL), (a, d, n) AS lbx_joined(a, d, n)");
 	functions.Macro("lbx_at_least_one(a) AS CASE WHEN len(a) > 0 THEN a ELSE [NULL] END");

@@ -1,4 +1,5 @@
 // Calls of functions that both PostgreSQL and the engine have, and whose arguments they take differently.
+#include "drafts.hpp"
 #include "json.hpp"
 #include "shapes.hpp"
 
@@ -34,6 +35,9 @@ static void Spread(FunctionExpression &call) {
 			call.children[0] = Wrapped("lbx_json_agg", std::move(call.children[0]));
 		}
 		name = name == "jsonb_build_array" ? "lbx_jsonb" : "lbx_json_agg";
+	} else if ((name == "num_nulls" || name == "num_nonnulls") && call.children.empty()) {
+		call.children.push_back(Wrapped("lbx_flat", Wrapped("lbx_array", std::move(array))));
+		name = "lbx_" + name;
 	} else if (StringUtil::Contains(name, "_extract_path") && call.children.size() == 1) {
 		call.children[0] = make_uniq<CastExpression>(StringUtil::StartsWith(name, "jsonb") ? JsonbType() : LogicalType::JSON(), std::move(call.children[0]));
 		name = StringUtil::EndsWith(name, "_text") ? "`~>>" : "`~>";
@@ -44,11 +48,11 @@ static void Spread(FunctionExpression &call) {
 	}
 }
 
-// NULL::name is a row of the table of that name.
-static void ShapeRowType(Tree &argument) {
+// NULL::name is a row of the table of that name, unless there is such a type.
+static void ShapeRowType(Tree &argument, optional_ptr<ClientContext> context) {
 	auto cast = argument->GetExpressionClass() == ExpressionClass::CAST ? &argument->Cast<CastExpression>() : nullptr;
 	auto named = cast && cast->child->Equals(ConstantExpression(Value())) ? NamedType(cast->cast_type) : nullptr;
-	if (named) {
+	if (named && !(context && Drafts::Find(*context, CatalogType::TYPE_ENTRY, named->GetTypeName()))) {
 		auto table = make_uniq<BaseTableRef>();
 		table->schema_name = named->GetSchema();
 		table->table_name = named->GetTypeName();
@@ -96,7 +100,7 @@ static bool IsNullOfType(ParsedExpression &value) {
 	return value.GetExpressionClass() == ExpressionClass::CAST ? IsNullOfType(*value.Cast<CastExpression>().child) : value.Equals(ConstantExpression(Value()));
 }
 
-void ShapeArguments(FunctionExpression &call) {
+void ShapeArguments(FunctionExpression &call, optional_ptr<ClientContext> context) {
 	auto &name = call.function_name;
 	auto &arguments = call.children;
 	if (arguments.empty()) {
@@ -110,7 +114,11 @@ void ShapeArguments(FunctionExpression &call) {
 	} else if ((name == "make_date" || name == "make_timestamp") && arguments.size() >= 3) {
 		arguments[0] = CallOf(*arguments[0], "lbx_year") ? std::move(arguments[0]) : Wrapped("lbx_year", std::move(arguments[0]));
 	} else if (StringUtil::Contains(name, "_populate_record")) {
-		ShapeRowType(arguments[0]);
+		ShapeRowType(arguments[0], context);
+	} else if (name == "normalize" && arguments.size() == 2 && arguments[1]->GetExpressionClass() == ExpressionClass::COLUMN_REF) {
+		arguments[1] = Text(arguments[1]->Cast<ColumnRefExpression>().GetColumnName());
+	} else if (name == "array_position" && arguments.size() == 3) {
+		name = "lbx_position_from";
 	} else if (name == "unnest" && arguments.size() == 1) {
 		ShapePairs(arguments);
 	} else if (name == "enum_range" && arguments.size() == 2 && std::all_of(arguments.begin(), arguments.end(), [](Tree &bound) { return IsNullOfType(*bound); })) {

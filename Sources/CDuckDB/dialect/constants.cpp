@@ -275,6 +275,9 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	if (cast.cast_type.id() == LogicalTypeId::UNBOUND && StringUtil::Replace(cast.cast_type.ToString(), "\"", "") == "DECIMAL") {
 		return Replace(expression, "lbx_numeric", std::move(cast.child));
 	}
+	if (auto named = NamedType(cast.cast_type); named && StringUtil::CIEquals(named->GetTypeName(), "jsonpath")) {
+		return Replace(expression, "lbx_jsonpath", make_uniq<CastExpression>(TEXT, std::move(cast.child)));
+	}
 	if (ShapeDigits(expression) || ShapeBits(expression) || ShapeIntervalFields(expression) || ShapePrecision(expression)) {
 		return;
 	}

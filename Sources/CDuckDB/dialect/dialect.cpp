@@ -85,16 +85,16 @@ bool ReadsDatasets(ClientContext &context, QueryNode &node) {
 // 2. Calls
 
 optional_ptr<MacroCatalogEntry> FindMacro(ClientContext &context, const string &name, CatalogType type) {
-	auto entry = Catalog::GetSystemCatalog(context).GetEntry(context, DEFAULT_SCHEMA, EntryLookupInfo(type, name), OnEntryNotFound::RETURN_NULL);
-	return entry && entry->type == type ? &entry->Cast<MacroCatalogEntry>() : nullptr;
+	auto entry = Drafts::Find(context, type, name);
+	return entry ? &entry->Cast<MacroCatalogEntry>() : nullptr;
 }
 
 namespace {
 
 class Translator {
 public:
-	Translator(bool is_postgres, lbx_day_order order, optional_ptr<ClientContext> context, bool keeps_sets, std::string_view source)
-		: is_postgres(is_postgres), order(order), context(context), keeps_sets(keeps_sets), source(source) {}
+	Translator(bool is_postgres, lbx_day_order order, optional_ptr<ClientContext> context, bool keeps_sets, bool is_exact, std::string_view source)
+		: is_postgres(is_postgres), order(order), context(context), keeps_sets(keeps_sets), is_exact(is_exact), source(source) {}
 
 	void Visit(QueryNode &node) {
 		if (is_postgres) {
@@ -176,9 +176,12 @@ private:
 	}
 
 	void Shape(unique_ptr<ParsedExpression> &expression) {
+		if (is_exact) {
+			ShapeGatheredScales(*expression);
+		}
 		switch (expression->GetExpressionClass()) {
 		case ExpressionClass::FUNCTION:
-			ShapeArguments(expression->Cast<FunctionExpression>());
+			ShapeArguments(expression->Cast<FunctionExpression>(), context);
 			ShapeCall(expression->Cast<FunctionExpression>());
 			ShapeMatch(expression);
 			ShapeOperands(expression->Cast<FunctionExpression>());
@@ -469,6 +472,9 @@ private:
 
 	bool IsOfValues(const FunctionExpression &call) {
 		auto knows = [&](CatalogType type) {
+			if (Drafts::IsDropped(*context, type, call.function_name)) {
+				return false;
+			}
 			auto entry = Catalog::GetEntry(*context, call.catalog, call.schema, EntryLookupInfo(type, call.function_name), OnEntryNotFound::RETURN_NULL);
 			return entry && (type == CatalogType::SCALAR_FUNCTION_ENTRY) == (entry->type == CatalogType::SCALAR_FUNCTION_ENTRY || entry->type == CatalogType::MACRO_ENTRY);
 		};
@@ -481,6 +487,7 @@ private:
 	// nullptr where nothing can be looked up.
 	optional_ptr<ClientContext> context;
 	const bool keeps_sets;
+	const bool is_exact;
 	const std::string_view source;
 	// The expressions of the query at hand were visited.
 	bool is_visited = false;
@@ -490,7 +497,7 @@ private:
 } // namespace
 
 void Translate(QueryNode &node, bool is_postgres, optional_ptr<ClientContext> context) {
-	Translator(is_postgres, LBX_MONTH_FIRST, context, false, {}).Visit(node);
+	Translator(is_postgres, LBX_MONTH_FIRST, context, false, true, {}).Visit(node);
 }
 
 optional_ptr<QueryNode> QueryOf(SQLStatement &statement) {
@@ -506,14 +513,14 @@ optional_ptr<QueryNode> QueryOf(SQLStatement &statement) {
 	}
 }
 
-bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dialect, lbx_day_order order, bool keeps_sets) {
+bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dialect, lbx_day_order order, bool keeps_sets, bool is_exact) {
 	auto node = QueryOf(statement);
 	if (!node || dialect == LBX_DIALECT_NONE || dialect == LBX_DIALECT_TRANSLATED) {
 		return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED;
 	}
 	RefuseRepetition(context, *node);
 	bool is_postgres = dialect == LBX_DIALECT_POSTGRES || (dialect == LBX_DIALECT_AUTO && !ReadsDatasets(context, *node));
-	Translator(is_postgres, order, &context, keeps_sets, statement.query).Visit(*node);
+	Translator(is_postgres, order, &context, keeps_sets, is_exact, statement.query).Visit(*node);
 	return is_postgres;
 }
 

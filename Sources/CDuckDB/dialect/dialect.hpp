@@ -6,6 +6,7 @@
 #pragma once
 #include "../engine.hpp"
 #include "../replay.hpp"
+#include "drafts.hpp"
 #include "lbx_dialect.h"
 
 #include "duckdb/catalog/catalog_entry/macro_catalog_entry.hpp"
@@ -32,6 +33,7 @@ public:
 	// The number of the client's session.
 	int32_t session = 0;
 	shared_ptr<Replay> replay;
+	shared_ptr<Drafts> drafts;
 	// Set when a plan is made that calls a function whose statements the session runs.
 	bool calls_session = false;
 	// When the engine's transaction began, which is when the statement did.
@@ -92,8 +94,8 @@ private:
 };
 
 // Reads a statement in a dialect, and says whether it is PostgreSQL's. Inside a transaction of the context. With `keeps_sets` functions of several
-// rows beside a row stay as they were written: for who does not run the query in the engine.
-bool Translate(ClientContext &context, duckdb::SQLStatement &statement, lbx_dialect dialect, lbx_day_order order, bool keeps_sets = false);
+// rows beside a row stay as they were written: for who does not run the query in the engine. Without `is_exact` aggregates give all numbers one scale.
+bool Translate(ClientContext &context, duckdb::SQLStatement &statement, lbx_dialect dialect, lbx_day_order order, bool keeps_sets = false, bool is_exact = true);
 // Whether a query names a dataset, also through views. Inside a transaction of the context.
 bool ReadsDatasets(ClientContext &context, duckdb::QueryNode &node);
 // Gives every call in a query PostgreSQL's meaning, or takes our spelling of operators back to DuckDB's.

@@ -103,6 +103,7 @@ void AddNumberCasts(ClientContext &context);
 void AddAggregates(Functions &functions);
 void AddSearch(ClientContext &context, Functions &functions);
 void AddText(Functions &functions);
+void AddUnicode(Functions &functions);
 void AddPatterns(Functions &functions);
 void AddDates(Functions &functions);
 void AddEffects(ClientContext &context);

@@ -55,6 +55,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddRanges(context, functions);
 	AddSearch(context, functions);
 	AddText(functions);
+	AddUnicode(functions);
 	AddPatterns(functions);
 	AddDates(functions);
 	AddFields(functions);
@@ -86,19 +87,13 @@ static void AddAll(ClientContext &context, Functions &functions) {
 }
 
 char *lbx_dialect_install(duckdb_connection connection) {
-	try {
-		auto &context = *reinterpret_cast<Connection *>(connection)->context;
-		context.RunFunctionInTransaction([&]() {
-			Functions functions;
-			AddAll(context, functions);
-			functions.Install(context, Catalog::GetSystemCatalog(context));
-			LimitGrowth(context);
-			ReplayVolatile(context);
-		});
-		return nullptr;
-	} catch (const std::exception &error) {
-		return strdup(ErrorData(error).Message().c_str());
-	}
+	return InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
+		Functions functions;
+		AddAll(context, functions);
+		functions.Install(context, catalog);
+		LimitGrowth(context);
+		ReplayVolatile(context);
+	});
 }
 
 // An expression is read as the list of a query.
@@ -111,7 +106,7 @@ static void TranslateAlone(ClientContext &context, unique_ptr<ParsedExpression> 
 	expression->ClearAlias();
 }
 
-static void CreateMacro(ClientContext &context, CreateMacroInfo &info) {
+static void TranslateMacro(ClientContext &context, CreateMacroInfo &info) {
 	for (auto &macro : info.macros) {
 		for (auto &type : macro->types) {
 			Binder::CreateBinder(context)->BindLogicalType(type);
@@ -126,38 +121,21 @@ static void CreateMacro(ClientContext &context, CreateMacroInfo &info) {
 		}
 	}
 	MarkMacroPlaces(info);
-	info.catalog = SYSTEM_CATALOG;
-	info.schema = DEFAULT_SCHEMA;
-	info.temporary = true;
-	info.internal = true;
-	info.on_conflict = OnCreateConflict::REPLACE_ON_CONFLICT;
-	Catalog::GetSystemCatalog(context).CreateFunction(context, info);
-}
-
-static void DropMacro(ClientContext &context, DropInfo &info) {
-	if (FindMacro(context, info.name, info.type)) {
-		info.allow_drop_internal = true;
-		Catalog::GetSystemCatalog(context).GetSchema(context, DEFAULT_SCHEMA).DropEntry(context, info);
-	}
 }
 
 char *lbx_dialect_macro(duckdb_connection connection, const char *statement) {
-	try {
-		auto &context = *reinterpret_cast<Connection *>(connection)->context;
-		context.RunFunctionInTransaction([&]() {
-			Parser parser(context.GetParserOptions());
-			parser.ParseQuery(statement);
-			auto &parsed = *parser.statements.at(0);
-			if (parsed.type == StatementType::DROP_STATEMENT) {
-				DropMacro(context, *parsed.Cast<DropStatement>().info);
-			} else {
-				CreateMacro(context, parsed.Cast<CreateStatement>().info->Cast<CreateMacroInfo>());
-			}
-		});
-		return nullptr;
-	} catch (const std::exception &error) {
-		return strdup(ErrorData(error).Message().c_str());
-	}
+	return InTransaction(connection, [&](ClientContext &context, Catalog &) {
+		Parser parser(context.GetParserOptions());
+		parser.ParseQuery(statement);
+		auto &parsed = *parser.statements.at(0);
+		if (parsed.type == StatementType::DROP_STATEMENT) {
+			auto &info = *parsed.Cast<DropStatement>().info;
+			return Drafts::Define(context, info.type, info.name, nullptr);
+		}
+		auto &info = parsed.Cast<CreateStatement>().info->Cast<CreateMacroInfo>();
+		TranslateMacro(context, info);
+		Drafts::Define(context, info.type, info.name, info.Copy());
+	});
 }
 
 void lbx_connection_set_dialect(duckdb_connection connection, lbx_dialect dialect, lbx_day_order order) {
@@ -215,6 +193,12 @@ RebindQueryInfo DialectState::OnPlanningError(ClientContext &, SQLStatement &sta
 	return widens || hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
 }
 
+static unique_ptr<PreparedStatement> Refusal(const std::exception &error) {
+	ErrorData refusal(error);
+	refusal.ConvertErrorToJSON();
+	return make_uniq<PreparedStatement>(std::move(refusal));
+}
+
 duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution, duckdb_prepared_statement *statement) {
 	auto &own = *reinterpret_cast<Connection *>(connection);
 	auto state = DialectState::Of(*own.context);
@@ -224,10 +208,8 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 			statements = own.ExtractStatements(sql);
 		}
 	} catch (const NotImplementedException &error) {
-		ErrorData refusal(error);
-		refusal.ConvertErrorToJSON();
 		auto wrapper = make_uniq<PreparedStatementWrapper>();
-		wrapper->statement = make_uniq<PreparedStatement>(std::move(refusal));
+		wrapper->statement = Refusal(error);
 		*statement = reinterpret_cast<duckdb_prepared_statement>(wrapper.release());
 		return DuckDBError;
 	} catch (const std::exception &) {
@@ -247,16 +229,14 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution, true);
 		}
 	} catch (const TooComplex &error) {
-		ErrorData refusal(error);
-		refusal.ConvertErrorToJSON();
-		wrapper->statement = make_uniq<PreparedStatement>(std::move(refusal));
+		wrapper->statement = Refusal(error);
 	} catch (const std::exception &error) {
 		// The engine has the better words for what is wrong, if it finds it, too.
 		if (duckdb_prepare(connection, sql, statement) == DuckDBError) {
 			return DuckDBError;
 		}
 		duckdb_destroy_prepare(statement);
-		wrapper->statement = make_uniq<PreparedStatement>(ErrorData(error));
+		wrapper->statement = Refusal(error);
 	}
 	for (auto &entry : wrapper->statement->named_param_map) {
 		wrapper->param_index_to_name[entry.second] = entry.first;

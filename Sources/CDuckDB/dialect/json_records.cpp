@@ -44,6 +44,11 @@ static Bound Populated(FunctionBindExpressionInput &input) {
 		bool is_json = field.second.IsJSONType() || field.second == JsonbType();
 		auto given = is_json ? OwnCall(context, "lbx_json_value", Arguments(ask("`->"))) : ask("`->>");
 		auto kept = EngineCall(context, "struct_extract", Arguments(row.Copy(), BoundText(field.first)));
+		if (field.second.id() == LogicalTypeId::STRUCT) {
+			auto is_object = EngineCall(context, "starts_with", Arguments(given->Copy(), BoundText("{")));
+			auto inner = CastTo(context, OwnCall(context, "lbx_populated", Arguments(kept->Copy(), ask("`->"))), field.second);
+			given = make_uniq<BoundCaseExpression>(std::move(is_object), std::move(inner), CastTo(context, std::move(given), field.second));
+		}
 		fields.push_back(make_uniq<BoundCaseExpression>(ask("`!"), CastTo(context, std::move(given), field.second), std::move(kept)));
 		fields.back()->SetAlias(field.first);
 	}
@@ -64,6 +69,8 @@ void AddJsonRecords(Functions &functions) {
 		// As a value it is the row. Its arguments may be subqueries, which are not copied.
 		functions.Macro(type + "_populate_record(base, j) AS (SELECT CASE WHEN lbx_object IS NULL THEN lbx_row ELSE lbx_populated(lbx_row, lbx_object) END " +
 		                "FROM (SELECT base AS lbx_row, j::" + type + " AS lbx_object))");
+		functions.Macro(type + "_populate_recordset(base, j) AS unnest((SELECT list(lbx_populated(lbx_row, lbx_object)) FROM (SELECT base AS lbx_row, unnest(lbx_" +
+		                type + "_elements(j)) AS lbx_object)))");
 		functions.Macro(type + "_populate_recordset" + query + "unnest(lbx_" + type + "_elements(j)) AS lbx_object)");
 	}
 }

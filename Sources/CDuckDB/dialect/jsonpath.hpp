@@ -26,6 +26,8 @@ struct PathNode {
 	vector<std::pair<std::shared_ptr<PathNode>, std::shared_ptr<PathNode>>> subscripts;
 	int64_t from = 0; // levels of .**
 	int64_t to = -1;
+	// Of the tree below it, which is walked by recursion.
+	idx_t height = 0;
 
 	bool IsPredicate() const {
 		return kind >= EQUAL;
@@ -43,6 +45,8 @@ struct JsonPath {
 
 	// Throws 42601. The last path of a thread is kept.
 	static const JsonPath &Parse(std::string_view text);
+	// As PostgreSQL writes it.
+	string Text() const;
 	// Throws 22038, 2203A and their like; with `silent` it gives nothing instead.
 	std::optional<vector<Json>> Query(const Json &target, const Json &variables, bool silent) const;
 };

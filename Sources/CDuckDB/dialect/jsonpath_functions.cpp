@@ -70,6 +70,7 @@ void AddJsonPath(Functions &functions) {
 		functions.Macro(query + "(j, p, vars := '{}', silent := false) AS " + rows);
 		functions.Macro(query + "(j, p, vars := '{}', silent := false) AS TABLE SELECT " + rows + " AS " + query);
 	}
+	functions.Add(Each("lbx_jsonpath", {TEXT}, TEXT, [](const Row &row) { return JsonPath::Parse(row.Text(0)).Text(); }));
 	functions.Add(Each("`@!", {jsonb, TEXT}, boolean, [](const Row &row) { return Exists(row, true); }));
 	functions.Add(Each("@@", {jsonb, TEXT}, boolean, [](const Row &row) { return Matched(Queried(row, true), true); }));
 }

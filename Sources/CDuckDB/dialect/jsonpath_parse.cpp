@@ -30,6 +30,7 @@ public:
 
 private:
 	static constexpr idx_t DEPTH_MAX = 200;
+	static constexpr idx_t HEIGHT_MAX = 1000;
 
 	[[noreturn]] void Invalid() {
 		SkipBlanks();
@@ -90,23 +91,32 @@ private:
 		return Json::Parse(text.substr(begin, at - begin)).text;
 	}
 
+	static void RequireDepth(idx_t depth, idx_t most) {
+		if (depth > most) {
+			Fail("LBX-3006", "54001", "jsonpath is nested deeper than " + std::to_string(most) + " levels\nUse several paths, or a variable that is an array.");
+		}
+	}
+
+	static void PutAbove(PathNode &node, const Node &part) {
+		node.height = std::max(node.height, part ? part->height + 1 : 0);
+		RequireDepth(node.height, HEIGHT_MAX);
+	}
+
 	static Node Make(PathNode::Kind kind, Node left = nullptr, Node right = nullptr) {
 		auto node = std::make_shared<PathNode>();
 		node->kind = kind;
+		PutAbove(*node, left);
+		PutAbove(*node, right);
 		node->left = std::move(left);
 		node->right = std::move(right);
 		return node;
 	}
 
 	Node Either() {
-		if (++depth > DEPTH_MAX) {
-			Fail("LBX-3006", "54001", "jsonpath is nested deeper than 200 levels");
-		}
 		auto left = Both();
 		while (Take("||")) {
 			left = Make(PathNode::OR, Predicate(left), Predicate(Both()));
 		}
-		depth--;
 		return left;
 	}
 
@@ -191,7 +201,15 @@ private:
 		}
 	}
 
+	// Every recursion of the parser comes through here.
 	Node Unary() {
+		RequireDepth(++depth, DEPTH_MAX);
+		auto node = Prefixed();
+		depth--;
+		return node;
+	}
+
+	Node Prefixed() {
 		if (Take("-")) {
 			return Make(PathNode::MINUS, Unary());
 		}
@@ -210,6 +228,29 @@ private:
 		auto node = Make(PathNode::LITERAL);
 		node->value = std::move(value);
 		return node;
+	}
+
+	// JSON's, and also .5 and 5.
+	Json Number() {
+		auto take = [&](const char *letters, idx_t most) {
+			auto taken = text.substr(at, std::min(std::min(text.find_first_not_of(letters, at), text.size()) - at, most));
+			at += taken.size();
+			return string(taken);
+		};
+		auto digits = [&] { return take("0123456789", text.size()); };
+		auto whole = digits();
+		auto fraction = take(".", 1).empty() ? string() : digits();
+		auto exponent = take("eE", 1);
+		if (!exponent.empty()) {
+			exponent += take("+-", 1);
+			exponent += digits();
+		}
+		if ((whole + fraction).empty() || (whole.size() > 1 && whole[0] == '0') || (!exponent.empty() && !std::isdigit(exponent.back())) || !Name().empty()) {
+			Invalid();
+		}
+		auto number = Json::Parse((whole.empty() ? "0" : whole) + (fraction.empty() ? "" : "." + fraction) + exponent);
+		number.Canonicalise();
+		return number;
 	}
 
 	Node Primary() {
@@ -237,13 +278,7 @@ private:
 			return Literal(Json::String(Quoted()));
 		}
 		if (std::isdigit(static_cast<unsigned char>(letter)) || letter == '.') {
-			auto begin = at;
-			while (at < text.size() && (std::isalnum(static_cast<unsigned char>(text[at])) || text[at] == '.' || (strchr("+-", text[at]) && (text[at - 1] | 0x20) == 'e'))) {
-				at++;
-			}
-			auto number = Json::Parse((letter == '.' ? "0" : "") + string(text.substr(begin, at - begin)));
-			number.Canonicalise();
-			return Literal(number);
+			return Literal(Number());
 		}
 		if (TakeWord("exists")) {
 			Expect("(");
@@ -287,6 +322,8 @@ private:
 		do {
 			auto from = Sum();
 			node->subscripts.emplace_back(from, TakeWord("to") ? Sum() : nullptr);
+			PutAbove(*node, from);
+			PutAbove(*node, node->subscripts.back().second);
 		} while (Take(","));
 		Expect("]");
 		return node;

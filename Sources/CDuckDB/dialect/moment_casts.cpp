@@ -103,6 +103,27 @@ BoundCastInfo BindMomentCast(BindCastInput &input, const LogicalType &source, co
 	return BoundCastInfo(CastMoment, make_uniq<MomentCast>(std::move(inner), kind, order, input.context.get()));
 }
 
+// The engine leaves the seconds of an offset out, so that the text of an early moment is another one. They are what its seconds differ by from UTC's.
+bool CastWithWholeOffset(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	auto &inner = parameters.cast_data->Cast<MomentCast>().inner;
+	CastParameters own(parameters, inner.cast_data.get(), parameters.local_state);
+	Vector written(TEXT, count);
+	bool all_well = inner.function(source, written, count, own);
+	StringVector::AddHeapReference(result, written);
+	BinaryExecutor::Execute<int64_t, string_t, string_t>(source, written, result, count, [&](int64_t micros, string_t value) {
+		std::string_view text(value.GetData(), value.GetSize());
+		auto colon = text.find(':'), sign = text.find_last_of("+-");
+		auto universal = (micros % 60'000'000 + 60'000'000) % 60'000'000 / 1'000'000;
+		auto ahead = colon == string::npos ? 0 : ((text[colon + 4] - '0') * 10 + text[colon + 5] - '0' - universal + 60) % 60;
+		if (ahead == 0) {
+			return value;
+		}
+		return StringVector::AddString(result,
+		                               string(text) + (text.size() - sign == 3 ? ":00" : "") + StringUtil::Format(":%02d", text[sign] == '+' ? ahead : 60 - ahead));
+	});
+	return all_well;
+}
+
 // Casts to times and timestamps with a zone are an extension's, and cannot be registered again: they are wrapped where they stand in a plan.
 class ZonedCasts final : public LogicalOperatorVisitor {
 public:
@@ -113,6 +134,10 @@ public:
 		if (!cast.try_cast && NeedsZone(cast.child->return_type.id(), type)) {
 			VisitExpression(&cast.child);
 			return CastTo(context, CastTo(context, std::move(cast.child), LogicalType::TIMESTAMP), cast.return_type);
+		}
+		if (type == LogicalTypeId::VARCHAR && cast.return_type == TEXT && cast.child->return_type.id() == LogicalTypeId::TIMESTAMP_TZ &&
+		    cast.bound_cast.function != CastWithWholeOffset && DialectState::Of(context)->IsPostgres(context)) {
+			cast.bound_cast = BoundCastInfo(CastWithWholeOffset, make_uniq<MomentCast>(std::move(cast.bound_cast), MomentKind::TIMESTAMP_TZ, LBX_MONTH_FIRST, nullptr));
 		}
 		bool is_moment = type == LogicalTypeId::DATE || type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ;
 		if ((!is_moment && type != LogicalTypeId::TIME_TZ) || cast.child->return_type.id() != LogicalTypeId::VARCHAR || !DialectState::Of(context)->IsPostgres(context)) {

@@ -180,6 +180,12 @@ private:
 			return false;
 		}
 		zone = OffsetText(sign * static_cast<int>(minutes));
+		// Zones had seconds before there were railways.
+		if (at < text.size() && text[at] == ':') {
+			auto begin = at++;
+			Digits();
+			zone += (zone.size() == 3 ? ":00" : "") + string(text.substr(begin, at - begin));
+		}
 		return true;
 	}
 

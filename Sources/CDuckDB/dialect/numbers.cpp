@@ -65,7 +65,7 @@ void AddNumbers(Functions &functions) {
 	for (auto name : {"scale", "min_scale", "trim_scale"}) {
 		functions.Macro(string(name) + "(x) AS lbx_open_" + name + "(x::open_numeric)");
 	}
-	for (auto type : {"int2", "int4", "int8", "float4", "float8"}) {
+	for (auto type : {"int2", "int4", "int8", "float4", "float8", "bool", "inet", "cidr", "regclass", "regtype", "tsquery", "tsvector"}) {
 		functions.Macro("\"" + string(type) + "\"(x) AS x::" + type);
 	}
 	for (bool wants_null : {true, false}) {

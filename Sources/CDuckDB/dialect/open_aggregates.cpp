@@ -174,6 +174,7 @@ void AddAggregate(Functions &functions, const char *name) {
 	auto function = AggregateFunction::UnaryAggregateDestructor<GroupState, string_t, string_t, OP>(open, open);
 	function.name = name;
 	function.SetOrderDependent(AggregateOrderDependent::NOT_ORDER_DEPENDENT);
+	function.SetBindCallback(BindOverScales);
 	functions.Overload(function);
 }
 

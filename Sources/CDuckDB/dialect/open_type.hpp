@@ -52,6 +52,19 @@ OpenNumeric Fitted(const OpenNumeric &value, int precision, int scale);
 // The variance of so many numbers, or its root, by their sum and that of their squares. The count is above 0, and above 1 for a sample.
 OpenNumeric SpreadOf(int64_t count, const OpenNumeric &sum, const OpenNumeric &squares, bool is_sample, bool is_root);
 
+// The scale of the decimals that an aggregate gathers.
+struct HeldScale final : duckdb::FunctionData {
+	explicit HeldScale(int scale) : scale(scale) {}
+	duckdb::unique_ptr<FunctionData> Copy() const override { return duckdb::make_uniq<HeldScale>(scale); }
+	bool Equals(const FunctionData &other) const override { return scale == other.Cast<HeldScale>().scale; }
+	const int scale;
+};
+// The call that makes such a numeric of a decimal and the scale to show it with (scaled_aggregates.cpp).
+constexpr const char *WITH_SCALE = "lbx_with_scale";
+void AddScaledAggregates(Functions &functions);
+// Turns sum, avg, min and max of that call into one of its two arguments.
+duckdb::unique_ptr<duckdb::FunctionData> BindOverScales(ClientContext &context, AggregateFunction &function, vector<Bound> &arguments);
+
 // Bytes that sort as the numbers do.
 void WriteOpenKey(std::string_view text, string &key);
 // -1, 0 or 1

@@ -1,6 +1,7 @@
 // Where numbers of different scales meet, in CASE, coalesce, greatest and arrays, each keeps its own in PostgreSQL: coalesce(price, 0) is 0, not 0.00. The engine
-// casts all to the largest. That is the same number and much faster, so it stays wherever no client sees the digits: in conditions, keys and aggregates.
+// casts all to the largest. That is the same number and much faster, so it stays wherever no client sees the digits: in conditions and keys.
 // Items of a select list are marked in the parsed tree; once their types are known, those that mix scales become numerics without a precision.
+// What aggregates gather stays a fast decimal, and beside it the scale of each row is computed.
 #include "dialect.hpp"
 #include "open_type.hpp"
 #include "shapes.hpp"
@@ -83,6 +84,24 @@ void ShapeOwnScales(SelectNode &node) {
 	}
 }
 
+void ShapeGatheredScales(ParsedExpression &call) {
+	static const case_insensitive_set_t gatherers = {"sum",         "avg",        "min", "max", "array_agg", "jsonb_agg", "json_group_array",
+	                                                 "first_value", "last_value", "lag", "lead"};
+	auto mark = [](auto &call) {
+		if (call.children.size() == 1 && gatherers.count(call.function_name) && MayMixScales(call.children[0])) {
+			call.children[0] = Wrapped("lbx_gathered", std::move(call.children[0]));
+		}
+	};
+	if (call.GetExpressionClass() == ExpressionClass::WINDOW) {
+		mark(call.Cast<WindowExpression>());
+	} else if (auto own = call.GetExpressionClass() == ExpressionClass::FUNCTION ? &call.Cast<FunctionExpression>() : nullptr) {
+		// DISTINCT wants to find its argument in ORDER BY.
+		if (!own->distinct || own->order_bys->orders.empty()) {
+			mark(*own);
+		}
+	}
+}
+
 // 2. The bound tree
 
 // An exact number before the engine gave it the scale of those beside it.
@@ -159,7 +178,69 @@ static void KeepIntegers(ClientContext &context, Bound &expression) {
 	}
 }
 
+// 3. Scales beside their numbers
+
+static Bound Scale(int scale) {
+	return make_uniq<BoundConstantExpression>(Value::INTEGER(scale));
+}
+
+// Whether a choice is this one of its numbers, if it is none before it.
+static Bound IsChosen(Expression &choice, idx_t place, const Expression &number) {
+	if (choice.GetExpressionClass() == ExpressionClass::BOUND_CASE) {
+		return choice.Cast<BoundCaseExpression>().case_checks[place].when_expr->Copy();
+	}
+	if (choice.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
+		return make_uniq<BoundComparisonExpression>(ExpressionType::COMPARE_EQUAL, number.Copy(), choice.Copy());
+	}
+	auto test = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_IS_NOT_NULL, LogicalType::BOOLEAN);
+	test->children.push_back(number.Copy());
+	return std::move(test);
+}
+
+// The scale that PostgreSQL has for each row; null where that is always the type's.
+static Bound VaryingScale(ClientContext &context, Expression &expression) {
+	if (expression.return_type.id() != LogicalTypeId::DECIMAL) {
+		return nullptr;
+	}
+	auto name = FunctionOf(expression);
+	auto numbers = NumbersOf(expression, name);
+	vector<Bound> scales;
+	bool varies = false;
+	for (auto number : numbers) {
+		auto &own = **AsWritten(*number);
+		auto inner = VaryingScale(context, own);
+		auto fixed = ScaleOf(own.return_type.id() == LogicalTypeId::SQLNULL ? expression.return_type : own.return_type);
+		varies = varies || inner || (!HandsScaleOn(name) && fixed != ScaleOf(expression.return_type));
+		scales.push_back(inner ? std::move(inner) : Scale(fixed));
+	}
+	if (!varies || scales.size() == 1) {
+		return varies ? std::move(scales[0]) : nullptr;
+	}
+	if (HandsScaleOn(name)) {
+		return EngineCall(context, name == "*" ? "+" : "greatest", std::move(scales));
+	}
+	auto choice = make_uniq<BoundCaseExpression>(INT4);
+	for (idx_t i = 0; i + 1 < numbers.size(); i++) {
+		choice->case_checks.push_back({IsChosen(expression, i, **numbers[i]), std::move(scales[i])});
+	}
+	choice->else_expr = std::move(scales.back());
+	return std::move(choice);
+}
+
+static Bound BindGathered(FunctionBindExpressionInput &input) {
+	auto value = std::move(input.children[0]);
+	// These cannot be computed twice.
+	if (value->IsVolatile() || value->HasSubquery()) {
+		KeepScales(input.context, value);
+		return value;
+	}
+	auto scale = VaryingScale(input.context, *value);
+	return scale ? OwnCall(input.context, WITH_SCALE, Arguments(std::move(value), std::move(scale))) : std::move(value);
+}
+
 void AddOwnScales(Functions &functions) {
+	functions.Add(Planned("lbx_gathered", 1, BindGathered));
+	AddScaledAggregates(functions);
 	functions.Add(Planned("lbx_scaled", 1, [](FunctionBindExpressionInput &input) {
 		KeepScales(input.context, input.children[0]);
 		KeepIntegers(input.context, input.children[0]);

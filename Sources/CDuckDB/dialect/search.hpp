@@ -42,8 +42,18 @@ struct Search {
 	string Text() const;
 };
 
+// Where a token stands in its text. One that has parts is left out for them.
+struct TokenPlace {
+	size_t begin;
+	size_t end;
+	// Among the lexemes; -1 for markup.
+	int64_t number;
+};
+
 // The lexemes of a text, one a position; a stop word is empty. Throws 42704 for an unknown configuration.
-vector<string> Lexemes(std::string_view configuration, std::string_view text);
+vector<string> Lexemes(std::string_view configuration, std::string_view text, vector<TokenPlace> *places = nullptr);
+// ts_headline: an excerpt in which the words of the search are marked.
+string Headline(std::string_view configuration, std::string_view text, const Search &search, std::string_view options);
 
 bool Matches(const Document &document, const Search &search);
 // ts_rank, with the worth of the weights D to A, and its bits of normalization.

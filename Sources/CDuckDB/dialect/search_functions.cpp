@@ -1,6 +1,7 @@
 // The functions and operators of full text search.
 #include "search.hpp"
 
+#include "binding.hpp"
 #include "json.hpp"
 
 #include "duckdb/common/vector_operations/unary_executor.hpp"
@@ -263,6 +264,41 @@ void AddDocuments(Functions &functions) {
 	}));
 }
 
+// Of JSON, each string gets its own.
+void MarkStrings(Json &json, const std::function<string(std::string_view)> &mark) {
+	json.text = json.kind == Json::STRING ? mark(json.text) : json.text;
+	for (auto &item : json.items) {
+		MarkStrings(item, mark);
+	}
+}
+
+// ts_headline([configuration,] document, search [, options])
+void AddHeadlines(Functions &functions) {
+	for (bool is_json : {false, true}) {
+		functions.Add(Each(is_json ? "lbx_json_headline" : "lbx_headline", {TEXT, TEXT, TEXT, TEXT}, TEXT, [is_json](const Row &row) {
+			auto json = is_json ? Json::Parse(row.Text(1)) : Json::String(row.Copy(1));
+			MarkStrings(json, [&row, search = Search::Read(row.Text(2))](std::string_view text) { return Headline(row.Text(0), text, search, row.Text(3)); });
+			return is_json ? json.ToText(false) : json.text;
+		}));
+	}
+	for (idx_t count : {2, 3, 4}) {
+		functions.Add(Planned("ts_headline", count, [](FunctionBindExpressionInput &input) {
+			auto &given = input.children;
+			if (given.size() == 2 || (given.size() == 3 && given[1]->return_type == TSQUERY)) {
+				given.insert(given.begin(), lbx::BoundText(string(DEFAULT_CONFIGURATION)));
+			}
+			if (given.size() == 3) {
+				given.push_back(lbx::BoundText(""));
+			}
+			auto type = given[1]->return_type.IsJSONType() || given[1]->return_type == JsonbType() ? given[1]->return_type : TEXT;
+			for (auto &argument : given) {
+				argument = CastTo(input.context, std::move(argument), TEXT);
+			}
+			return CastTo(input.context, OwnCall(input.context, type == TEXT ? "lbx_headline" : "lbx_json_headline", std::move(given)), type);
+		}));
+	}
+}
+
 void AddSearchOperators(Functions &functions) {
 	const LogicalType boolean = LogicalType::BOOLEAN;
 	functions.Add(Each("@@", {TSVECTOR, TSQUERY}, boolean, [](const Row &row) { return Matches(Document::Read(row.Text(0)), Search::Read(row.Text(1))); }));
@@ -314,6 +350,7 @@ void AddSearch(ClientContext &context, Functions &functions) {
 	}));
 	functions.Add(Each("numnode", {TSQUERY}, INT4, [](const Row &row) { return Nodes(Search::Read(row.Text(0))); }));
 	AddDocuments(functions);
+	AddHeadlines(functions);
 	AddSearchOperators(functions);
 	auto weights = LogicalType::LIST(LogicalType::DOUBLE);
 	for (auto &arguments :

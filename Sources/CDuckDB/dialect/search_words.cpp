@@ -81,7 +81,7 @@ bool IsEnglish(std::string_view configuration) {
 
 } // namespace
 
-vector<string> Lexemes(std::string_view configuration, std::string_view text) {
+vector<string> Lexemes(std::string_view configuration, std::string_view text, vector<TokenPlace> *places) {
 	static constexpr size_t TOKEN_BYTES_MAX = 2046;
 	static constexpr size_t TOKENS_MAX = 1 << 20;
 	bool is_english = IsEnglish(configuration);
@@ -98,6 +98,9 @@ vector<string> Lexemes(std::string_view configuration, std::string_view text) {
 		}
 		auto group = [&](int i) { return Lowered(text.substr(bounds[2 * i], bounds[2 * i + 1] - bounds[2 * i])); };
 		auto last = count - 1;
+		if (places && last == MARKUP && text[bounds[0]] == '<') {
+			places->push_back({bounds[0], bounds[1], -1});
+		}
 		if (last == MARKUP || bounds[1] - bounds[0] > TOKEN_BYTES_MAX) {
 			continue;
 		}
@@ -106,6 +109,11 @@ vector<string> Lexemes(std::string_view configuration, std::string_view text) {
 		auto parts = last == PATH ? vector<string>{group(HOST), group(PATH)} : last == WORD ? duckdb::StringUtil::Split(tokens[0], '-') : tokens;
 		if (parts.size() > 1) {
 			tokens.insert(tokens.end(), parts.begin(), parts.end());
+		}
+		for (size_t part = 0, begin = bounds[0]; places && part < parts.size(); part++) {
+			auto end = part + 1 == parts.size() ? bounds[1] : last == PATH ? bounds[2 * PATH] : text.find('-', begin);
+			places->push_back({begin, end, static_cast<int64_t>(lexemes.size() + tokens.size() - parts.size() + part)});
+			begin = end + (last == WORD);
 		}
 		for (auto &token : tokens) {
 			lexemes.push_back(last == WORD && is_english ? EnglishStem(token) : token);

@@ -46,7 +46,7 @@ void ShapeRowQuery(Tree &expression);
 // (a, b) IN (SELECT …) where false and unknown differ: the engine gives NULL as soon as any row has one, though it differs in another column.
 void ShapeRowMembership(Tree &expression);
 // Calls whose arguments PostgreSQL takes otherwise: VARIADIC, years before Christ, sets in arithmetic, rows of a table's type.
-void ShapeArguments(duckdb::FunctionExpression &call);
+void ShapeArguments(duckdb::FunctionExpression &call, optional_ptr<ClientContext> context);
 // Aggregates and window functions as the engine runs them, once their children were visited: streams have their own.
 void ShapeOverRows(Tree &expression);
 // (SELECT item FROM source WHERE condition)
@@ -72,6 +72,8 @@ void ShapeExactNumber(Tree &expression, std::string_view source);
 void ShapeScales(duckdb::QueryNode &node);
 // Items in which numbers of different scales may meet.
 void ShapeOwnScales(duckdb::SelectNode &node);
+// The same of what an aggregate or a window gathers.
+void ShapeGatheredScales(duckdb::ParsedExpression &call);
 // A parameter beside a number in arithmetic has that number's type.
 void ShapeOperands(duckdb::FunctionExpression &call);
 // Aggregates and windows that would compare the bytes of a numeric without a precision, once their children were visited.

@@ -375,7 +375,10 @@ void AddText(Functions &functions) {
 		"'(.{76})', '\\1' || chr(10), 'g') WHEN 'escape' THEN lbx_escaped(b) ELSE error('LBX-1009/22023: unrecognized encoding: \"' || f || '\"') END");
 	functions.Macro("decode(t) AS system.main.decode(t), (t, f) AS CASE lower(f) WHEN 'hex' THEN unhex(t) WHEN 'base64' THEN from_base64(system.main.regexp_replace(t, "
 	                "'[ \t\r\n]', '', 'g')) WHEN 'escape' THEN t::BYTEA ELSE error('LBX-1009/22023: unrecognized encoding: \"' || f || '\"')::BLOB END");
-	functions.Macro("normalize(s) AS nfc_normalize(s)");
+	// Texts are ordered by their bytes anyway.
+	for (string comparison : {"<", "<=", ">", ">="}) {
+		functions.Macro("\"~" + comparison + "~\"(a, b) AS a " + comparison + " b");
+	}
 	functions.Macro("sha256(b) AS unhex(system.main.sha256(b))");
 	functions.Macro("pg_sleep(s) AS coalesce(CAST(sleep_ms(CAST(s::DOUBLE * 1000 AS BIGINT)) AS VARCHAR), '')");
 	functions.Macro("pg_sleep_for(i) AS pg_sleep(epoch(i::INTERVAL))");

@@ -206,8 +206,9 @@ char *lbx_query_tree(duckdb_connection connection, const char *sql, lbx_tree_for
 		if (statements.size() != 1 || statements[0]->type != StatementType::SELECT_STATEMENT) {
 			return nullptr;
 		}
-		if (form == LBX_TREE_IN_DIALECT) {
-			own.context->RunFunctionInTransaction([&]() { lbx::Translate(*own.context, *statements[0], state->dialect, state->order, true); }, false);
+		if (form == LBX_TREE_IN_DIALECT || form == LBX_TREE_EXACT) {
+			bool is_exact = form == LBX_TREE_EXACT;
+			own.context->RunFunctionInTransaction([&]() { lbx::Translate(*own.context, *statements[0], state->dialect, state->order, true, is_exact); }, false);
 		}
 		auto tree = lbx::TreeWriter::Of(statements[0]->Cast<SelectStatement>(), form == LBX_TREE_SPARSE);
 		return strdup(("{\"error\":false,\"statements\":[" + tree + "]}").c_str());

@@ -23,6 +23,14 @@ char *lbx_dialect_install(duckdb_connection connection);
 // One CREATE MACRO statement, whose queries are read in PostgreSQL's dialect; the macro goes to schema main of the system catalog. Returns
 // NULL, or a malloc'ed message.
 char *lbx_dialect_macro(duckdb_connection connection, const char *statement);
+// Macros and types that a client's transaction has made or dropped (dialect/drafts.hpp).
+typedef struct lbx_drafts lbx_drafts;
+lbx_drafts *lbx_drafts_make(void);
+void lbx_drafts_destroy(lbx_drafts *drafts);
+// Makes them everybody's. Returns NULL, or a malloc'ed message.
+char *lbx_drafts_publish(duckdb_connection connection, lbx_drafts *drafts);
+// From now on the connection sees these, and its macros and types go there. `drafts` may be NULL.
+void lbx_connection_set_drafts(duckdb_connection connection, lbx_drafts *drafts);
 // For what the connection prepares from now on. While none of its statements runs.
 void lbx_connection_set_dialect(duckdb_connection connection, lbx_dialect dialect, lbx_day_order order);
 // The thresholds of pg_trgm's operators, for what it prepares from now on.
@@ -57,6 +65,8 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 typedef enum {
 	// As the connection's dialect has it.
 	LBX_TREE_IN_DIALECT,
+	// The same where numbers keep their own scales inside aggregates, too.
+	LBX_TREE_EXACT,
 	LBX_TREE_AS_WRITTEN,
 	// The same without members that are null or empty.
 	LBX_TREE_SPARSE,

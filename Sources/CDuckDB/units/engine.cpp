@@ -15,3 +15,4 @@
 #include "../caller.cpp"
 #include "../named.cpp"
 #include "../paths.cpp"
+#include "../dialect/drafts.cpp"

@@ -19,3 +19,5 @@
 #include "../dialect/search_words.cpp"
 #include "../dialect/term_plans.cpp"
 #include "../dialect/terms.cpp"
+#include "../dialect/scaled_aggregates.cpp"
+#include "../dialect/search_headline.cpp"

@@ -29,3 +29,5 @@
 #include "../dialect/trigrams.cpp"
 #include "../dialect/values.cpp"
 #include "../dialect/zones.cpp"
+#include "../dialect/jsonpath_text.cpp"
+#include "../dialect/unicode.cpp"

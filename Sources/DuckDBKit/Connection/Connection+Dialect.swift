@@ -33,7 +33,7 @@ extension Connection {
         if unsafe message != nil { throw unsafe .taken(message) }
     }
 
-    /// One CREATE MACRO statement, whose body has PostgreSQL's meaning. The macro takes the place of one of its name.
+    /// One CREATE MACRO statement, whose body has PostgreSQL's meaning, or a DROP of a macro or type. The macro takes the place of one of its name.
     public func makeDialectMacro(_ statement: String) throws(LeibrixError) {
         let message = unsafe lbx_dialect_macro(handle, statement)
         database.macroChanges.add(1, ordering: .releasing)
@@ -87,9 +87,14 @@ extension Connection {
 
     /// The tree of one query in the form of DuckDB's json_serialize_sql; nil for a text that is none.
     public func tree(of sql: String, _ form: TreeForm = .inDialect) -> String? {
-        guard let text = unsafe lbx_query_tree(handle, sql, form == .inDialect ? LBX_TREE_IN_DIALECT : form == .sparse ? LBX_TREE_SPARSE : LBX_TREE_AS_WRITTEN) else {
-            return nil
-        }
+        tree(of: sql, coded: form == .inDialect ? LBX_TREE_IN_DIALECT : form == .sparse ? LBX_TREE_SPARSE : LBX_TREE_AS_WRITTEN)
+    }
+
+    /// In the dialect, where numbers keep their own scales inside aggregates, too.
+    package func exactTree(of sql: String) -> String? { tree(of: sql, coded: LBX_TREE_EXACT) }
+
+    private func tree(of sql: String, coded form: lbx_tree_form) -> String? {
+        guard let text = unsafe lbx_query_tree(handle, sql, form) else { return nil }
         defer { unsafe free(text) }
         return unsafe String(cString: text)
     }

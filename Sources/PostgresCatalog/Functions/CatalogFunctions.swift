@@ -235,7 +235,7 @@ struct CatalogFunctions: Sendable {
                 return "\(isFirst ? value : (value + (value < 0 ? -1 : 1)) / 2) \(unit)"
             }
             // From the second unit on the value is kept in halves, so that the last step rounds.
-            value = isFirst ? value >> 9 : value >> 10
+            value = isFirst ? value / 512 : value / 1_024
             isFirst = false
         }
         return "\(value) bytes"

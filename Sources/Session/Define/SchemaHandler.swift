@@ -75,7 +75,7 @@ struct SchemaHandler: StatementWork {
         let gone = catalog.functions.filter { context.tableCatalog.function($0.id) == nil }
         context.noteDefinitions()
         try await FunctionHandler(context).dropCallers(of: gone, cascade: true)
-        for function in gone { try await FunctionHandler(context).announce(function: function.name, control) }
+        for function in gone { try await EngineNames(context).announce(function: function.name, control) }
         return Defined(notices: notices)
     }
 

@@ -16,6 +16,8 @@ struct ExecutionProfile: Hashable, Sendable {
     let likeness: SIMD3<Double>
     /// Rows that a statement's scans may read: the tenant's max_scan_rows.
     var scanRowsMax: Int64?
+    /// Functions and types as the session's transaction has changed them.
+    var drafts: Drafts?
     /// One spelling of everything that changes answers.
     let key: String
 
@@ -30,7 +32,7 @@ struct ExecutionProfile: Hashable, Sendable {
         self.likeness = likeness ?? Self.usualLikeness
     }
 
-    static func == (a: Self, b: Self) -> Bool { a.key == b.key && a.scanRowsMax == b.scanRowsMax }
+    static func == (a: Self, b: Self) -> Bool { a.key == b.key && a.scanRowsMax == b.scanRowsMax && a.drafts === b.drafts }
     func hash(into hasher: inout Hasher) { hasher.combine(key) }
 }
 

@@ -41,6 +41,7 @@ final class Executor: @unchecked Sendable {
         }
         connection.setDialect(profile.dialect, profile.dayOrder)
         connection.setLikeness(profile.likeness)
+        connection.setDrafts(profile.drafts)
         applied = profile
     }
 

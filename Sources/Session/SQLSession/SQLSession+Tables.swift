@@ -70,7 +70,10 @@ extension SQLSession {
             rollBackTables()
             throw error
         }
+        let drafted = work.drafts == nil ? nil : tableCatalog
         do throws(LeibrixError) {
+            // First: whoever sees the new tables must find the functions and types that they name.
+            if drafted != nil { try await EngineNames(context).publish() }
             try await context.users.commit { () async throws(LeibrixError) in
                 guard let running = tables else { return }
                 let (waits, isLocal) = (derived.isSynchronous, derived.commitsLocally)
@@ -81,6 +84,7 @@ extension SQLSession {
             }
         } catch {
             rollBackTables()
+            if let drafted { await EngineNames(context).withdraw(drafted) }
             throw error
         }
         endTransactionLocks()
@@ -91,6 +95,7 @@ extension SQLSession {
     func rollBackTables() {
         work.pendingRows = []
         work.userChanges = []
+        work.drafts = nil
         work.notifications = PendingNotifications()
         endTransactionLocks()
         tables?.rollback()

@@ -67,13 +67,11 @@ extension SQLSession {
         do throws(LeibrixError) {
             try await endCursors(committed: committed)
             if committed { try await commitTables() }
-            if committed { (work.announcedTypes, work.announcedFunctions) = ([], []) }
         } catch {
             await abandon()
             throw error
         }
         rollBackTables()
-        await TypeHandler(context).restoreTypes()
         await releaseHeld()
         settings.endTransaction(committed: committed)
         transaction.end()
@@ -85,7 +83,6 @@ extension SQLSession {
     private func abandon() async {
         await closeCursors(Set(cursors.keys))
         rollBackTables()
-        await TypeHandler(context).restoreTypes()
         await releaseHeld()
         settings.endTransaction(committed: false)
         transaction.end()
@@ -119,7 +116,7 @@ extension SQLSession {
             tables?.rollBack(to: mark)
             if let undone {
                 context.noteDefinitions()
-                await TypeHandler(context).restore(from: undone)
+                try? await EngineNames(context).follow(from: undone)
             }
         }
         await closeCursors(Set(cursors.keys).subtracting(savepoint.cursors))

@@ -173,10 +173,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     private func endImplicitWork(failed: Bool) async throws(LeibrixError) {
         var isCommitted = false
         defer { endImplicitPhase(committed: isCommitted) }
-        if failed {
-            rollBackTables()
-            return await TypeHandler(context).restoreTypes()
-        }
+        if failed { return rollBackTables() }
         try await commitTables()
         isCommitted = true
     }
@@ -268,6 +265,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     var profile: ExecutionProfile {
         var profile = derived.profile
         profile.scanRowsMax = tenant?.maxScanRows
+        profile.drafts = work.drafts
         return profile
     }
 

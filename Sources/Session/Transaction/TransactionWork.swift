@@ -1,5 +1,6 @@
 internal import Catalog
 internal import ControlStore
+internal import DuckDBKit
 
 /// What statements leave for the end of their transaction, beside rows and definitions of tables. One statement runs at a time, so it needs no lock.
 final class TransactionWork: @unchecked Sendable {
@@ -9,10 +10,8 @@ final class TransactionWork: @unchecked Sendable {
     var definitions: UInt64 = 0
     /// What a statement that defines something was made of has changed: it is made again.
     var definesAnew: DefinesAnew?
-    /// Names of types that the transaction has made known to the engine, in lower case.
-    var announcedTypes: Set<String> = []
-    /// The same of functions.
-    var announcedFunctions: Set<String> = []
+    /// What the engine knows of the functions and types that the transaction has changed.
+    var drafts: Drafts?
     /// While rows go into or out of a partition as a whole.
     var movesRows = false
     /// Once the session has made a temporary relation.

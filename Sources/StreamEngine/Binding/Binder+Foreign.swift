@@ -5,7 +5,7 @@ internal import SQLPlanning
 extension Binder {
     /// What the dialect has marked in a tree, to be looked at when its type is known; nil for other calls, and for what is the library's.
     func marked(_ call: FunctionCall, _ expression: Expression) throws(LeibrixError) -> Scalar? {
-        guard call.arguments.count == 1, call.name == "lbx_scaled" || call.name == "lbx_distinct" else { return nil }
+        guard call.arguments.count == 1, ["lbx_scaled", "lbx_gathered", "lbx_distinct"].contains(call.name) else { return nil }
         let plain = try bind(call.arguments[0])
         // The argument of count(DISTINCT …): an exact stream makes its key itself.
         if call.name == "lbx_distinct" { return scope.isExact || plain.type == plain.type.base ? plain : nil }

@@ -15,6 +15,8 @@ public struct QueryMeaning: Sendable, Hashable {
     public var searchPath: [String]
     /// Whether its values are a SELECT's to the last digit, as those of a view over tables are. Other streams compute with numbers of a fixed size, which is faster.
     var isExact = false
+    /// False for a stored view whose aggregates hold all numbers with one scale: its checkpoints have that layout.
+    var gathersScales = true
 
     public init(text: String, dialect: SQLDialect, dayOrder: DayOrder, timeZone: String, searchPath: [String]) {
         (self.text, self.dialect, self.dayOrder, self.timeZone, self.searchPath) = (text, dialect, dayOrder, timeZone, searchPath)
@@ -25,7 +27,7 @@ extension QueryMeaning {
     var json: JSON {
         [
             "text": .string(text), "dialect": .string(dialect.rawValue), "days": .string(dayOrder.rawValue), "zone": .string(timeZone),
-            "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact),
+            "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact), "scales": .bool(gathersScales),
         ]
     }
 
@@ -36,6 +38,7 @@ extension QueryMeaning {
         else { return nil }
         self.init(text: text, dialect: dialect, dayOrder: days, timeZone: zone, searchPath: path.compactMap(\.string))
         isExact = json["exact"] == .bool(true)
+        gathersScales = json["scales"] == .bool(true)
     }
 }
 

@@ -26,7 +26,7 @@ final class QueryReader: Sendable {
         guard let meaning = object.meaning else { return try parse(object.query ?? "") }
         let tree = translating.withLock { connection in
             connection.setDialect(meaning.dialect, meaning.dayOrder)
-            return connection.tree(of: meaning.text)
+            return meaning.isExact && meaning.gathersScales ? connection.exactTree(of: meaning.text) : connection.tree(of: meaning.text)
         }
         if let tree { return try decode(tree) }
         // The parser says what is wrong, and where.

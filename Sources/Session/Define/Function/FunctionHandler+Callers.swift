@@ -8,7 +8,8 @@ extension FunctionHandler {
     func dropCallers(of functions: [FunctionDefinition], cascade: Bool) async throws(LeibrixError) {
         for function in functions where isLast(function, without: functions) {
             var done: Set<String> = []
-            while let caller = context.tableCatalog.callers(of: function).first(where: { !done.contains($0.drop) }) {
+            func calls(_ sql: String?) -> Bool { StoredExpression(sql)?.calls(of: function).isEmpty == false }
+            while let caller = context.tableCatalog.dependents(calls).first(where: { !done.contains($0.drop) }) {
                 guard cascade else { throw DropHandler.depended("function \(function.name)", caller.name) }
                 done.insert(caller.drop)
                 _ = try await context.answer(to: caller.drop)
@@ -27,20 +28,5 @@ extension FunctionHandler {
         !context.tableCatalog.functions.contains { other in
             other.name == function.name && !gone.contains { $0.id == other.id } && (other.schema == function.schema || !other.isNamesake && !function.isNamesake)
         }
-    }
-}
-
-extension TableCatalog {
-    fileprivate func callers(of function: FunctionDefinition) -> [Dependent] {
-        func calls(_ sql: String?) -> Bool { StoredExpression(sql)?.calls(of: function).isEmpty == false }
-        var found = views.filter { $0.partition == nil && calls($0.definition) }.map { Dependent($0) }
-        for table in tables {
-            found += table.indexes.filter { $0.derivedSQL.contains(where: calls) }.map { Dependent($0, of: table) }
-            found += table.checks.filter { calls($0.sql) }.map { Dependent(constraint: $0.name, of: $0.partition.flatMap(asTable) ?? table) }
-            found += table.triggers.filter { calls($0.condition) }.map { Dependent($0, of: table) }
-            found += table.columns.filter { calls($0.defaultSQL) }.map { Dependent(defaultOf: $0, of: table) }
-            found += table.columns.filter { calls($0.generatedSQL) }.map { Dependent($0, of: table) }
-        }
-        return found
     }
 }

@@ -34,7 +34,7 @@ struct FunctionHandler: StatementWork {
 
     private func put(_ function: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) {
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(function) }
-        try await announce(function: function.name, control)
+        try await EngineNames(context).announce(function: function.name, control)
     }
 
     private func parameter(_ name: String?, _ type: String) throws(LeibrixError) -> FunctionDefinition.Parameter {
@@ -237,23 +237,6 @@ struct FunctionHandler: StatementWork {
         }
     }
 
-    /// Makes the functions of a name known to the engine, where they take the place of those before.
-    func announce(function name: String, _ control: StatementControl) async throws(LeibrixError) {
-        let macros = FunctionMacros(name, context.tableCatalog.functions)
-        let statements = context.server.ownFunctions.withLock { macros.statements(replacing: &$0) }
-        context.work.announcedFunctions.insert(name.lowercased())
-        try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in
-            for statement in statements { try executor.connection.makeDialectMacro(statement) }
-        }
-    }
-
-    /// The transaction's functions are gone: names have their meaning of before.
-    func restoreFunctions() async {
-        guard !context.work.announcedFunctions.isEmpty, context.tables == nil else { return }
-        for name in context.work.announcedFunctions { try? await announce(function: name, StatementControl()) }
-        context.work.announcedFunctions = []
-    }
-
     private func ownFunction(_ wanted: FunctionName, _ word: String) throws(LeibrixError) -> FunctionDefinition? {
         guard let function = try function(wanted, word) else { return nil }
         try context.privileges.requireOwner(function.owner, "function", function.name)
@@ -310,7 +293,7 @@ struct FunctionHandler: StatementWork {
         }
         try await put(function, control)
         try await renameCalls(of: old, to: function, control)
-        if function.name != old.name { try await announce(function: old.name, control) }
+        if function.name != old.name { try await EngineNames(context).announce(function: old.name, control) }
         return Defined()
     }
 
@@ -328,7 +311,7 @@ struct FunctionHandler: StatementWork {
         let functions = found
         try await dropCallers(of: functions, cascade: cascade)
         try await context.defining(control) { (tables) async throws(LeibrixError) in try Self.drop(functions, cascade: cascade, tables) }
-        for function in functions { try await announce(function: function.name, control) }
+        for function in functions { try await EngineNames(context).announce(function: function.name, control) }
         return Defined(notices: notices)
     }
 

@@ -19,6 +19,18 @@ struct Dependent {
         (name, drop) = ("trigger \(trigger.name) on table \(table.name)", "DROP TRIGGER IF EXISTS \(sqlIdentifier(trigger.name)) ON \(table.quotedName)")
     }
 
+    init(_ function: FunctionDefinition) {
+        let types = function.arguments.map(\.type).joined(separator: ", ")
+        (name, drop) = (
+            "function \(function.name)(\(types))", "DROP ROUTINE IF EXISTS \(sqlIdentifier(function.schema)).\(sqlIdentifier(function.name))(\(types)) CASCADE"
+        )
+    }
+
+    init(_ field: TableColumn, of type: TypeDefinition) {
+        name = "column \(field.name) of composite type \(type.name)"
+        drop = "ALTER TYPE \(sqlIdentifier(type.schema)).\(sqlIdentifier(type.name)) DROP ATTRIBUTE \(sqlIdentifier(field.name))"
+    }
+
     init(constraint: String, of table: TableDefinition) { self.init("constraint \(constraint) on", table, "DROP CONSTRAINT IF EXISTS \(sqlIdentifier(constraint))") }
 
     init(_ column: TableColumn, of table: TableDefinition) { self.init("column \(column.name) of", table, "DROP COLUMN IF EXISTS \(sqlIdentifier(column.name)) CASCADE") }
@@ -85,20 +97,35 @@ struct Dependents: StatementWork {
         }
     }
 
-    /// Columns of the types, and views that cast to them.
+    /// What casts to the types, and the columns, fields and functions that have them.
     func of(_ types: [TypeDefinition], outside schemas: Set<String> = []) -> [Dependent] {
         let all = types.flatMap { [$0] + catalog.domains(over: $0.id) }
-        let views = catalog.views.filter { view in
-            view.partition == nil && !schemas.contains(view.schema) && all.contains { TypeHandler.isCast(to: $0, in: view.definition) }
+        func casts(_ sql: String?) -> Bool { sql.map { sql in all.contains { TypeHandler.isCast(to: $0, in: sql) } } ?? false }
+        func has(_ column: TableColumn) -> Bool { all.contains { $0.id == column.namedType } }
+        var found = catalog.dependents(outside: schemas, casts)
+        for function in catalog.functions where !schemas.contains(function.schema) {
+            if (function.parameters + [function.result]).contains(where: { casts("NULL::" + $0.type) }) { found.append(Dependent(function)) }
         }
-        return views.map { Dependent($0) }
-            + catalog.tables.filter { !schemas.contains($0.schema) }.flatMap { table in
-                table.columns.filter { column in all.contains { $0.id == column.namedType } }.map { Dependent($0, of: table) }
-            }
+        for table in catalog.tables where !schemas.contains(table.schema) { found += table.columns.filter(has).map { Dependent($0, of: table) } }
+        for type in catalog.types where !schemas.contains(type.schema) && !all.contains(type) { found += type.fields.filter(has).map { Dependent($0, of: type) } }
+        return found
     }
 }
 
 extension TableCatalog {
+    /// All that has an expression or a query of which `uses` is true.
+    func dependents(outside schemas: Set<String> = [], _ uses: (String?) -> Bool) -> [Dependent] {
+        var found = views.filter { $0.partition == nil && !schemas.contains($0.schema) && uses($0.definition) }.map { Dependent($0) }
+        for table in tables where !schemas.contains(table.schema) {
+            found += table.indexes.filter { $0.derivedSQL.contains(where: uses) }.map { Dependent($0, of: table) }
+            found += table.checks.filter { uses($0.sql) }.map { Dependent(constraint: $0.name, of: $0.partition.flatMap(asTable) ?? table) }
+            found += table.triggers.filter { uses($0.condition) }.map { Dependent($0, of: table) }
+            found += table.columns.filter { uses($0.defaultSQL) }.map { Dependent(defaultOf: $0, of: table) }
+            found += table.columns.filter { uses($0.generatedSQL) }.map { Dependent($0, of: table) }
+        }
+        return found
+    }
+
     /// Columns whose defaults draw from a sequence.
     func defaults(from sequence: SequenceDefinition) -> [(table: TableDefinition, place: Int)] {
         tables.flatMap { table in

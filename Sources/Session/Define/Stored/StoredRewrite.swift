@@ -76,6 +76,6 @@ extension StatementContext {
     func rewriteTexts(_ control: StatementControl, _ rewrite: (String) -> String) async throws(LeibrixError) {
         let before = tableCatalog
         try await defining(control) { (tables) async throws(LeibrixError) in try tables.rewriteTexts(rewrite) }
-        for type in tableCatalog.types where type != before.type(type.id) { try await TypeHandler(self).announce(type, control) }
+        for type in tableCatalog.types where type != before.type(type.id) { try await EngineNames(self).announce(type, control) }
     }
 }

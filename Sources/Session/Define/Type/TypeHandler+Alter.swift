@@ -39,7 +39,7 @@ extension TypeHandler {
         if changed.storedType != type.storedType { try await rewriteColumns(of: type, as: changed, action, parsed, control) }
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
         guard changed.storedType != type.storedType else { return Defined() }
-        try await announce(changed, control)
+        try await EngineNames(context).announce(changed, control)
         for var over in context.tableCatalog.domains(over: type.id) {
             over.domain?.type = changed.storedType
             _ = try await create(over, control)

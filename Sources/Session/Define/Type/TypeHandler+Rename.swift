@@ -13,7 +13,7 @@ extension TypeHandler {
         renamed.isNamesake = isNamesake(renamed)
         let changed = renamed
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
-        try await announce(changed, control)
+        try await EngineNames(context).announce(changed, control)
         try await context.rewriteTexts(control) { Self.casts(in: $0, to: type, renamed: changed) }
         return Defined()
     }

@@ -66,37 +66,8 @@ struct TypeHandler: StatementWork {
         made.isNamesake = new.isNamesake || isNamesake(new)
         let type = made
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(type) }
-        for type in [type] + context.tableCatalog.domains(over: type.id) { try await announce(type, control) }
+        for type in [type] + context.tableCatalog.domains(over: type.id) { try await EngineNames(context).announce(type, control) }
         return Defined()
-    }
-
-    /// Makes the type's name known to the engine. A rollback leaves it there, where it does no harm: the next type of the name takes its place,
-    /// and where there was one before, that is made known again.
-    func announce(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {
-        let type = context.tableCatalog.withInherited(type)
-        try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in try type.announce(to: executor.connection) }
-        context.work.announcedTypes.insert(type.name.lowercased())
-        guard type.domain != nil else { return }
-        // A cast in a function's macro checks a domain only if that had constraints when the macro was made.
-        let casting = context.tableCatalog.functions.filter { !$0.runsStatements && $0.macro.lowercased().contains(type.name.lowercased()) }
-        for name in Set(casting.map(\.name)) { try await FunctionHandler(context).announce(function: name, control) }
-    }
-
-    /// After ROLLBACK TO: types and functions that are not as in the definitions that were undone.
-    func restore(from undone: TableCatalog) async {
-        let now = context.tableCatalog
-        for type in now.types where undone.type(type.id).map(undone.withInherited) != now.withInherited(type) { try? await announce(type, StatementControl()) }
-        let changed = (undone.functions + now.functions).filter { undone.function($0.id) != now.function($0.id) }
-        for name in Set(changed.map(\.name)) { try? await FunctionHandler(context).announce(function: name, StatementControl()) }
-    }
-
-    /// The transaction's types are gone: names have their meaning of before.
-    func restoreTypes() async {
-        await FunctionHandler(context).restoreFunctions()
-        guard !context.work.announcedTypes.isEmpty, context.tables == nil else { return }
-        let types = context.tableCatalog.types.filter { context.work.announcedTypes.contains($0.name.lowercased()) }
-        for type in types { try? await announce(type, StatementControl()) }
-        context.work.announcedTypes = []
     }
 
     func createDomain(
@@ -170,7 +141,6 @@ struct TypeHandler: StatementWork {
         for name in drop.names {
             if let type = try context.names.userType(name), (type.domain != nil) == (drop.kind == .domain) || drop.kind == .type {
                 try context.privileges.requireOwner(type.owner, "type", type.name)
-                try Dependents(context).of([type]).refuse(dropOf: "type \(type.name)")
                 types.append(type)
             } else if drop.ifExists {
                 notices.append(LeibrixError(.undefinedObject, "\(drop.kind.rawValue.lowercased()) \"\(name.text)\" does not exist, skipping", sqlState: "00000"))
@@ -179,6 +149,7 @@ struct TypeHandler: StatementWork {
                     .undefinedObject, "type \"\(name.text)\" does not exist", hint: "SELECT typname FROM pg_type lists what there is.", position: name.position)
             }
         }
+        try Dependents(context).of(types).refuse(dropOf: "type " + types.map(\.name).joined(separator: ", "))
         for type in types {
             for domain in context.tableCatalog.domains(over: type.id) where !types.contains(domain) {
                 guard drop.cascade else { throw DropHandler.depended("type \(type.name)", "type \(domain.name)") }
