@@ -70,6 +70,7 @@ static void write_node(Writer *out, lbx_node node, const void *const *children, 
 #define HEAD(name, ...) ((lbx_node){.kind = LBX_NODE_##name, .position = -1, __VA_ARGS__})
 #define LEAF(head) write_node(out, head, NULL, 0)
 #define NODE(head, ...) write_node(out, head, (const void *[]){__VA_ARGS__}, sizeof((const void *[]){__VA_ARGS__}) / sizeof(void *))
+#define WORD(text) ((text) ? &(String){T_String, (text)} : NULL)
 // One case of a switch over `node`, which is `n` in it.
 #define WHEN(Type, statement)                                                                                                                                            \
 	case T_##Type: {                                                                                                                                                     \
@@ -144,6 +145,10 @@ static int64_t form_of_operation(const A_Expr *n) {
 	}
 }
 
+static int64_t form_of_call(const FuncCall *n) {
+	return n->agg_within_group | n->func_variadic << 1 | n->agg_distinct << 2 | n->agg_star << 3 | (n->funcformat == COERCE_SQL_SYNTAX) << 4;
+}
+
 // One value of SET (a, b) = (1, 2).
 static void write_part(Writer *out, const MultiAssignRef *n) {
 	const RowExpr *row = IsA(n->source, RowExpr) ? (const RowExpr *)n->source : NULL;
@@ -160,30 +165,30 @@ static bool write_expression(Writer *out, const void *node) {
 		WHEN(ColumnRef, NODE(HEAD(COLUMN, .position = n->location), n->fields))
 		WHEN(A_Star, LEAF(HEAD(STAR)))
 		WHEN(TypeCast, NODE(HEAD(CAST, .position = n->location), n->arg, n->typeName))
-		WHEN(TypeName, NODE(HEAD(TYPE, .position = n->location, .number = list_length(n->arrayBounds)), n->names, n->typmods))
+		WHEN(TypeName, NODE(HEAD(TYPE, .position = n->location, .number = list_length(n->arrayBounds)), n->names, n->typmods, n->arrayBounds))
 		WHEN(A_Expr, NODE(HEAD(OPERATION, .kind = kind_of_operation(n->kind), .position = n->location, .number = form_of_operation(n), .text = strVal(llast(n->name))),
 		                  n->lexpr, n->rexpr))
 		WHEN(BoolExpr, NODE(HEAD(LOGIC, .position = n->location, .number = n->boolop), n->args))
 		WHEN(BooleanTest, NODE(HEAD(TRUTH_TEST, .position = n->location, .number = n->booltesttype), n->arg))
 		WHEN(NullTest, NODE(HEAD(NULL_TEST, .position = n->location, .number = n->nulltesttype), n->arg))
-		WHEN(FuncCall, NODE(HEAD(CALL, .position = n->location, .number = n->agg_within_group | n->func_variadic << 1 | n->agg_distinct << 2 | n->agg_star << 3),
-		                    n->funcname, n->args, n->agg_order, n->agg_filter, n->over))
+		WHEN(FuncCall, NODE(HEAD(CALL, .position = n->location, .number = form_of_call(n)), n->funcname, n->args, n->agg_order, n->agg_filter, n->over))
 		WHEN(NamedArgExpr, NODE(HEAD(NAMED, .text = n->name), n->arg))
-		WHEN(WindowDef, NODE(HEAD(WINDOW, .number = n->frameOptions & FRAMEOPTION_RANGE), n->partitionClause, n->orderClause, n->startOffset, n->endOffset))
-		WHEN(CoalesceExpr, NODE(HEAD(CHOICE, .text = "coalesce"), n->args))
-		WHEN(MinMaxExpr, NODE(HEAD(CHOICE, .text = n->op == IS_GREATEST ? "greatest" : "least"), n->args))
-		WHEN(GroupingFunc, NODE(HEAD(GROUPING), n->args))
-		WHEN(CaseExpr, NODE(HEAD(CASE), n->arg, n->args, n->defresult))
+		WHEN(WindowDef,
+		     NODE(HEAD(WINDOW, .number = n->frameOptions, .text = n->name), n->partitionClause, n->orderClause, n->startOffset, n->endOffset, WORD(n->refname)))
+		WHEN(CoalesceExpr, NODE(HEAD(CHOICE, .position = n->location, .text = "coalesce"), n->args))
+		WHEN(MinMaxExpr, NODE(HEAD(CHOICE, .position = n->location, .text = n->op == IS_GREATEST ? "greatest" : "least"), n->args))
+		WHEN(GroupingFunc, NODE(HEAD(GROUPING, .position = n->location), n->args))
+		WHEN(CaseExpr, NODE(HEAD(CASE, .position = n->location), n->arg, n->args, n->defresult))
 		WHEN(CaseWhen, NODE(HEAD(LIST), n->expr, n->result))
-		WHEN(A_ArrayExpr, NODE(HEAD(ARRAY), n->elements))
-		WHEN(RowExpr, NODE(HEAD(ROW), n->args))
-		WHEN(GroupingSet, NODE(HEAD(ROW), n->content))
-		WHEN(SubLink, NODE(HEAD(SUBLINK, .number = n->subLinkType), n->testexpr, n->subselect))
+		WHEN(A_ArrayExpr, NODE(HEAD(ARRAY, .position = n->location), n->elements))
+		WHEN(RowExpr, NODE(HEAD(ROW, .position = n->location), n->args))
+		WHEN(GroupingSet, NODE(HEAD(GROUPING_SET, .number = n->kind), n->content))
+		WHEN(SubLink, NODE(HEAD(SUBLINK, .position = n->location, .number = n->subLinkType), n->testexpr, n->subselect, n->operName))
 		WHEN(A_Indirection, NODE(HEAD(INDIRECTION), n->arg, n->indirection))
 		WHEN(A_Indices, NODE(HEAD(SUBSCRIPT, .number = n->is_slice), n->lidx, n->uidx))
 		WHEN(SQLValueFunction, LEAF(HEAD(SESSION_VALUE, .position = n->location, .number = n->op)))
-		WHEN(CollateClause, NODE(HEAD(COLLATE), n->arg))
-		WHEN(SortBy, NODE(HEAD(SORT, .number = n->sortby_dir | n->sortby_nulls << 2), n->node))
+		WHEN(CollateClause, NODE(HEAD(COLLATE), n->arg, n->collname))
+		WHEN(SortBy, NODE(HEAD(SORT, .number = n->sortby_dir | n->sortby_nulls << 2), n->node, n->useOp))
 		WHEN(MultiAssignRef, write_part(out, n))
 	default:
 		return false;
@@ -193,12 +198,16 @@ static bool write_expression(Writer *out, const void *node) {
 // Queries and changes
 
 static bool has_clauses(const SelectStmt *n) {
-	return n->withClause || n->sortClause || n->limitOffset || n->limitCount;
+	return n->withClause || n->sortClause || n->limitOffset || n->limitCount || n->lockingClause;
 }
 
 // libpg_query numbers LimitOption otherwise than PostgreSQL's headers do: none, count, with ties.
 static bool has_ties(const SelectStmt *n) {
 	return n->limitCount && (int)n->limitOption == 2;
+}
+
+static int64_t options_of(const SelectStmt *n) {
+	return (n->intoClause || n->groupDistinct) | (n->lockingClause != NIL) << 1 | has_ties(n) << 2;
 }
 
 // A chain of thousands of UNIONs is one list, and not as many levels.
@@ -209,8 +218,12 @@ static void write_branches(Writer *out, const SelectStmt *n) {
 	const void **branches = malloc((count + 1) * sizeof(void *));
 	if (!branches)
 		abort();
-	for (size_t place = count; place > 0; place--, n = n->larg)
+	size_t operators = begin(out, HEAD(LIST));
+	for (size_t place = count; place > 0; place--, n = n->larg) {
+		LEAF(HEAD(INTEGER, .number = n->op * 2 + n->all));
 		branches[place] = n->rarg;
+	}
+	end(out, operators);
 	branches[0] = n;
 	write_node(out, HEAD(LIST), branches, count + 1);
 	free(branches);
@@ -218,12 +231,12 @@ static void write_branches(Writer *out, const SelectStmt *n) {
 
 static void write_query(Writer *out, const SelectStmt *n) {
 	if (n->valuesLists)
-		return NODE(HEAD(VALUES), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->valuesLists);
+		return NODE(HEAD(VALUES, .number = options_of(n)), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->valuesLists);
 	if (n->op == SETOP_NONE) {
-		return NODE(HEAD(SELECT, .number = n->intoClause || n->lockingClause || has_ties(n)), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->targetList,
-		            n->fromClause, n->whereClause, n->groupClause, n->havingClause, n->windowClause, n->distinctClause);
+		return NODE(HEAD(SELECT, .number = options_of(n)), n->withClause, n->sortClause, n->limitOffset, n->limitCount, n->targetList, n->fromClause, n->whereClause,
+		            n->groupClause, n->havingClause, n->windowClause, n->distinctClause);
 	}
-	size_t at = begin(out, HEAD(COMBINATION));
+	size_t at = begin(out, HEAD(COMBINATION, .number = options_of(n)));
 	write(out, n->withClause);
 	write(out, n->sortClause);
 	write(out, n->limitOffset);
@@ -232,9 +245,9 @@ static void write_query(Writer *out, const SelectStmt *n) {
 	end(out, at);
 }
 
-static void write_relation(Writer *out, const RangeVar *n, bool is_sampled) {
-	String schema = {T_String, n->schemaname};
-	NODE(HEAD(RELATION, .position = n->location, .text = n->relname, .number = n->catalogname || !n->inh || is_sampled), n->alias, n->schemaname ? &schema : NULL);
+static void write_relation(Writer *out, const RangeVar *n, RangeTableSample sample) {
+	NODE(HEAD(RELATION, .position = n->location, .text = n->relname, .number = n->catalogname || !n->inh || sample.method), n->alias, WORD(n->schemaname),
+	     WORD(n->catalogname), sample.method, sample.args, sample.repeatable);
 }
 
 static bool write_clause(Writer *out, const void *node) {
@@ -250,13 +263,17 @@ static bool write_clause(Writer *out, const void *node) {
 		WHEN(MergeWhenClause, NODE(HEAD(ACTION, .number = !n->matched), n->targetList, n->condition, n->values))
 		WHEN(SelectStmt, write_query(out, n))
 		WHEN(WithClause, NODE(HEAD(WITH, .number = n->recursive), n->ctes))
-		WHEN(CommonTableExpr, NODE(HEAD(COMMON, .text = n->ctename), n->aliascolnames, n->ctequery))
+		WHEN(CommonTableExpr, NODE(HEAD(COMMON, .text = n->ctename, .number = n->ctematerialized), n->aliascolnames, n->ctequery, n->search_clause, n->cycle_clause))
+		WHEN(CTESearchClause, NODE(HEAD(WALK, .text = n->search_breadth_first ? "breadth" : "depth"), n->search_col_list, WORD(n->search_seq_column), NULL, NULL, NULL))
+		WHEN(CTECycleClause,
+		     NODE(HEAD(WALK, .text = "cycle"), n->cycle_col_list, WORD(n->cycle_mark_column), WORD(n->cycle_path_column), n->cycle_mark_value, n->cycle_mark_default))
+		WHEN(Integer, LEAF(HEAD(INTEGER, .number = n->ival)))
 		WHEN(ResTarget, NODE(HEAD(TARGET, .position = n->location, .text = n->name, .number = n->indirection != NIL), n->val))
-		WHEN(RangeVar, write_relation(out, n, false))
-		WHEN(RangeTableSample, write_relation(out, (const RangeVar *)n->relation, true))
+		WHEN(RangeVar, write_relation(out, n, (RangeTableSample){0}))
+		WHEN(RangeTableSample, write_relation(out, (const RangeVar *)n->relation, *n))
 		WHEN(RangeSubselect, NODE(HEAD(SUBQUERY, .number = n->lateral), n->alias, n->subquery))
 		WHEN(RangeFunction, NODE(HEAD(FUNCTIONS, .number = n->ordinality), n->alias, n->functions, n->coldeflist))
-		WHEN(JoinExpr, NODE(HEAD(JOIN, .number = n->jointype * 2 + n->isNatural), n->alias, n->larg, n->rarg, n->usingClause, n->quals))
+		WHEN(JoinExpr, NODE(HEAD(JOIN, .number = n->jointype * 2 + n->isNatural), n->alias, n->larg, n->rarg, n->usingClause, n->quals, n->join_using_alias))
 		WHEN(Alias, NODE(HEAD(ALIAS, .text = n->aliasname), n->colnames))
 		WHEN(ColumnDef, NODE(HEAD(DEFINITION, .text = n->colname), n->typeName))
 	default:
@@ -279,6 +296,7 @@ lbx_tree lbx_grammar_parse(const char *sql) {
 	free(parsed.stderr_buffer);
 	lbx_tree tree = {.context = context};
 	if (parsed.error) {
+		tree.unnamed = strstr(parsed.error->message, "in FROM must have an alias") ? parsed.error->cursorpos : 0;
 		pg_query_free_error(parsed.error);
 		return tree;
 	}

@@ -155,7 +155,7 @@ private enum Tables {
     }
 
     @Test(arguments: [
-        "SELECT v FROM t TABLESAMPLE SYSTEM (0)", "SELECT v FROM ONLY t", "SELECT v FROM t ORDER BY v USING >", "SELECT v FROM t ORDER BY v COLLATE de",
+        "SELECT v FROM t TABLESAMPLE SYSTEM (0)", "SELECT v FROM ONLY t", "SELECT v FROM t ORDER BY v USING &&", "SELECT v FROM t ORDER BY v COLLATE de",
         "SELECT v FROM t ORDER BY v FETCH FIRST 1 ROW WITH TIES", "SELECT v FROM t FOR UPDATE", "SELECT v INTO u FROM t", "SELECT v FROM t AS x (v)",
         "SELECT 1 FROM t HAVING true", "SELECT 1 FROM t GROUP BY ()", "SELECT count(*) OVER () FROM t", "SELECT count(*) FILTER (WHERE n > 1) FROM t",
         "SELECT count(*) FROM t LIMIT 0", "SELECT lower(DISTINCT v) FROM t", "SELECT v FROM t WHERE n BETWEEN SYMMETRIC 2 AND 1", "SELECT 1 + n // 2 FROM t",

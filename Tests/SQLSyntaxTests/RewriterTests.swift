@@ -59,25 +59,6 @@ internal import Testing
         #expect(try rewritten(sql) == wanted)
     }
 
-    @Test(arguments: [
-        ("SELECT 1 version, a type FROM t", "SELECT 1 AS \"version\", a AS \"type\" FROM t"),
-        ("SELECT (SELECT count(*) value) + 1", "SELECT (SELECT count(*) AS \"value\") + 1"),
-        ("SELECT type, t.name, x::type, DISTINCT name FROM t", "SELECT type, t.name, x::type, DISTINCT name FROM t"),
-        ("SELECT DISTINCT ON (a) name FROM t", "SELECT DISTINCT ON (a) name FROM t"),
-        ("SELECT a::timestamp without time zone, a IS NULL, INTERVAL '1' week", "SELECT a::timestamp without time zone, a IS NULL, INTERVAL '1' week"),
-        ("SELECT a FROM t type WHERE f(a text)", "SELECT a FROM t type WHERE f(a text)"),
-    ])
-    func putsASBeforeLabels(_ sql: String, _ wanted: String) throws { #expect(try rewritten(sql) == wanted) }
-
-    @Test func ranksForTies() throws {
-        let wanted = "SELECT a FROM t QUALIFY rank() OVER (ORDER BY a DESC) <= (2) + (1) ORDER BY a DESC OFFSET 1"
-        #expect(try rewritten("SELECT a FROM t ORDER BY a DESC OFFSET 1 ROW FETCH NEXT 2 ROWS WITH TIES").split(separator: " ") == wanted.split(separator: " "))
-        #expect(try rewritten("SELECT a FROM t ORDER BY a FETCH NEXT 2 ROWS ONLY") == "SELECT a FROM t ORDER BY a FETCH NEXT 2 ROWS ONLY")
-        for sql in ["SELECT DISTINCT a FROM t ORDER BY a FETCH FIRST ROW WITH TIES", "SELECT a FROM t ORDER BY 1 FETCH FIRST ROW WITH TIES"] {
-            #expect(throws: LeibrixError.self) { try rewritten(sql) }
-        }
-    }
-
     @Test func refusesLocks() {
         #expect(throws: LeibrixError.self) { try rewritten("SELECT 1 FROM t FOR NO KEY UPDATE") }
         #expect(throws: Never.self) { try rewritten("SELECT [x for x in l]") }

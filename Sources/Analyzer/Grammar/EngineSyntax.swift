@@ -17,7 +17,9 @@ struct EngineSyntax {
     func query(_ node: JSON?) -> QuerySyntax {
         var query = QuerySyntax(body: .other)
         query.with.items = (node?["cte_map"]?["map"]?.array ?? []).map { entry in
-            (AliasSyntax(name: entry["key"]?.string ?? "", columns: names(entry["value"]?["aliases"])), .query(self.query(entry["value"]?["query"]?["node"])))
+            .init(
+                alias: AliasSyntax(name: entry["key"]?.string ?? "", columns: names(entry["value"]?["aliases"])),
+                statement: .query(self.query(entry["value"]?["query"]?["node"])))
         }
         switch node?["type"]?.string {
         case "SELECT_NODE":
@@ -95,7 +97,7 @@ extension EngineSyntax {
         case "OPERATOR_COALESCE": .choice("coalesce", children.map(expression))
         case "GROUPING_FUNCTION": .grouping([])
         case "ARRAY_CONSTRUCTOR": .array(children.map(expression))
-        case "ARRAY_EXTRACT", "ARRAY_SLICE": .element(of: expression(children.first), at: [], isSlice: node["type"]?.string == "ARRAY_SLICE")
+        case "ARRAY_EXTRACT", "ARRAY_SLICE": .element(of: expression(children.first), at: [SubscriptSyntax(isSlice: node["type"]?.string == "ARRAY_SLICE")])
         case "STRUCT_EXTRACT": children.last?["value"]?["value"]?.string.map { .field(of: expression(children.first), $0) }
         default: nil
         }

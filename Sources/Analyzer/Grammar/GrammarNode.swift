@@ -4,15 +4,24 @@ internal import CPostgresGrammar
 
 extension StatementSyntax {
     /// The one statement that the text holds; nil for what PostgreSQL's grammar refuses or misreads, and for what has no syntax here.
-    package init?(_ sql: String) {
+    /// Positions count from `origin`.
+    package init?(_ sql: String, origin: Int = 0) {
         // C's texts end at the first zero.
         guard !sql.utf8.contains(0) else { return nil }
-        let tree = unsafe sql.withCString { unsafe lbx_grammar_parse($0) }
-        defer { unsafe lbx_grammar_free(tree) }
-        guard let nodes = unsafe tree.nodes, unsafe tree.statements == 1 else { return nil }
-        let root = unsafe GrammarNode(nodes, 0)
-        guard !root.hasEngineWords, let statement = root.statement else { return nil }
-        self = statement
+        var text = GrammarText(sql)
+        while true {
+            let tree = unsafe text.sql.withCString { unsafe lbx_grammar_parse($0) }
+            defer { unsafe lbx_grammar_free(tree) }
+            if unsafe tree.unnamed > 0, unsafe text.nameSubquery(atCharacter: Int(tree.unnamed)) { continue }
+            guard let nodes = unsafe tree.nodes, unsafe tree.statements == 1 else { return nil }
+            for place in unsafe 0..<tree.count where unsafe nodes[place].position >= 0 {
+                unsafe nodes[place].position = Int32(origin + text.written(Int(nodes[place].position)))
+            }
+            let root = unsafe GrammarNode(nodes, 0)
+            guard !root.hasEngineWords, let statement = root.statement else { return nil }
+            self = statement
+            return
+        }
     }
 }
 
@@ -62,7 +71,7 @@ struct GrammarNode {
         (place..<end).contains { place in
             let node = unsafe GrammarNode(nodes, place)
             switch node.kind {
-            case LBX_NODE_ALIAS: return ["asof", "semi", "anti"].contains(node.text)
+            case LBX_NODE_ALIAS: return ["asof", "semi", "anti", "positional", "qualify"].contains(node.text)
             case LBX_NODE_CALL: return node[0][0].text == "columns"
             case LBX_NODE_OPERATION: return node[0].present == nil && node.text == "#"
             default: return false

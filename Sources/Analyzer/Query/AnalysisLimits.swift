@@ -6,4 +6,8 @@ enum AnalysisLimits {
     static let workMax = 5_000_000
     /// PostgreSQL's for varchar(n) and char(n), whose values get that many blanks.
     static let lengthMax: Int64 = 10_485_760
+    /// Bytes of the engine's text for each of the client's.
+    static let writtenPerByteMax = 256
+    /// Items of WITH RECURSIVE that are put behind those they read.
+    static let reorderedMax = 256
 }

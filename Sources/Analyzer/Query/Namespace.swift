@@ -1,6 +1,7 @@
 // What the names in a statement stand for: relations, types and functions, by the search path.
 package import Catalog
 internal import Columnar
+package import SQLSyntax
 
 package struct Namespace: Sendable {
     /// The columns of a relation that is no table or view: a dataset, a stream, one of the system's.
@@ -28,6 +29,11 @@ package struct Namespace: Sendable {
             if let columns = defined(schema, name) ?? others(schema, name) { return (schema, columns) }
         }
         return nil
+    }
+
+    package func keyedColumns(schema: String?, name: String) -> TextNotes.KeyedColumns? {
+        let table = relation(schema: schema, name: name).flatMap { catalog.lookup(schema: $0.schema, name: name) }.flatMap { catalog.table($0.id) }
+        return table.map { ($0.columnNames($0.primaryKey?.columns ?? []), $0.columns.map(\.name)) }
     }
 
     private func defined(_ schema: String, _ name: String) -> [AnalyzedColumn]? {

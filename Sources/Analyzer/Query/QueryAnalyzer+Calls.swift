@@ -26,7 +26,7 @@ extension QueryAnalyzer {
     mutating func call(_ names: [String], _ arguments: [ExpressionSyntax], _ clauses: CallClauses?, _ scope: Scope) -> Typed {
         var values = expressions(arguments, scope)
         if let clauses {
-            let ordered = expressions(clauses.order, scope)
+            let ordered = expressions(clauses.order.map(\.value), scope)
             if clauses.isWithinGroup { values += ordered }
             if let filter = clauses.filter { conditions([filter], scope) }
             if let own = clauses.window { window(own, scope) }
@@ -45,11 +45,13 @@ extension QueryAnalyzer {
     }
 
     mutating func window(_ window: WindowSyntax, _ scope: Scope) {
-        let key = expressions(window.order, scope).first?.type?.oid
+        let key = expressions(window.order.map(\.value), scope).first?.type?.oid
         _ = expressions(window.partition, scope)
         // A range of numbers is measured in numbers, and one of times in intervals.
         let measure = key.flatMap { rules.category($0) == "N" ? $0 : "DT".contains(rules.category($0)) ? PostgresOID.interval : nil }
-        for offset in window.offsets { coerce(expression(offset, scope), to: window.isRange ? measure : PostgresOID.int8, writing: .texts) }
+        for case let offset? in [window.frame?.start.offset, window.frame?.end.offset] {
+            coerce(expression(offset, scope), to: window.frame?.unit == "RANGE" ? measure : PostgresOID.int8, writing: .texts)
+        }
     }
 
     /// None where one of that name has a type that is not known here: another might be taken for it.

@@ -37,15 +37,16 @@ extension QueryAnalyzer {
         case .prefix(let name, let operand): return operation(name, [self.expression(operand, scope)])
         case .call(let names, let arguments, let clauses): return call(names, arguments, clauses, scope)
         case .subquery(let use, let query): return subquery(use, query, scope)
+        case .bits: return Typed(oid: nil)
         case .defaultValue, .other:
             uses?.isWhole = false
             return Typed(oid: nil)
-        case .collated(let operand): return self.expression(operand, scope)
+        case .collated(let operand, _): return self.expression(operand, scope)
         case .quantified, .among, .distinct, .between, .and, .or, .not, .nullTest, .truthTest:
             predicate(expression.kind, scope)
             return Typed(oid: PostgresOID.bool)
         case .nullIf, .choice, .cases, .grouping: return choice(expression.kind, scope)
-        case .array, .row, .element, .field, .fields: return container(expression.kind, scope)
+        case .array, .row, .groupingSet, .element, .field, .fields: return container(expression.kind, scope)
         }
     }
 
@@ -138,7 +139,7 @@ extension QueryAnalyzer {
     private mutating func container(_ kind: ExpressionSyntax.Kind, _ scope: Scope) -> Typed {
         switch kind {
         case .array(let items): return Typed(items.isEmpty ? nil : array(of: unify(expressions(items, scope))), .own("array"))
-        case .row(let items):
+        case .row(let items), .groupingSet(_, let items):
             var row = Typed(oid: PostgresOID.record, .own("row"))
             row.fields = self.items(items, scope)?.enumerated().map { place, field in
                 var named = field
@@ -146,11 +147,11 @@ extension QueryAnalyzer {
                 return named
             }
             return row
-        case .element(let operand, let places, let isSlice):
+        case .element(let operand, let places):
             let value = expression(operand, scope)
             let element = value.type.flatMap { type in rules.element(of: type.oid).map { SQLType($0, modifier: type.modifier) } }
-            for place in places { coerce(expression(place, scope), to: element == nil ? nil : PostgresOID.int4) }
-            return Typed(value.type?.oid == PostgresOID.jsonb || isSlice && element != nil ? value.type : element, value.name)
+            for case let place? in places.flatMap({ [$0.lower, $0.upper] }) { coerce(expression(place, scope), to: element == nil ? nil : PostgresOID.int4) }
+            return Typed(value.type?.oid == PostgresOID.jsonb || places.contains(where: \.isSlice) && element != nil ? value.type : element, value.name)
         case .field(let operand, let name): return Typed(fields(of: expression(operand, scope))?.map(\.column).column(named: name)?.type, .own(name))
         case .fields(let operand):
             _ = expression(operand, scope)
@@ -178,7 +179,7 @@ extension QueryAnalyzer {
             var value = Typed(columns.count == 1 ? first.type : nil, first.name == AnalyzedColumn.unnamed ? .none : .own(first.name))
             if columns.count > 1 { value.fields = columns.map { Typed($0) } }
             return value
-        case .compared(let left):
+        case .compared(let left, _, _):
             let value = expression(left, scope)
             for (own, other) in zip(value.fields ?? [value], columns ?? []) { _ = operation("=", [own, Typed(other)]) }
             return Typed(oid: PostgresOID.bool)

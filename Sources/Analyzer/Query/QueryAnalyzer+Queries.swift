@@ -7,7 +7,7 @@ extension QueryAnalyzer {
         switch query.body {
         case .select(let select): values = self.select(select, order: query.order.map(\.value), scope)
         case .values(let rows): values = merged(rows.map { items($0, scope) })?.enumerated().map { Typed($1, .own("column\($0 + 1)")) }
-        case .combination(let branches): values = combination(branches, scope, recursing)
+        case .combination(let branches, _): values = combination(branches, scope, recursing)
         case .other:
             uses?.isWhole = false
             values = nil
@@ -29,7 +29,7 @@ extension QueryAnalyzer {
         var scope = outer
         // They may read each other in any order.
         if with.isRecursive { for item in with.items { scope.common[item.alias.name.lowercased()] = .some(nil) } }
-        for (alias, statement) in with.items {
+        for (alias, statement) in with.items.map({ ($0.alias, $0.statement) }) {
             let own = if with.isRecursive, case .query(let syntax)? = statement { query(syntax, scope, recursing: alias) } else { values(of: statement, scope) }
             scope.common[alias.name.lowercased()] = .some(columns(of: own)?.renamed(alias.columns))
         }
@@ -60,11 +60,11 @@ extension QueryAnalyzer {
 
     private mutating func select(_ select: SelectSyntax, order: [ExpressionSyntax], _ outer: Scope) -> [Typed]? {
         var sources = from(select.from, outer)
-        sources.lures = Set(select.targets.map(\.name))
+        sources.lures = Set(select.targets.compactMap { $0.name.isEmpty ? $0.value.castColumn : $0.name })
         let scope = outer.adding(sources)
         let values = targets(select.targets, scope)
         conditions([select.filter, select.having].compactMap(\.self), scope)
-        for key in order + select.keys {
+        for key in order + select.groups + (select.distinct ?? []) {
             // A name by itself may be a label.
             if case .column(let names) = key.kind { uses?.note(key: names, at: key.position, among: values, scope) } else { _ = expression(key, scope) }
         }
@@ -106,5 +106,15 @@ extension StarChanges {
         var value = replaced.contains(name) ? Typed(nil, .own(column.name)) : Typed(column)
         if let other = renamed[name] { value.name = .own(other) }
         return value
+    }
+}
+
+extension ExpressionSyntax {
+    /// The column that a cast is named after.
+    fileprivate var castColumn: String? {
+        switch kind {
+        case .cast(let inner, _), .collated(let inner, _), .element(let inner, _): if case .column(let names) = inner.kind { names.last } else { inner.castColumn }
+        default: nil
+        }
     }
 }

@@ -10,7 +10,7 @@ struct RowTree {
 
     /// A SELECT of one table, or of none.
     func query(_ syntax: QuerySyntax) -> Query? {
-        guard case .select(let select) = syntax.body, !syntax.hasOptions, syntax.with.items.isEmpty, select.having == nil, select.keys.isEmpty,
+        guard case .select(let select) = syntax.body, !syntax.hasOptions, syntax.with.items.isEmpty, select.having == nil, select.groups.isEmpty, select.distinct == nil,
             select.windows.isEmpty, !select.targets.isEmpty, let from = Self.table(select.from), var query = query(select.targets, from: from, where: select.filter),
             let count = optional(syntax.limit), let offset = optional(syntax.offset)
         else { return nil }

@@ -8,6 +8,8 @@ struct ExpressionSyntax: Sendable {
         case integer(Int64)
         case decimal(String)
         case string(String)
+        /// B'…' and X'…'
+        case bits
         case defaultValue
         case parameter(Int)
         case column([String])
@@ -29,7 +31,7 @@ struct ExpressionSyntax: Sendable {
         case nullTest(ExpressionSyntax, isNegated: Bool)
         /// IS TRUE, IS FALSE and, with nil, IS UNKNOWN.
         case truthTest(ExpressionSyntax, Bool?, isNegated: Bool)
-        case collated(ExpressionSyntax)
+        case collated(ExpressionSyntax, [String])
         case call([String], [ExpressionSyntax], CallClauses? = nil)
         /// coalesce, greatest and least.
         case choice(String, [ExpressionSyntax])
@@ -37,8 +39,10 @@ struct ExpressionSyntax: Sendable {
         case cases(subject: ExpressionSyntax?, [(condition: ExpressionSyntax, value: ExpressionSyntax)], otherwise: ExpressionSyntax?)
         case array([ExpressionSyntax])
         case row([ExpressionSyntax])
+        /// ROLLUP, CUBE or GROUPING SETS; without a word, `()`.
+        case groupingSet(String, [ExpressionSyntax])
         case subquery(SubqueryUse, QuerySyntax)
-        case element(of: ExpressionSyntax, at: [ExpressionSyntax], isSlice: Bool)
+        case element(of: ExpressionSyntax, at: [SubscriptSyntax])
         case field(of: ExpressionSyntax, String)
         /// `(x).*`
         case fields(of: ExpressionSyntax)
@@ -52,6 +56,13 @@ struct ExpressionSyntax: Sendable {
     var position = -1
 }
 
+/// `[upper]` or `[lower:upper]`
+struct SubscriptSyntax: Sendable {
+    var lower: ExpressionSyntax?
+    var upper: ExpressionSyntax?
+    var isSlice: Bool
+}
+
 /// EXCLUDE, REPLACE and RENAME behind a star, which only DuckDB's grammar has. Names are in lower case.
 struct StarChanges: Sendable {
     var excluded: Set<String> = []
@@ -61,7 +72,7 @@ struct StarChanges: Sendable {
 
 /// What a call has besides plain arguments.
 struct CallClauses: Sendable {
-    var order: [ExpressionSyntax]
+    var order: [OrderSyntax]
     var filter: ExpressionSyntax?
     var window: WindowSyntax?
     /// WITHIN GROUP: what is ordered counts among the arguments.
@@ -71,6 +82,8 @@ struct CallClauses: Sendable {
     var isDistinct: Bool
     /// `count(*)`
     var hasStar: Bool
+    /// The grammar has made the call of words, as of `EXTRACT(year FROM d)`.
+    var isOfWords: Bool
     /// Those of the last arguments, where they are given by name.
     var names: [String]
 
@@ -79,17 +92,29 @@ struct CallClauses: Sendable {
 }
 
 struct WindowSyntax: Sendable {
+    struct Frame: Sendable {
+        /// The words of a bound, and the number before PRECEDING or FOLLOWING.
+        typealias Bound = (offset: ExpressionSyntax?, words: String)
+
+        /// RANGE, ROWS or GROUPS.
+        var unit: String
+        var start: Bound
+        var end: Bound
+        var exclusion: String?
+    }
+
+    /// The one that WINDOW defines, or that OVER names without brackets; empty for none.
+    var name: String
+    var extended: String?
     var partition: [ExpressionSyntax]
-    var order: [ExpressionSyntax]
-    /// `n PRECEDING` and `n FOLLOWING`.
-    var offsets: [ExpressionSyntax]
-    var isRange: Bool
+    var order: [OrderSyntax]
+    var frame: Frame?
 }
 
 enum SubqueryUse: Sendable {
     case exists, value, array
     /// IN, ANY and ALL, with what stands on the left.
-    case compared(ExpressionSyntax)
+    case compared(ExpressionSyntax, by: String, isAll: Bool)
 }
 
 /// What the standard writes without parentheses; the numbers are the grammar's.
@@ -120,4 +145,7 @@ struct TypeSyntax: Sendable {
     var names: [String]
     var modifiers: [ExpressionSyntax] = []
     var dimensions = 0
+    /// The lengths that are written for them, -1 for none. They mean something to the engine alone.
+    var bounds: [Int64] = []
+    var position = -1
 }

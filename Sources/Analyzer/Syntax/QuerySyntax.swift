@@ -4,8 +4,8 @@ package struct QuerySyntax: Sendable {
     indirect enum Body: Sendable {
         case select(SelectSyntax)
         case values([[ExpressionSyntax]])
-        /// UNION, INTERSECT and EXCEPT, from left to right.
-        case combination([QuerySyntax])
+        /// UNION, INTERSECT and EXCEPT, from left to right, with the words between them.
+        case combination([QuerySyntax], operators: [String] = [])
         case other
     }
 
@@ -14,8 +14,13 @@ package struct QuerySyntax: Sendable {
     var order: [OrderSyntax] = []
     var offset: ExpressionSyntax?
     var limit: ExpressionSyntax?
-    /// Whether it has INTO, FOR UPDATE or WITH TIES.
-    var hasOptions = false
+    /// FOR UPDATE and its kin.
+    var locks = false
+    var hasTies = false
+    /// False with INTO or GROUP BY DISTINCT, which are not kept.
+    var isWhole = true
+
+    var hasOptions: Bool { locks || hasTies || !isWhole }
 }
 
 struct OrderSyntax: Sendable {
@@ -33,13 +38,30 @@ struct SelectSyntax: Sendable {
     var from: [SourceSyntax]
     var filter: ExpressionSyntax?
     var having: ExpressionSyntax?
-    /// GROUP BY and DISTINCT ON.
-    var keys: [ExpressionSyntax] = []
+    var groups: [ExpressionSyntax] = []
+    /// What DISTINCT is ON; empty for whole rows.
+    var distinct: [ExpressionSyntax]?
     var windows: [WindowSyntax] = []
 }
 
 struct WithSyntax: Sendable {
-    var items: [(alias: AliasSyntax, statement: StatementSyntax?)] = []
+    struct Item: Sendable {
+        var alias: AliasSyntax
+        var statement: StatementSyntax?
+        var isMaterialized: Bool?
+        var walks: [Walk] = []
+    }
+
+    /// SEARCH and CYCLE.
+    struct Walk: Sendable {
+        /// depth, breadth or cycle.
+        var kind: String
+        var columns: [String]
+        var added: [String]
+        var marks: [ExpressionSyntax]
+    }
+
+    var items: [Item] = []
     var isRecursive = false
 }
 
@@ -60,6 +82,15 @@ struct SourceSyntax: Sendable {
 
     var kind: Kind
     var alias: AliasSyntax?
+
+    /// Those that it names itself, outside of subqueries.
+    var relations: [RelationSyntax] {
+        switch kind {
+        case .relation(let relation): [relation]
+        case .join(let join): join.left.relations + join.right.relations
+        case .query, .functions, .other: []
+        }
+    }
 }
 
 struct JoinSyntax: Sendable {

@@ -7,6 +7,8 @@ package struct RelationSyntax: Sendable {
     package var position = -1
     /// Whether it has ONLY, TABLESAMPLE or the name of a database.
     var hasOptions = false
+    var database: String?
+    var sample: (method: String, arguments: [ExpressionSyntax], seed: ExpressionSyntax?)?
 
     /// What expressions call it.
     var reference: String { alias ?? name }
@@ -54,6 +56,13 @@ package enum StatementSyntax: Sendable {
     case update(ChangeSyntax)
     case delete(ChangeSyntax)
     case merge(ChangeSyntax)
+
+    var change: ChangeSyntax? {
+        switch self {
+        case .query: nil
+        case .insert(let change), .update(let change), .delete(let change), .merge(let change): change
+        }
+    }
 }
 
 extension QuerySyntax {

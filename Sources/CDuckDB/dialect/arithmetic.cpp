@@ -205,6 +205,31 @@ static Bound BindOperands(FunctionBindExpressionInput &input) {
 	return OwnCall(input.context, name, std::move(sides));
 }
 
+// Arithmetic with intervals has its own SQLSTATE, and PostgreSQL's timestamps begin in 4714 BC.
+static ScalarFunction WithinCalendar(ScalarFunction function) {
+	static constexpr int64_t FIRST_MICROS = -210'866'803'200'000'000;
+	function.SetFunctionCallback([inner = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
+		bool is_interval = result.GetType().id() == LogicalTypeId::INTERVAL;
+		bool has_failed = false;
+		try {
+			inner(input, state, result);
+		} catch (const OutOfRangeException &) {
+			has_failed = true;
+		}
+		UnifiedVectorFormat format;
+		result.ToUnifiedFormat(input.size(), format);
+		for (idx_t row = 0; row < input.size() && !is_interval && !has_failed; row++) {
+			auto place = format.sel->get_index(row);
+			auto moment = UnifiedVectorFormat::GetData<timestamp_t>(format)[place];
+			has_failed = format.validity.RowIsValid(place) && moment.value < FIRST_MICROS && Timestamp::IsFinite(moment);
+		}
+		if (has_failed) {
+			Fail(failures::OUT_OF_RANGE, "22008", is_interval ? "interval out of range" : "timestamp out of range");
+		}
+	});
+	return function;
+}
+
 void AddArithmetic(ClientContext &context, Functions &functions) {
 	functions.Add(Planned("lbx_operate", 3, BindOperands));
 	for (auto name : {"+", "-", "*"}) {
@@ -214,6 +239,12 @@ void AddArithmetic(ClientContext &context, Functions &functions) {
 			auto &types = function.arguments;
 			if (types.size() == 2 && types[0] == types[1] && types[0].IsIntegral() && RankOf(types[0].id()) >= 0) {
 				AddNumeric(functions, function);
+			}
+			auto result = function.GetReturnType().id();
+			auto takes = [&](const LogicalType &type) { return std::count(types.begin(), types.end(), type) > 0; };
+			bool is_of_calendar = result == LogicalTypeId::INTERVAL || result == LogicalTypeId::TIMESTAMP;
+			if (is_of_calendar && takes(LogicalType::INTERVAL) && !takes(LogicalType::DOUBLE)) {
+				functions.Replace(WithinCalendar(function));
 			}
 			if (types.size() != 2 || types[0].id() != LogicalTypeId::DECIMAL || types[1].id() != LogicalTypeId::DECIMAL) {
 				continue;

@@ -10,6 +10,7 @@
 #include "duckdb/parser/expression/constant_expression.hpp"
 #include "duckdb/parser/expression/operator_expression.hpp"
 #include "duckdb/parser/parsed_expression_iterator.hpp"
+#include "duckdb/parser/tableref/expressionlistref.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
 
@@ -81,6 +82,11 @@ static void MarkScales(Tree &item, bool is_grouped) {
 void ShapeOwnScales(SelectNode &node) {
 	for (auto &item : node.select_list) {
 		MarkScales(item, !node.groups.group_expressions.empty());
+	}
+	if (node.from_table && node.from_table->type == TableReferenceType::EXPRESSION_LIST) {
+		for (auto &row : node.from_table->Cast<ExpressionListRef>().values) {
+			std::for_each(row.begin(), row.end(), [](Tree &item) { MarkScales(item, false); });
+		}
 	}
 }
 

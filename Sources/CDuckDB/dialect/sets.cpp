@@ -131,8 +131,11 @@ string ShapeSet(TableRef &ref, idx_t number) {
 
 // The session's macro for such a function packs the columns of a query.
 static bool GivesRow(ClientContext &context, const ParsedExpression &call) {
-	auto entry =
-		call.GetExpressionClass() == ExpressionClass::FUNCTION ? FindMacro(context, call.Cast<FunctionExpression>().function_name, CatalogType::MACRO_ENTRY) : nullptr;
+	auto name = call.GetExpressionClass() == ExpressionClass::FUNCTION ? call.Cast<FunctionExpression>().function_name : string();
+	if (name == "json_populate_record" || name == "jsonb_populate_record") {
+		return true;
+	}
+	auto entry = name.empty() ? nullptr : FindMacro(context, name, CatalogType::MACRO_ENTRY);
 	auto body = entry ? entry->macros[0]->Cast<ScalarMacroFunction>().expression.get() : nullptr;
 	return body && body->HasSubquery() && StringUtil::Contains(body->ToString(), "struct_pack(");
 }

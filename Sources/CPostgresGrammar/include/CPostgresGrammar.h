@@ -22,30 +22,33 @@ typedef enum {
 	LBX_NODE_MERGE,
 	// DO UPDATE, or a WHEN of MERGE: assignments or columns, condition, values; number: whether it inserts
 	LBX_NODE_ACTION,
-	// Queries begin with: with, order, offset, limit. Then: targets, from, condition, groups, having, windows, distinct; number: whether it has INTO,
-	// FOR UPDATE or WITH TIES
+	// Queries begin with: with, order, offset, limit; number: 1 for INTO or GROUP BY DISTINCT, 2 for FOR UPDATE, 4 for WITH TIES.
+	// Then: targets, from, condition, groups, having, windows, distinct
 	LBX_NODE_SELECT,
 	// Then: rows
 	LBX_NODE_VALUES,
-	// Then: the queries of UNION, INTERSECT and EXCEPT, from left to right
+	// Then: the operators from right to left, each SetOperation times two and one for ALL; the queries from left to right
 	LBX_NODE_COMBINATION,
 	// The items; number: RECURSIVE
 	LBX_NODE_WITH,
-	// text: the name; columns, statement
+	// text: the name; columns, statement, SEARCH, CYCLE; number: CTEMaterialize
 	LBX_NODE_COMMON,
+	// text: depth, breadth or cycle; columns, the two that are added, the two marks
+	LBX_NODE_WALK,
 	// A column to be written or shown: text: its name or label; value; number: whether it is a part of the column
 	LBX_NODE_TARGET,
 
-	// An item of ORDER BY: value; number: SortByDir, and SortByNulls times four
+	// An item of ORDER BY: value, operator; number: SortByDir, and SortByNulls times four
 	LBX_NODE_SORT,
 
-	// Items of FROM begin with their alias. text: the name; then schema; number: whether it has ONLY, a database or TABLESAMPLE
+	// Items of FROM begin with their alias. text: the name; then schema, database, and the method, arguments and seed of a sample;
+	// number: whether it has ONLY, a database or TABLESAMPLE
 	LBX_NODE_RELATION,
 	// Then: query; number: LATERAL
 	LBX_NODE_SUBQUERY,
 	// Then: calls, definitions of columns; number: WITH ORDINALITY
 	LBX_NODE_FUNCTIONS,
-	// Then: left, right, using, condition; number: JoinType times two, and one for NATURAL
+	// Then: left, right, using, condition, the alias of USING; number: JoinType times two, and one for NATURAL
 	LBX_NODE_JOIN,
 	// text; columns
 	LBX_NODE_ALIAS,
@@ -67,7 +70,7 @@ typedef enum {
 	LBX_NODE_STAR,
 	// operand, type
 	LBX_NODE_CAST,
-	// names, modifiers; number: dimensions of an array
+	// names, modifiers, bounds; number: dimensions of an array
 	LBX_NODE_TYPE,
 	// text: the operator; left, right
 	LBX_NODE_OPERATION,
@@ -82,13 +85,13 @@ typedef enum {
 	// IS NULL, IS TRUE and their like: operand; number: NullTestType, BoolTestType
 	LBX_NODE_NULL_TEST,
 	LBX_NODE_TRUTH_TEST,
-	// operand
+	// operand, names
 	LBX_NODE_COLLATE,
-	// names, arguments, order, filter, window; number: 1 WITHIN GROUP, 2 VARIADIC, 4 DISTINCT, 8 a star for the arguments
+	// names, arguments, order, filter, window; number: 1 WITHIN GROUP, 2 VARIADIC, 4 DISTINCT, 8 a star for the arguments, 16 made of words
 	LBX_NODE_CALL,
 	// text: the parameter; value
 	LBX_NODE_NAMED,
-	// partition, order, start, end; number: whether the frame is a RANGE
+	// text: its name; partition, order, start, end, the window it extends; number: the frame's options
 	LBX_NODE_WINDOW,
 	// text: coalesce, greatest or least; values
 	LBX_NODE_CHOICE,
@@ -99,7 +102,9 @@ typedef enum {
 	// items
 	LBX_NODE_ARRAY,
 	LBX_NODE_ROW,
-	// what is compared or none, query; number: SubLinkType
+	// The same; number: GroupingSetKind
+	LBX_NODE_GROUPING_SET,
+	// what is compared or none, query, operator; number: SubLinkType
 	LBX_NODE_SUBLINK,
 	// operand, a list of names, stars and subscripts
 	LBX_NODE_INDIRECTION,
@@ -126,6 +131,8 @@ typedef struct {
 	lbx_node *nodes;
 	size_t count;
 	size_t statements;
+	// Where that is the reason of the refusal: the character, from 1, at which a subquery without a name begins.
+	int32_t unnamed;
 	void *context;
 } lbx_tree;
 

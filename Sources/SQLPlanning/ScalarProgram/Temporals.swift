@@ -6,6 +6,8 @@ enum Temporals {
     static let microsPerDay: Int64 = 86_400_000_000
     static let infiniteDate = Int64(Int32.max)
     static let infiniteTimestamp = Int64.max
+    /// PostgreSQL's, in 4714 BC.
+    private static let firstTimestamp: Int64 = -210_866_803_200_000_000
     private static let microsPerMonth: Int64 = 30 * microsPerDay
 
     static func floorDivide(_ x: Int64, _ y: Int64) -> Int64 { x / y - (x % y < 0 ? 1 : 0) }
@@ -106,7 +108,7 @@ enum Temporals {
         let (whole, overflow) = (day + days).multipliedReportingOverflow(by: microsPerDay)
         let (withRest, overflowRest) = whole.addingReportingOverflow(rest)
         let (sum, overflowSum) = withRest.addingReportingOverflow(micros)
-        guard !overflow, !overflowRest, !overflowSum, !isInfinite(timestamp: sum) else { throw outOfRange }
+        guard !overflow, !overflowRest, !overflowSum, !isInfinite(timestamp: sum), sum >= firstTimestamp else { throw outOfRange }
         return sum
     }
 

@@ -163,5 +163,5 @@ extension Parser {
 
 extension SQLText {
     /// Without FROM a query has no rows to lock.
-    var readsNothing: Bool { !tokens.contains { isWord($0, "from") } }
+    package var readsNothing: Bool { !tokens.contains { isWord($0, "from") } }
 }

@@ -23,7 +23,7 @@ extension Parser {
         if name == "character" || name == "char" || name == "nchar", accept("varying") { name = "character varying" }
         name = zoneWords(after: name)
         var dimensions = try typeDimensions()
-        if name.first == "_", Rewriter.elements.contains(String(name.dropFirst())) { (name, dimensions) = (String(name.dropFirst()), dimensions + 1) }
+        if name.first == "_", EngineWords.elements.contains(String(name.dropFirst())) { (name, dimensions) = (String(name.dropFirst()), dimensions + 1) }
         var type = TypeName(name: name, modifiers: modifiers, dimensions: dimensions, range: first.start..<text.token(at: index - 1).end, position: start)
         type.schema = schema
         return type

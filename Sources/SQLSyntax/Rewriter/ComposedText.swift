@@ -6,6 +6,8 @@ public enum TextPart: Sendable, Hashable {
     case text(String)
     /// Bytes of the client's statement, rewritten like a query's.
     case source(Range<Int>)
+    /// The same for the items of a FROM.
+    case relations(Range<Int>)
     /// A parameter of the server's own: its number is above those of the client.
     case parameter(Int)
 }
@@ -14,6 +16,13 @@ extension SQLText {
     /// One text for the engine from several parts. Errors inside `source` parts are told in the client's text; others at
     /// the part before them. O(length).
     public func composed(_ parts: [TextPart], database: String = firstDatabase) throws(LeibrixError) -> RewrittenSQL {
+        try composed(parts, database: database) { _, _ in nil }
+    }
+
+    /// `written` is asked first for each of the client's parts.
+    package func composed(
+        _ parts: [TextPart], database: String, written: (_ range: Range<Int>, _ isFrom: Bool) -> [RewrittenSQL.Piece]?
+    ) throws(LeibrixError) -> RewrittenSQL {
         var pieces: [RewrittenSQL.Piece] = []
         var origin = 0
         // Of the whole text: the first part to ask finds them for all.
@@ -22,16 +31,38 @@ extension SQLText {
             switch part {
             case .text(let text): pieces += SessionReference.pieces(of: renames?.sql(text) ?? text, origin: origin)
             case .parameter(let number): pieces.append(.parameter(number, origin: origin))
-            case .source(let range):
+            case .source(let range), .relations(let range):
+                origin = range.upperBound
+                if let own = written(range, part == .relations(range)) {
+                    pieces += own
+                    continue
+                }
                 var rewriter = Rewriter(self, range)
                 (rewriter.database, rewriter.qualifiers) = (database, qualifiers)
                 try rewriter.run()
                 qualifiers = rewriter.qualifiers
                 pieces += rewriter.finish().pieces
-                origin = range.upperBound
             }
         }
         return RewrittenSQL(bytes: bytes, pieces: pieces)
+    }
+
+    /// The index after the bracket that closes the one at `open`.
+    package func afterBracket(_ open: Int) -> Int {
+        var depth = 0
+        var index = open
+        while index < tokens.count {
+            switch tokens[index].kind {
+            case .leftParen, .leftBracket, .leftBrace: depth += 1
+            case .rightParen, .rightBracket, .rightBrace:
+                depth -= 1
+                if depth == 0 { return index + 1 }
+            case .end: return index
+            default: break
+            }
+            index += 1
+        }
+        return tokens.count - 1
     }
 
     /// The tokens inside a range of bytes.

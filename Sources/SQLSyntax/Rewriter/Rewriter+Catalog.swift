@@ -12,12 +12,6 @@
 internal import Base
 
 extension Rewriter {
-    private static let renamed = [
-        "json_agg": "json_group_array", "json_object_agg": "json_group_object",
-    ]
-    private static let setFunctions: Set<String> = Set(
-        ["generate_series", "unnest", "generate_subscripts"]
-            + ["json", "jsonb"].flatMap { ["\($0)_array_elements", "\($0)_array_elements_text", "\($0)_object_keys"] })
     static let afterFunction: Set<String> = [
         "as", "where", "join", "left", "right", "inner", "cross", "full", "on", "order", "group", "limit", "union", "natural", "with",
         "tablesample", "window", "having", "except", "intersect", "offset", "fetch", "for", "using", "lateral", "positional", "asof",
@@ -27,7 +21,7 @@ extension Rewriter {
 
     /// Rules for a word that no dot stands before. True if something was replaced.
     mutating func rewriteCatalogWord(_ token: Token) -> Bool {
-        if rewriteMembership() || rewriteSystemColumn() || rewriteHiddenColumn() || rewriteFirstLetter() || rewriteTypeSchema() { return true }
+        if rewriteMembership() || rewriteHiddenColumn() || rewriteFirstLetter() || rewriteTypeSchema() { return true }
         guard kind(index + 1) == .leftParen else { return false }
         if rewriteStandardCall(from: index, nameAt: index) { return true }
         nameFunctionColumn(nameAt: index)
@@ -44,7 +38,7 @@ extension Rewriter {
     }
 
     private mutating func rename(from first: Int, nameAt name: Int) -> Bool {
-        guard kind(name) == .word, let other = Rewriter.renamed[text.lowered(token(at: name))] else { return false }
+        guard kind(name) == .word, let other = EngineWords.renamed[text.lowered(token(at: name))] else { return false }
         replace(first, name + 1, with: other)
         return true
     }
@@ -88,7 +82,7 @@ extension Rewriter {
             token(at: index + 1).isName && kind(index + 2) == .dot && token(at: index + 3).isName && (isWord(index + 1, "pg_catalog") || isInCast(index))
         let type = index + (isQualified ? 3 : 1)
         if isName(token(at: type), "oid"), kind(type + 1) == .rightParen || kind(type + 1) == .leftBracket, isInCast(index) {
-            replace(index + 1, type + 1, with: Rewriter.oidType)
+            replace(index + 1, type + 1, with: EngineWords.oidType)
             return true
         }
         if let other = typeWithLength(type), isInCast(index) {
@@ -116,7 +110,7 @@ extension Rewriter {
         return nil
     }
 
-    private static let hidden = ["xmin": "(1::xid)", "tableoid": "(0::\(oidType))"]
+    private static let hidden = ["xmin": "(1::xid)", "tableoid": "(0::\(EngineWords.oidType))"]
 
     private mutating func rewriteHiddenColumn() -> Bool {
         let end = endOfName(index)
@@ -126,7 +120,7 @@ extension Rewriter {
         }
         // pg_dump finds objects by the relation that describes them.
         if name == "tableoid", let relation = describingRelation(end - index > 1 ? text.name(token(at: index)) : nil) {
-            value = "CAST(CAST('pg_catalog.\(relation)' AS regclass) AS \(Rewriter.oidType))"
+            value = "CAST(CAST('pg_catalog.\(relation)' AS regclass) AS \(EngineWords.oidType))"
         }
         let alias = isItemStart(index) && isItemEnd(end) ? " AS \(name)" : ""
         replace(index, end, with: value + alias)
@@ -158,12 +152,11 @@ extension Rewriter {
     private mutating func nameFunctionColumn(nameAt name: Int) {
         guard !selectLists[selectLists.count - 1], kind(name) == .word else { return }
         let function = text.lowered(token(at: name))
-        guard Rewriter.setFunctions.contains(function), !isWord(enclosingBracket(name).map { $0 - 1 } ?? -1, "cast") else { return }
+        guard EngineWords.setFunctions.contains(function), !isWord(enclosingBracket(name).map { $0 - 1 } ?? -1, "cast") else { return }
         var alias = afterBracket(name + 1)
         if isWord(alias, "as") { alias += 1 }
         let aliasToken = token(at: alias)
-        guard aliasToken.isName, kind(alias + 1) != .leftParen, !usesAsColumn(function) else { return }
-        guard !function.hasPrefix("json") || !usesAsColumn("value") else { return }
+        guard aliasToken.isName, kind(alias + 1) != .leftParen, !text.namesColumn(of: function) else { return }
         guard aliasToken.kind != .word || !Rewriter.afterFunction.contains(text.lowered(aliasToken)) else { return }
         pending.insert((alias + 1, "(\(text.string(aliasToken)))"), at: insertionPoint(alias + 1))
     }
@@ -193,13 +186,6 @@ extension Rewriter {
         pending.firstIndex { $0.index <= index } ?? pending.count
     }
 
-    private func usesAsColumn(_ function: String) -> Bool {
-        for (position, token) in text.tokens.enumerated() where token.kind == .word && text.lowered(token) == function {
-            if kind(position + 1) != .leftParen { return true }
-        }
-        return false
-    }
-
     // MARK: '{…}'::type[]
 
     /// An array written as text, where an array type is asked for.
@@ -225,13 +211,9 @@ extension Rewriter {
     /// '\\x0aff'::bytea: the engine writes each byte '\\x0a\\xff'.
     mutating func rewriteBytesConstant(_ token: Token) -> Bool {
         guard token.end - token.start >= 4, text.bytes[token.start + 1] == 0x5C, text.bytes[token.start + 2] == 0x78, kind(index + 1) == .cast,
-            isWord(index + 2, "bytea"), kind(index + 3) != .leftBracket, let value = text.stringValue(token)
+            isWord(index + 2, "bytea"), kind(index + 3) != .leftBracket, let bytes = text.stringValue(token).flatMap(EngineWords.bytesConstant)
         else { return false }
-        let digits = Array(value.utf8.dropFirst(2))
-        guard digits.count % 2 == 0, digits.allSatisfy({ (0x30...0x39).contains($0) || (0x41...0x46).contains($0 & 0xDF) }) else { return false }
-        var bytes = "'"
-        for place in stride(from: 0, to: digits.count, by: 2) { bytes += "\\x" + String(decoding: digits[place...place + 1], as: UTF8.self) }
-        replace(index, index + 3, with: bytes + "'::BLOB")
+        replace(index, index + 3, with: bytes)
         return true
     }
 

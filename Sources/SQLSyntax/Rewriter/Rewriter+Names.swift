@@ -6,17 +6,14 @@ extension Rewriter {
     /// Rules that begin with a word. True if something was replaced.
     mutating func rewriteWord(_ token: Token) throws(LeibrixError) -> Bool {
         let afterDot = kind(index - 1) == .dot
-        if !afterDot, rewriteLabel(token) { return true }
-        if !afterDot, rewritePredicate(token) || rewriteClause() { return true }
+        if !afterDot, rewritePredicate(token) { return true }
         if !afterDot, token.end - token.start == 2, rewriteReserved(token) { return true }
         if !afterDot && (rewriteCatalogWord(token) || quoteWord(token)) { return true }
         if kind(index + 1) == .dot && !afterDot { return try rewriteQualified(token) }
         if afterDot { return false }
         switch text.bytes[token.start] | 0x20 {
         case 0x6F where kind(index + 1) == .leftParen && text.isWord(token, "operator"): return rewriteOperator()
-        case 0x6F where hasTies: return try rewriteTies()
         case 0x63 where text.isWord(token, "collate"): return rewriteCollation()
-        case 0x69: return rewriteIntervalConstant()
         case 0x66 where text.isWord(token, "for"): return try refuseLocking()
         case 0x67 where kind(index + 1) == .leftParen && text.isWord(token, "generate_series"):
             return rewriteSeries(nameAt: index)
@@ -99,25 +96,19 @@ extension Rewriter {
         text.isWord(token, name) || (token.kind == .quotedWord && text.name(token) == name)
     }
 
-    /// _int4 is what pg_type calls integer[].
-    static let elements: Set<String> = [
-        "bool", "int2", "int4", "int8", "float4", "float8", "numeric", "text", "varchar", "bpchar", "name", "bytea", "date", "time", "timetz", "timestamp", "timestamptz",
-        "interval", "uuid", "json", "jsonb",
-    ]
-
     /// :: pg_catalog . t, and any other schema: the engine has one name space of types.
     mutating func rewriteCast() -> Bool {
         let isQualified = token(at: index + 1).isName && kind(index + 2) == .dot && token(at: index + 3).isName
         let type = index + (isQualified ? 3 : 1)
         if isName(token(at: type), "oid"), kind(type + 1) != .dot {
-            replace(index + 1, type + 1, with: Rewriter.oidType)
+            replace(index + 1, type + 1, with: EngineWords.oidType)
             return true
         }
         if let other = typeWithLength(type) {
             replace(index + 1, other.end, with: other.name)
             return true
         }
-        if let name = text.name(token(at: type)), name.first == "_", Rewriter.elements.contains(String(name.dropFirst())) {
+        if let name = text.name(token(at: type)), name.first == "_", EngineWords.elements.contains(String(name.dropFirst())) {
             replace(index + 1, type + 1, with: "\(name.dropFirst())[]")
             return true
         }
@@ -126,9 +117,7 @@ extension Rewriter {
 
     /// The engine has one name space of types, in which it knows users' ones as "schema.name", too.
     mutating func rewriteTypeName(qualifiedAt first: Int) -> Bool {
-        guard let schema = text.name(token(at: first)), let name = text.name(token(at: first + 2)), !schema.hasPrefix("pg_"),
-            !["main", "information_schema", database].contains(schema), !["hstore", "citext"].contains(name)
-        else {
+        guard let schema = text.name(token(at: first)), let name = text.name(token(at: first + 2)), EngineWords.isUsers(type: name, in: schema, database) else {
             replace(first, first + 2, with: "")
             return true
         }
@@ -144,14 +133,9 @@ extension Rewriter {
         case 0x6E: rewriteMatchOfArray() || rewriteSymmetric() || rewriteSimilar()
         case 0x73: rewriteEmptySelect() || rewriteSimilar()
         case 0x74: rewriteSample()
-        case 0x75: rewriteOrderOperator()
-        case 0x76: rewriteVariadic()
         default: false
         }
     }
-
-    /// The name that the type oid has for the engine, whose own type of that name is a plain BIGINT.
-    static let oidType = "object_number"
 
     /// OPERATOR(pg_catalog.~), also without the schema.
     private mutating func rewriteOperator() -> Bool {
@@ -160,7 +144,7 @@ extension Rewriter {
         guard kind(inner) == .symbol, kind(inner + 1) == .rightParen else { return false }
         let symbol = text.string(token(at: inner))
         let operand = inner + 2
-        if let pattern = Rewriter.patterns[symbol] {
+        if let pattern = EngineWords.patterns[symbol] {
             replace(index, operand, with: pattern.symbol)
             wrapPattern(at: operand, prefix: pattern.prefix)
         } else {
@@ -174,7 +158,7 @@ extension Rewriter {
         var name = index + 1
         let qualified = isName(token(at: name), "pg_catalog") && kind(name + 1) == .dot
         if qualified { name += 2 }
-        guard let collation = text.name(token(at: name)), ["default", "C", "POSIX", "c", "posix"].contains(collation) else {
+        guard let collation = text.name(token(at: name)), EngineWords.byteOrders.contains(collation) else {
             return false
         }
         replace(index, name + 1, with: "")

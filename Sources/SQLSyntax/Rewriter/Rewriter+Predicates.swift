@@ -9,19 +9,13 @@
 internal import Base
 
 extension Rewriter {
-    /// By the word or operator; the kind of match that the engine's operator has behind its backtick.
-    private static let matches: [String: (negates: Bool, symbol: String)] = [
-        "like": (false, "%"), "ilike": (false, "%%"), "~~": (false, "%"), "~~*": (false, "%%"), "!~~": (true, "%"), "!~~*": (true, "%%"),
-        "~": (false, "~%"), "~*": (false, "~%%"), "!~": (true, "~%"), "!~*": (true, "~%%"),
-    ]
-
     /// A match with ANY or ALL at the token `index`, which may be the NOT in front of it.
     mutating func rewriteMatchOfArray() -> Bool {
         let isNegated = isWord(index, "not")
         let name = isNegated ? index + 1 : index
         let quantifier = name + 1
         let isAny = isWord(quantifier, "any") || isWord(quantifier, "some")
-        guard isAny || isWord(quantifier, "all"), kind(quantifier + 1) == .leftParen, let match = Rewriter.matches[text.lowered(token(at: name))] else { return false }
+        guard isAny || isWord(quantifier, "all"), kind(quantifier + 1) == .leftParen, let match = EngineWords.matches[text.lowered(token(at: name))] else { return false }
         let isNot = isNegated != match.negates
         let isQuery = isWord(quantifier + 2, "select") || isWord(quantifier + 2, "with")
         replace(index, quantifier + 1, with: " `\(isNot ? "!" : "")\(match.symbol)\(isAny ? "|" : "&") \(isQuery ? "array" : "")")
@@ -88,7 +82,6 @@ extension Rewriter {
                 end += 1
             }
         case "bpchar": break
-        case "interval": return intervalType(first)
         case "float": return kind(end) == .leftParen ? nil : ("lbx_float", end)
         default: return nil
         }

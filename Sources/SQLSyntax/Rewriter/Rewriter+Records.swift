@@ -4,13 +4,8 @@
 internal import Base
 
 extension Rewriter {
-    /// By the function's name: whether a value has many records, and the type of its parts.
-    private static let records: [String: (isSet: Bool, type: String)] = [
-        "json_to_record": (false, "json"), "jsonb_to_record": (false, "jsonb"), "json_to_recordset": (true, "json"), "jsonb_to_recordset": (true, "jsonb"),
-    ]
-
     mutating func rewriteRecords(from first: Int, nameAt name: Int) -> Bool {
-        guard let record = Rewriter.records[text.lowered(token(at: name))] else { return false }
+        guard let record = EngineWords.records[text.lowered(token(at: name))] else { return false }
         let end = afterBracket(name + 1)
         var list = isWord(end, "as") ? end + 1 : end
         let isNamed = token(at: list).isName

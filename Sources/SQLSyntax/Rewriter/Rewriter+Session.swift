@@ -1,19 +1,6 @@
 internal import Base
 
 extension Rewriter {
-    /// Session functions that stand without brackets.
-    private static let values: [String: SessionReference] = [
-        "current_user": .currentUser, "session_user": .sessionUser, "current_role": .currentUser, "user": .currentUser,
-        "current_catalog": .currentDatabase, "current_schema": .currentSchema,
-    ]
-    /// And those called with none or constant arguments.
-    private static let calls: [String: SessionReference] = [
-        "current_database": .currentDatabase, "current_schema": .currentSchema, "version": .version,
-        "pg_backend_pid": .backendPID, "txid_current": .transactionID, "pg_current_xact_id": .transactionID,
-        "pg_postmaster_start_time": .postmasterStart, "pg_conf_load_time": .postmasterStart,
-        "pg_my_temp_schema": .temporarySchema, "pg_trigger_depth": .triggerDepth,
-    ]
-    private static let withArguments: Set<String> = ["current_schemas", "current_setting", "set_config"]
     private static let namesLongest = 33
 
     /// Replaces a session function whose name is at `name`, from the token `first` on (its schema, or itself).
@@ -26,20 +13,20 @@ extension Rewriter {
         }
         if kind(name + 1) == .leftParen {
             let end = afterBracket(name + 1)
-            if Rewriter.sequences.contains(word) { return rewriteSequence(word, from: first, nameAt: name, end: end) }
-            if let reference = Rewriter.calls[word], kind(name + 2) == .rightParen {
+            if EngineWords.servedCalls.contains(word) { return rewriteSequence(word, from: first, nameAt: name, end: end) }
+            if let reference = EngineWords.sessionCalls[word], kind(name + 2) == .rightParen {
                 replace(first, end, with: reference, alias: alias(self, end))
                 return true
             }
-            if Rewriter.withSearchPath.contains(word) {
+            if EngineWords.withSearchPath.contains(word) {
                 replace(first, name + 2, with: word + "(")
                 pieces.append(.session(.searchPath, alias: nil, origin: text.token(at: name + 1).start))
                 pieces.append(.replacement(", ", origin: text.token(at: name + 1).start))
                 selectLists.append(false)
                 return true
             }
-            if rewritePrivilege(word, from: first, nameAt: name, end: end) { return true }
-            guard Rewriter.withArguments.contains(word) else { return false }
+            if rewritePrivilege(word, from: first, nameAt: name) { return true }
+            guard EngineWords.settingCalls.contains(word) else { return false }
             guard let reference = try sessionCall(word, name: name, end: end) else {
                 // The session is asked while the statement runs.
                 if alias(self, end) != nil { closeWith(" AS \(word)", at: end) }
@@ -50,7 +37,7 @@ extension Rewriter {
             return true
         }
         if word == "user", readsRelations { return false }
-        guard let reference = Rewriter.values[word], !isWord(first - 1, "as"), kind(name + 1) != .dot else { return false }
+        guard let reference = EngineWords.sessionValues[word], !isWord(first - 1, "as"), kind(name + 1) != .dot else { return false }
         replace(first, name + 1, with: reference, alias: alias(self, name + 1))
         return true
     }
@@ -58,37 +45,21 @@ extension Rewriter {
     /// Relations may have a column of the name user.
     private var readsRelations: Bool { text.tokens.contains { text.isWord($0, "from") } }
 
-    /// Functions whose answer depends on the session's schemas, which are put before their arguments.
-    private static let withSearchPath: Set<String> = [
-        "pg_table_is_visible", "pg_type_is_visible", "pg_function_is_visible", "format_type", "to_regtype", "pg_get_constraintdef", "pg_get_triggerdef",
-        "pg_get_viewdef", "pg_get_expr",
-    ]
-
-    /// Functions that take the name of a relation first.
-    private static let ofRelations: Set<String> = [
-        "to_regclass", "pg_get_serial_sequence", "pg_relation_size", "pg_total_relation_size", "pg_table_size", "pg_indexes_size",
-        "pg_partition_ancestors", "pg_get_viewdef",
-    ]
-
     /// A text that names a relation: 'x'::regclass, CAST('x' AS regclass), to_regclass('x').
     mutating func rewriteRelationName(_ token: Token) -> Bool {
         var type = index + 2
         if isWord(type, "pg_catalog"), kind(type + 1) == .dot { type += 2 }
         let isCast = kind(index + 1) == .cast || isWord(index + 1, "as") && isWord(index - 2, "cast")
         let isNamed = isCast && isWord(type, "regclass") && kind(type + 1) != .leftBracket
-        let isArgument = kind(index - 1) == .leftParen && kind(index - 2) == .word && Rewriter.ofRelations.contains(text.lowered(self.token(at: index - 2)))
+        let isArgument = kind(index - 1) == .leftParen && kind(index - 2) == .word && EngineWords.ofRelations.contains(text.lowered(self.token(at: index - 2)))
         guard isNamed || isArgument && (kind(index + 1) == .comma || kind(index + 1) == .rightParen), let name = text.stringValue(token) else { return false }
         replace(index, index + 1, with: .relation(name), alias: nil)
         return true
     }
 
-    private static let relations: [String: SessionReference] = [
-        "pg_prepared_statements": .preparedStatements, "pg_cursors": .cursors,
-    ]
-
     /// Replaces a relation whose rows only the session knows, where it is an item of FROM.
     mutating func rewriteSessionRelation(from first: Int, nameAt name: Int) -> Bool {
-        guard let word = text.name(token(at: name)), let reference = Rewriter.relations[word] else { return false }
+        guard let word = text.name(token(at: name)), let reference = EngineWords.sessionRelations[word] else { return false }
         let isItem = isWord(first - 1, "from") || isWord(first - 1, "join") || (kind(first - 1) == .comma && !selectLists[selectLists.count - 1])
         guard isItem, kind(name + 1) != .dot, kind(name + 1) != .leftParen else { return false }
         let next = token(at: name + 1)
@@ -96,14 +67,6 @@ extension Rewriter {
         replace(first, name + 1, with: reference, alias: isNamed ? nil : word)
         return true
     }
-
-    /// Functions that the server does for the session that calls them.
-    private static let sequences: Set<String> = [
-        "nextval", "currval", "setval", "lastval", "pg_notify", "pg_advisory_lock", "pg_advisory_lock_shared", "pg_advisory_xact_lock",
-        "pg_advisory_xact_lock_shared", "pg_try_advisory_lock", "pg_try_advisory_lock_shared", "pg_try_advisory_xact_lock",
-        "pg_try_advisory_xact_lock_shared", "pg_advisory_unlock", "pg_advisory_unlock_shared", "pg_advisory_unlock_all", "pg_listening_channels",
-        "pg_cancel_backend", "pg_terminate_backend",
-    ]
 
     /// nextval('s'::regclass) -> the server's function, called with the session and the name.
     private mutating func rewriteSequence(_ word: String, from first: Int, nameAt name: Int, end: Int) -> Bool {
@@ -124,19 +87,8 @@ extension Rewriter {
     }
 
     /// has_table_privilege(table, privilege) -> has_table_privilege(user, table, privilege)
-    private mutating func rewritePrivilege(_ word: String, from first: Int, nameAt name: Int, end: Int) -> Bool {
-        guard word == "pg_has_role" || word.hasPrefix("has_") && word.hasSuffix("_privilege") else { return false }
-        var depth = 0
-        var commas = 0
-        for index in (name + 1)..<end {
-            switch kind(index) {
-            case .leftParen, .leftBracket: depth += 1
-            case .rightParen, .rightBracket: depth -= 1
-            case .comma where depth == 1: commas += 1
-            default: break
-            }
-        }
-        guard commas == (word == "has_column_privilege" ? 2 : 1) else { return false }
+    private mutating func rewritePrivilege(_ word: String, from first: Int, nameAt name: Int) -> Bool {
+        guard EngineWords.asksOfUser(word, count: commas(name + 1).count + 1) else { return false }
         replace(first, name + 2, with: word + "(")
         pieces.append(.session(.currentUser, alias: nil, origin: text.token(at: name + 1).start))
         pieces.append(.replacement(", ", origin: text.token(at: name + 1).start))
@@ -147,24 +99,12 @@ extension Rewriter {
     /// nil where an argument is computed.
     private func sessionCall(_ word: String, name: Int, end: Int) throws(LeibrixError) -> SessionReference? {
         let count = kind(name + 2) == .rightParen ? 0 : commas(name + 1).count + 1
-        guard count == (word == "set_config" ? 3 : 1) || (word, count) == ("current_setting", 2) else {
-            throw LeibrixError(
-                .undefinedFunction, "function \(word) does not take \(count) arguments",
-                hint: "current_setting(name [, missing_ok]), set_config(name, value, is_local), current_schemas(implicit).",
-                position: text.position(token(at: name)))
-        }
-        let arguments = constantArguments(from: name + 2, to: end - 1) ?? []
-        switch (word, arguments.count) {
-        case ("current_schemas", _):
-            guard case .text(let flag)? = arguments.first else {
-                throw LeibrixError(.notSupported, "current_schemas() takes a constant", hint: "Write true or false.", position: text.position(token(at: name)))
-            }
-            return .currentSchemas(flag == "true" || flag == "t")
-        case ("current_setting", 1): return .currentSetting(arguments[0], missingOK: false)
-        case ("current_setting", 2) where [.text("true"), .text("false")].contains(arguments[1]):
-            return .currentSetting(arguments[0], missingOK: arguments[1] == .text("true"))
-        case ("set_config", 3): return .setConfig(arguments[0], value: arguments[1], isLocal: arguments[2])
-        default: return nil
+        do throws(LeibrixError) {
+            return try EngineWords.setting(word, count: count, constants: constantArguments(from: name + 2, to: end - 1) ?? [])
+        } catch {
+            var error = error
+            error.position = text.position(token(at: name))
+            throw error
         }
     }
 

@@ -2,24 +2,17 @@
 //
 //   FROM unnest(a, b) t(x, y)               -> (SELECT unnest(a), unnest(b)) t(x, y)
 //   … WITH ORDINALITY t(x, y, n)             -> (SELECT unnest(a), unnest(b), unnest(range(1, …))) t(x, y, n)
-//   FROM unnest(rows) t                     -> (SELECT unnest(rows, max_depth := 2)) t
 //   FROM string_to_table(s, ',') t          -> unnest(string_to_array(s, ',')) t(t)
 //   FROM (VALUES (1, 2)) v                  -> … v(column1, column2)
 //   substring(s SIMILAR p ESCAPE e)         -> substring(s, p, e)
 internal import Base
 
 extension Rewriter {
-    /// Functions of several rows, and the one that gives their list.
-    private static let sets = [
-        "regexp_split_to_table": "regexp_split_to_array", "string_to_table": "string_to_array",
-        "pg_partition_ancestors": "partition_ancestors",
-    ]
-
     /// Rules for a function's name before a bracket; the call begins at `first`, at the name or at its schema.
     mutating func rewriteStandardCall(from first: Int, nameAt name: Int) -> Bool {
         guard kind(name) == .word else { return false }
         let word = text.lowered(token(at: name))
-        if let list = Rewriter.sets[word] { return rewriteSet(list, word, from: first, nameAt: name) }
+        if let list = EngineWords.sets[word] { return rewriteSet(list, word, from: first, nameAt: name) }
         if word == "substring" { splitSimilar(name + 1) }
         if word.hasPrefix("json"), isItemOfFrom(first), rewriteRecords(from: first, nameAt: name) { return true }
         return word == "unnest" && rewriteUnnest(from: first, nameAt: name)
@@ -62,7 +55,6 @@ extension Rewriter {
 
     func isItemOfFrom(_ first: Int) -> Bool {
         if isWord(first - 1, "from") || isWord(first - 1, "join") || isWord(first - 1, "lateral") { return true }
-        if kind(first - 1) == .leftParen { return isWord(first - 2, "from") && isWord(first - 3, "rows") }
         return kind(first - 1) == .comma && !selectLists[selectLists.count - 1]
     }
 
@@ -92,10 +84,9 @@ extension Rewriter {
     private mutating func rewriteUnnest(from first: Int, nameAt name: Int) -> Bool {
         guard isItemOfFrom(first) else { return false }
         let commas = commas(name + 1)
-        guard !commas.isEmpty || text.meanings[first] == .fields else { return false }
+        guard !commas.isEmpty else { return false }
         for comma in commas { swaps[comma] = "), unnest(" }
         let end = afterBracket(name + 1)
-        if commas.isEmpty { closeWith(", max_depth := 2", at: end - 1) }
         guard isWord(end, "with"), isWord(end + 1, "ordinality") else { return open(from: first, nameAt: name, "(SELECT unnest(", close: ")", at: end) }
         // Rows are numbered by the longest array.
         let arrays = zip([name + 1] + commas, commas + [end - 1]).map { open, close in

@@ -1,23 +1,13 @@
 internal import Base
 
 extension Rewriter {
-    /// PostgreSQL's match operators, as a whole match of `prefix` + pattern + ').*' .
-    static let patterns: [String: (symbol: String, prefix: String)] = [
-        "~": ("~", "(?s).*(?:"), "!~": ("!~", "(?s).*(?:"), "~*": ("~", "(?si).*(?:"), "!~*": ("!~", "(?si).*(?:"),
-    ]
-
-    /// Operators that the engine's grammar lacks, or binds weaker than OR, as it takes them: ? is !, # is ~, behind a backtick.
-    private static let operators = [
-        "->": "`-> ", "->>": "`->> ", "#>": "`~> ", "#>>": "`~>> ", "#-": "`~- ", "?": "`! ", "?|": "`!| ", "?&": "`!& ", "#": "`~ ", "@?": "`@! ",
-    ]
-
     mutating func rewriteSymbol(_ token: Token) throws(LeibrixError) -> Bool {
-        if let other = Rewriter.operators[text.string(token)], isBinary(index), !isLambda {
+        if let other = EngineWords.operators[text.string(token)], isBinary(index), !isLambda {
             replace(index, index + 1, with: other)
             return true
         }
         if rewriteMatchOfArray() { return true }
-        guard let pattern = Rewriter.patterns[text.string(token)], isBinary(index) else { return false }
+        guard let pattern = EngineWords.patterns[text.string(token)], isBinary(index) else { return false }
         let operand = index + 1
         replace(index, operand, with: pattern.symbol)
         wrapPattern(at: operand, prefix: pattern.prefix)
@@ -38,7 +28,7 @@ extension Rewriter {
             depth += kind(place) == .rightParen ? 1 : kind(place) == .leftParen ? -1 : 0
         }
         let function = text.name(token(at: place - 1)) ?? ""
-        return !isWord(place + 1, "where") && ["transform", "apply", "filter", "reduce"].contains { [$0, "list_" + $0, "array_" + $0].contains(function) }
+        return !isWord(place + 1, "where") && EngineWords.takesLambda.contains(function)
     }
 
     /// ~ before an operand is bitwise NOT.

@@ -62,7 +62,7 @@ extension SQLText {
             switch part {
             case .text(let text): pieces.append(.replacement(text, origin: origin))
             case .parameter(let number): pieces.append(.parameter(number, origin: origin))
-            case .source(let range):
+            case .source(let range), .relations(let range):
                 var rewriter = Rewriter(self, range)
                 rewriter.quoteWords()
                 pieces += rewriter.finish().pieces

@@ -1,4 +1,5 @@
-// What PostgreSQL's clients write, as DuckDB reads it. Works on tokens, so it never touches the inside of strings, quoted
+// PostgreSQL's words in a text that is left to DuckDB's grammar; all other texts are written from their tree (Analyzer/Engine).
+// Works on tokens, so it never touches the inside of strings, quoted
 // names or comments. Each rule looks at the tokens from `index` on and either replaces some of them or leaves them:
 //
 //   leibrix.public.x, "leibrix"."s"."x"    -> public.x, "s"."x"
@@ -14,8 +15,6 @@
 //   current_user, current_setting('x') ..  -> the session's value
 //   'users'::regclass                      -> '16412'::regclass, the relation that the session finds by this name
 //   FROM pg_cursors, pg_prepared_statements -> the session's rows
-//   FETCH FIRST 3 ROWS WITH TIES           -> QUALIFY rank() OVER (…) <= 3
-//   SELECT 1 version                       -> SELECT 1 AS "version"
 //   … FOR UPDATE                           -> refused
 public import Base
 
@@ -43,10 +42,8 @@ struct Rewriter {
     var selectLists = [false]
     /// Texts to put in when the token with this index is reached: the closing halves of wrapped expressions.
     var pending: [(index: Int, text: String)] = []
-    /// Whether WITH TIES stands anywhere.
-    let hasTies: Bool
     /// Texts in the place of single tokens that are still to come.
-    var swaps: [Int: String]
+    var swaps: [Int: String] = [:]
     /// Words that stand in front of a dot, and none behind; nil until somebody asks.
     var qualifiers: Set<String>?
 
@@ -54,13 +51,10 @@ struct Rewriter {
         self.text = text
         self.range = range
         copied = range.lowerBound
-        hasTies = text.hasTies
-        swaps = text.swaps
     }
 
     mutating func run() throws(LeibrixError) {
         index = text.firstToken(from: range.lowerBound)
-        for (place, more) in text.insertions where place >= index && text.tokens[place].end <= range.upperBound { closeWith(more, at: place + 1) }
         while index < text.tokens.count {
             let token = text.tokens[index]
             flushPending()
@@ -78,14 +72,6 @@ struct Rewriter {
 
     private mutating func step(_ token: Token) throws(LeibrixError) {
         if let other = swaps[index] { return replace(index, index + 1, with: other) }
-        switch text.meanings[index] {
-        case .cast(let type)?: closeWith("::" + type, at: index + 1)
-        case .column(let relation)?: insert(sqlIdentifier(relation) + ".", beforeToken: index)
-        case .row(let columns)?: return replaceRow(columns)
-        case .fields?, nil: break
-        }
-        if token.isName, kind(index + 1) == .dot { rewriteWholeRow() }
-        if token.kind == .leftParen, isItemStart(index) { rewriteFields() }
         switch token.kind {
         case .leftParen where isWord(index + 1, "values"):
             nameValues()
@@ -158,22 +144,14 @@ struct Rewriter {
         }
     }
 
-    /// The index after the bracket that closes the one at `open`.
-    func afterBracket(_ open: Int) -> Int {
+    func afterBracket(_ open: Int) -> Int { text.afterBracket(open) }
+
+    func enclosingBracket(_ index: Int) -> Int? {
         var depth = 0
-        var index = open
-        while index < text.tokens.count {
-            switch text.tokens[index].kind {
-            case .leftParen, .leftBracket, .leftBrace: depth += 1
-            case .rightParen, .rightBracket, .rightBrace:
-                depth -= 1
-                if depth == 0 { return index + 1 }
-            case .end: return index
-            default: break
-            }
-            index += 1
+        return (0..<index).last { place in
+            depth += kind(place) == .rightParen ? 1 : kind(place) == .leftParen ? -1 : 0
+            return depth < 0
         }
-        return text.tokens.count - 1
     }
 
     private mutating func trackSelectList(_ token: Token) {

@@ -1,7 +1,7 @@
 /// A query's text for the engine, in pieces: the client's own bytes, replacements, and places where the session's state
 /// goes in. Pieces remember where they come from, so that an error's position can be told in the client's text.
 public struct RewrittenSQL: Sendable, Hashable {
-    enum Piece: Sendable, Hashable {
+    package enum Piece: Sendable, Hashable {
         /// Bytes of the original, unchanged.
         case verbatim(Range<Int>)
         /// Other text, standing for the original from `origin` on.
@@ -19,7 +19,7 @@ public struct RewrittenSQL: Sendable, Hashable {
     /// The numbers of the parameters that the text itself holds, ascending.
     public let parameters: [Int]
 
-    init(bytes: [UInt8], pieces: [Piece]) {
+    package init(bytes: [UInt8], pieces: [Piece]) {
         self.bytes = bytes
         self.pieces = pieces
         references = pieces.compactMap { if case .session(let reference, _, _) = $0 { reference } else { nil } }

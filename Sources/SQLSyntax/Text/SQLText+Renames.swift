@@ -1,7 +1,7 @@
 extension SQLText {
     /// How names become the engine's.
     public struct Renames: Sendable {
-        let name: @Sendable (String) -> String
+        package let name: @Sendable (String) -> String
         let sql: @Sendable (String) -> String
 
         public init(name: @escaping @Sendable (String) -> String, sql: @escaping @Sendable (String) -> String) {

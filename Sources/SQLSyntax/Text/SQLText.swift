@@ -8,18 +8,9 @@ public struct SQLText: Sendable {
     public let bytes: [UInt8]
     public let tokens: [Token]
     private let isASCII: Bool
-    /// What the engine finds behind a token besides, by its place in `tokens`.
-    var insertions: [Int: String] = [:]
-    /// What is known of the meaning of tokens, by their places.
-    var meanings: [Int: TokenMeaning] = [:]
-    /// What it finds in the place of a token.
-    var swaps: [Int: String] = [:]
+    package var notes = TextNotes()
     /// Quoted names that the engine has another name for, and SQL of the server's own with those names.
-    var renames: Renames?
-    /// Whether ctid, xmin and their kind are every row's.
-    var showsSystemColumns = false
-    /// Whether FETCH … WITH TIES stands anywhere.
-    let hasTies: Bool
+    package var renames: Renames?
 
     /// Throws `limitExceeded` for a text longer than `SyntaxLimits` allows. Never throws for what the text says.
     public init(_ sql: String) throws(LeibrixError) {
@@ -44,11 +35,6 @@ public struct SQLText: Sendable {
         self.bytes = bytes
         self.tokens = tokens
         isASCII = bytes.allSatisfy { $0 < 0x80 }
-        hasTies = tokens.dropFirst().indices.contains { place in
-            let token = tokens[place]
-            guard token.kind == .word, token.end - token.start == 4, bytes[token.start] | 0x20 == 0x74 else { return false }
-            return bytes[token.range].elementsEqual("ties".utf8) { $0 | 0x20 == $1 }
-        }
     }
 
     /// The text with blanks in the place of some bytes, so that all else stays where it is.

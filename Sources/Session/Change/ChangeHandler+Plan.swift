@@ -92,7 +92,7 @@ extension ChangeHandler {
     static func defaultSQL(_ column: TableColumn, _ facts: (SessionReference) -> String) throws(LeibrixError) -> String {
         if let identity = column.identity { return facts(.sequence("nextval")) + "CAST(\(identity.sequence) AS BIGINT))" }
         guard let sql = column.defaultSQL else { return "NULL" }
-        return try SQLText(sql).rewritten().assemble(session: facts).sql
+        return try SQLText(sql).forEngine().assemble(session: facts).sql
     }
 }
 
@@ -106,7 +106,7 @@ struct ChangePlanner {
     var table: TableDefinition { writer.table }
 
     func described(_ parts: [TextPart], tag: String) async throws(LeibrixError) -> EnginePlan {
-        let composed = try parsed.text.composed(parts, database: context.server.configuration.database)
+        let composed = try parsed.text.forEngine(parts, database: context.server.configuration.database)
         do throws(LeibrixError) {
             return try await context.planner.enginePlan(parsed, types, composed: composed, tag: tag)
         } catch {

@@ -24,7 +24,7 @@ extension ChangePlanner {
         let drawing = Self.drawing.union(context.tableCatalog.functions.map(\.name))
         let words = [merge.with ?? 0..<0, merge.source].flatMap { parsed.text.tokens(in: $0).compactMap(parsed.text.name) }
         guard !drawing.isDisjoint(with: words) else { return nil }
-        let plan = try await described(writer.withClause(merge.with) + [.text("SELECT * FROM "), .source(merge.source)], tag: "MERGE")
+        let plan = try await described(writer.withClause(merge.with) + [.text("SELECT * FROM "), .relations(merge.source)], tag: "MERGE")
         return DrawnSource(plan: plan, parameter: highestParameter + 1, name: names[0])
     }
 
@@ -38,7 +38,7 @@ extension ChangePlanner {
         var steps: [ChangeStep] = []
         for (index, clause) in merge.clauses.enumerated() {
             let earlier = merge.clauses[..<index].filter { $0.match == clause.match }
-            let (from, condition) = rows(of: clause, earlier.map(\.condition), merge, drawn?.relation ?? [.source(merge.source)])
+            let (from, condition) = rows(of: clause, earlier.map(\.condition), merge, drawn?.relation ?? [.relations(merge.source)])
             switch clause.action {
             case .nothing: break
             case .delete:

@@ -184,7 +184,7 @@ extension ChangeText {
 
     /// relation [, others] WHERE condition
     func sources(_ others: Range<Int>?) -> [TextPart] {
-        [.text(relation)] + (others.map { [.text(", "), .source($0)] } ?? [])
+        [.text(relation)] + (others.map { [.text(", "), .relations($0)] } ?? [])
     }
 
     func filter(_ condition: Range<Int>?) -> [TextPart] {

@@ -1,4 +1,5 @@
 // The engine's texts for changes, put together from the client's expressions and the table's definition.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -57,21 +58,9 @@ struct ChangeText {
         switch column.type.base {
         case .interval: if case .fields(let fields)? = column.modifier { return "lbx_fitted_interval(\(sqlString(string)), \(fields.modifier))" } else { return nil }
         case .list: return ArrayText.sql(string)
-        case .blob: return bytesConstant(string)
+        case .blob: return EngineWords.bytesConstant(string)
         default: return nil
         }
-    }
-
-    /// '\xDEADBEEF' as the engine's '\xDE\xAD\xBE\xEF'.
-    private func bytesConstant(_ string: String) -> String? {
-        guard string.hasPrefix("\\x"), string.utf8.count % 2 == 0 else { return nil }
-        let digits = Array(string.utf8.dropFirst(2))
-        guard digits.allSatisfy({ Character(Unicode.Scalar($0)).isHexDigit }) else { return nil }
-        var result = "'"
-        for index in stride(from: 0, to: digits.count, by: 2) {
-            result += "\\x" + String(decoding: digits[index...index + 1], as: UTF8.self)
-        }
-        return result + "'::BLOB"
     }
 
     // MARK: Layers
@@ -157,7 +146,7 @@ struct ChangeText {
     func rewritten(_ sql: String) -> String { Self.engineText(sql) }
 
     static func engineText(_ sql: String) -> String {
-        guard let text = try? SQLText(sql), let rewritten = try? text.rewritten() else { return sql }
+        guard let text = try? SQLText(sql), let rewritten = try? text.forEngine() else { return sql }
         return rewritten.assemble(session: { _ in "NULL" }).sql
     }
 }

@@ -24,14 +24,14 @@ final class LockingPlan: Sendable {
     let text: StatementText
     let clientTypes: [DataType?]
     let query: LockingQuery
-    /// The row ids as items of the select list.
-    let rowIDs: String
+    /// What FROM calls the relations whose row ids are wanted.
+    let rowIDs: [String]
     /// The client's, without the row ids.
     let columns: [ResultColumn]
 
     init(
         parsed: ParsedQuery, plan: EnginePlan, targets: [Target], version: PlanVersion, text: StatementText, clientTypes: [DataType?], query: LockingQuery,
-        rowIDs: String, types: [TypeDefinition]
+        rowIDs: [String], types: [TypeDefinition]
     ) {
         columns = ResultColumn.all(plan.description.columns.dropLast(targets.count), parsed.analysis?.columns, types)
         self.rowIDs = rowIDs
@@ -78,26 +78,27 @@ struct LockingHandler: StatementWork {
                     case .update: .update
                     }
                 targets.append(.init(table: table.id, mode: mode, waiting: clause.waiting))
-                rowIDs.append("\(sqlIdentifier(relation.reference.name)).rowid AS lbx_rowid\(rowIDs.count)")
+                rowIDs.append(relation.reference.name)
             }
         }
         guard !targets.isEmpty else {
             throw LeibrixError(
                 .notSupported, "FOR UPDATE needs a table in FROM", hint: "Name the table outside brackets.", position: query.clauses.first?.position)
         }
-        let items = rowIDs.joined(separator: ", ")
         return try await context.planner.analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in
-            let composed = try parsed.text.composed(Self.parts(query, items, more: 0), database: context.server.configuration.database)
+            let composed = try engineText(parsed.text, query, rowIDs, more: 0)
             let plan = try await context.planner.enginePlan(parsed, types, composed: composed, tag: "SELECT")
             return LockingPlan(
-                parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: items,
+                parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: rowIDs,
                 types: context.tableCatalog.types)
         }
     }
 
     /// The query with row ids, and for so many rows more than its LIMIT says.
-    private static func parts(_ query: LockingQuery, _ rowIDs: String, more: Int) -> [TextPart] {
-        var parts: [TextPart] = [.source(query.head), .text(", \(rowIDs) ")]
+    private func engineText(_ text: SQLText, _ query: LockingQuery, _ rowIDs: [String], more: Int) throws(LeibrixError) -> RewrittenSQL {
+        let database = context.server.configuration.database
+        if let written = text.forEngine(locking: rowIDs, more: more, database: database) { return written }
+        var parts: [TextPart] = [.source(query.head)] + rowIDs.enumerated().map { .text(", \(sqlIdentifier($1)).rowid AS lbx_rowid\($0)") }
         for range in [query.tail] + (query.rest.map { [$0] } ?? []) {
             parts.append(.text(" "))
             guard more > 0, let limit = query.limit, range.contains(limit.clause.lowerBound) else {
@@ -108,7 +109,7 @@ struct LockingHandler: StatementWork {
             parts += [limit.count.map { .source($0) } ?? .text("1"), .text(") + \(more) ")]
             if limit.clause.upperBound < range.upperBound { parts.append(.source(limit.clause.upperBound..<range.upperBound)) }
         }
-        return parts
+        return try text.composed(parts, database: database)
     }
 
     /// The query's rows, locked. Those that SKIP LOCKED passes over do not count for LIMIT, so that more are looked for until it is reached.
@@ -124,7 +125,7 @@ struct LockingHandler: StatementWork {
             let attempt = try lock(batches, plan, tables, rowsMax: wanted)
             guard skips, case .done(let answer) = attempt, count(answer) < wanted else { return attempt }
             let before = count(batches)
-            let composed = try plan.parsed.text.composed(Self.parts(plan.query, plan.rowIDs, more: more), database: context.server.configuration.database)
+            let composed = try engineText(plan.parsed.text, plan.query, plan.rowIDs, more: more)
             batches = try await context.rows(
                 of: try await context.planner.enginePlan(plan.parsed, plan.clientTypes, composed: composed, tag: "SELECT"), parameters, control)
             if count(batches) <= before { return attempt }

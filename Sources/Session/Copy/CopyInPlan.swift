@@ -1,3 +1,4 @@
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -253,7 +254,7 @@ final class CopyIn: @unchecked Sendable {
             source = [.text("SELECT * FROM (SELECT \(list) FROM (")] + source + [.text(")) AS \(writer.quoted(table.name)) WHERE "), .source(condition)]
         }
         let parts = try writer.withChecks(writer.withGenerated(writer.select(from: source, plan.places, nil), hasRowID: false))
-        let engine = try await session.context.planner.enginePlan(parsed, [type], composed: try parsed.text.composed(parts), tag: "COPY")
+        let engine = try await session.context.planner.enginePlan(parsed, [type], composed: try parsed.text.forEngine(parts), tag: "COPY")
         let step = ChangeStep(kind: .insert, plan: engine, columns: Array(table.storedTypes.indices), checks: table.checks, returning: 0)
         let refit = try await ChangePlanner(context: session.context, parsed: parsed, types: [], writer: writer).refit(.insert, returning: nil)
         let made = ChangePlan(

@@ -1,3 +1,4 @@
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -42,7 +43,7 @@ struct ExpressionChecks: StatementWork {
         let writer = ChangeText(
             table: TableDefinition(id: TableID(0), schema: "", name: "", columns: [], owner: ""),
             target: ChangeTarget(name: SQLSyntax.ObjectName([Identifier("t", position: 1)]), range: 0..<0), text: parsed.text, defaultSQL: { _ in "NULL" })
-        let composed = try parsed.text.composed([.text("SELECT ")] + (try writer.value(.expression(range), column)))
+        let composed = try parsed.text.forEngine([.text("SELECT ")] + (try writer.value(.expression(range), column)))
         do throws(LeibrixError) {
             let plan = try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT")
             // A text that is no value of the type would fail every INSERT.
@@ -60,7 +61,7 @@ struct ExpressionChecks: StatementWork {
         guard parsed.text.tokens(in: range).contains(where: { $0.kind == .leftParen }) else { return }
         do throws(LeibrixError) {
             _ = try await context.planner.enginePlan(
-                parsed, [], composed: try parsed.text.composed([.text("SELECT 1\(from) WHERE ("), .source(range), .text("\n) IS NULL")]), tag: "SELECT")
+                parsed, [], composed: try parsed.text.forEngine([.text("SELECT 1\(from) WHERE ("), .source(range), .text("\n) IS NULL")]), tag: "SELECT")
         } catch {
             guard error.message.contains("WHERE clause cannot contain") else { throw error }
             throw LeibrixError(.grouping, "aggregate and window functions are not allowed in \(place)", hint: "Compute it from the one row.", position: error.position)
@@ -83,7 +84,7 @@ struct ExpressionChecks: StatementWork {
     func rowExpression(
         _ range: Range<Int>, _ opens: String, _ closes: String, _ table: TableDefinition, _ parsed: ParsedQuery
     ) async throws(LeibrixError) -> EnginePlan {
-        let composed = try parsed.text.composed([.text("SELECT " + opens), .source(range), .text(closes + Self.emptyRow(table))])
+        let composed = try parsed.text.forEngine([.text("SELECT " + opens), .source(range), .text(closes + Self.emptyRow(table))])
         return try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT")
     }
 

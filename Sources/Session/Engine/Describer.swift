@@ -201,7 +201,7 @@ struct Describer {
     private func writtenType(at place: Int?, _ executor: Executor, _ known: inout [String: DataType?]) -> DataType? {
         guard let name = place.flatMap(parsed.text.castType) else { return nil }
         if let type = known[name] { return type }
-        let cast = try? SQLText("SELECT NULL::\(name)").rewritten()
+        let cast = try? SQLText("SELECT NULL::\(name)").forEngine()
         let type = cast.flatMap { try? executor.connection.prepare($0.assemble { _ in "NULL" }.sql).columns?.first?.type }
         known[name] = .some(type)
         return type

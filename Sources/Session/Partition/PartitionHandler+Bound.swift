@@ -1,4 +1,5 @@
 // Bounds of new partitions: values are computed once, and must not be another partition's.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -48,7 +49,7 @@ extension PartitionHandler {
             parts.append(.source(ranges[place]))
             parts.append(.text("\(columns[place].closesCast) AS VARCHAR)"))
         }
-        let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.composed(parts), tag: "SELECT")
+        let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.forEngine(parts), tag: "SELECT")
         guard let row = try await context.rows(of: plan, [], control).first(where: { $0.rowCount > 0 }) else {
             throw LeibrixError(.internal, "a bound has no value")
         }
@@ -85,7 +86,7 @@ extension PartitionHandler {
     }
 
     private func holds(_ condition: String, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Bool {
-        let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.composed([.text("SELECT 1 WHERE \(condition)")]), tag: "SELECT")
+        let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.forEngine([.text("SELECT 1 WHERE \(condition)")]), tag: "SELECT")
         return try await context.rows(of: plan, [], control).contains { $0.rowCount > 0 }
     }
 

@@ -14,7 +14,9 @@ extension QueryPlanner {
     ) async throws(LeibrixError) -> T {
         guard let analysis = analysis(parsed, range, types) else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }
         func text(_ meanings: [Int: TokenMeaning]) -> SQLText {
-            parsed.text.meaning(Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) }))
+            var text = parsed.text
+            text.notes.meanings = Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) })
+            return text
         }
         do throws(LeibrixError) {
             return try await plan(ParsedQuery(parsed, text(analysis.meanings), analysis: analysis))

@@ -1,4 +1,5 @@
 // What PostgreSQL finds in a query and the engine misses. Such a statement is planned once more with a text that says it; others pay nothing.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -39,23 +40,26 @@ extension QueryPlanner {
         }
     }
 
-    private func corrected(_ text: SQLText, _ error: LeibrixError) -> SQLText? {
+    private func corrected(_ written: SQLText, _ error: LeibrixError) -> SQLText? {
+        var text = written
+        text.notes.needsTree = true
         switch error.code {
         case .grouping:
-            let insertions = keyedColumns(text)
-            return insertions.isEmpty ? nil : text.inserting(insertions)
+            text.notes.tables = namespace.keyedColumns
+            return text
         case .undefinedColumn, .syntax:
-            return SQLText.systemColumns.contains { error.message.contains("\"\($0)\"") } ? text.showingSystemColumns : nil
+            text.notes.showsSystemColumns = TextNotes.systemColumns.contains { error.message.contains("\"\($0)\"") }
+            return text.notes.showsSystemColumns || error.code == .syntax && mayBeDuckDB(text) ? text : nil
         case .undefinedObject:
-            let types = rowTypes(text)
-            return types.isEmpty ? nil : text.swapping(types)
+            text.notes.rowTypes = rowTypes(text)
+            return text.notes.rowTypes.isEmpty ? nil : text
         default: return nil
         }
     }
 
-    /// Where a cast names a relation, by the token.
-    private func rowTypes(_ text: SQLText) -> [Int: String] {
-        var types: [Int: String] = [:]
+    /// The relations that casts name.
+    private func rowTypes(_ text: SQLText) -> [String: String] {
+        var types: [String: String] = [:]
         var isCast: [Bool] = []
         for (place, token) in text.tokens.enumerated().dropFirst() {
             let before = text.token(at: place - 1)
@@ -63,30 +67,8 @@ extension QueryPlanner {
             guard before.kind == .cast || isCast.last == true && text.isWord(before, "as"), let name = text.name(token),
                 (try? ColumnType(TypeName(name: name, position: 1))) == nil, let type = context.names.rowType(name)
             else { continue }
-            types[place] = "\(type)"
+            types[name] = "\(type)"
         }
         return types
-    }
-
-    /// The columns that a primary key in GROUP BY stands for, by the last token of the clause.
-    private func keyedColumns(_ text: SQLText) -> [Int: String] {
-        var insertions: [Int: String] = [:]
-        for grouping in text.groupings {
-            let tables = grouping.relations.map { relation in
-                (relation.reference.name, (try? context.names.lookup(relation.name)).flatMap { context.tableCatalog.table($0.id) })
-            }
-            var added: [String] = []
-            for case (let name, let table?) in tables {
-                guard let key = table.primaryKey else { continue }
-                let given = grouping.columns.filter { column in
-                    column.relation.map { $0 == name } ?? (tables.count { $0.1?.position(ofColumn: column.column) != nil } == 1)
-                }
-                let places = Set(given.compactMap { table.position(ofColumn: $0.column) })
-                guard key.columns.allSatisfy({ number in table.position(ofAttribute: number).map { places.contains($0) } ?? false }) else { continue }
-                added += table.columns.indices.filter { !places.contains($0) }.map { "\(sqlIdentifier(name)).\(sqlIdentifier(table.columns[$0].name))" }
-            }
-            if !added.isEmpty { insertions[grouping.last] = ", " + added.joined(separator: ", ") }
-        }
-        return insertions
     }
 }

@@ -23,11 +23,18 @@ struct QueryPlanner: StatementWork {
         }
     }
 
+    /// A query that may read a dataset is left to DuckDB's grammar.
+    private func engineText(_ parsed: ParsedQuery, _ range: Range<Int>?) throws(LeibrixError) -> RewrittenSQL {
+        let (text, database) = (parsed.text, context.server.configuration.database)
+        let isDuckDB = parsed.analysis == nil && !text.notes.needsTree && mayBeDuckDB(text)
+        return try isDuckDB ? text.rewritten(range, database: database) : text.forEngine(range, database: database)
+    }
+
     /// `isClients` where the columns are those of the client's query.
     private func described(
         _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String, suffix: String, tag: String, isClients: Bool
     ) async throws(LeibrixError) -> EnginePlan {
-        let rewritten = if let composed { composed } else { try parsed.text.rewritten(range, database: context.server.configuration.database) }
+        let rewritten = if let composed { composed } else { try engineText(parsed, range) }
         let session = context.describing()
         let names = context.server.datasets?.datasetNames ?? []
         let describer = Describer(

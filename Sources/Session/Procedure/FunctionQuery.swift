@@ -1,4 +1,5 @@
 // The body of a function in SQL that is one query, for the engine to put in the place of a call. Its parameters are `lbx_1` and so on.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import SQLSyntax
@@ -20,7 +21,7 @@ struct FunctionQuery {
         let text = try SQLText(statements[0].sql)
         let callsItself = zip(text.tokens, text.tokens.dropFirst()).contains { text.name($0) == function.name && $1.kind == .leftParen }
         let usesSettings = text.tokens.contains { text.isWord($0, "current_setting") || text.isWord($0, "set_config") }
-        guard !callsItself, !usesSettings, try text.rewritten().references.isEmpty else { return nil }
+        guard !callsItself, !usesSettings, try text.forEngine().references.isEmpty else { return nil }
         (self.function, arguments, self.text) = (function, function.arguments, text)
         draws = function.volatility == "VOLATILE" && Self.draws(text, others)
         if draws, !isExpression || function.givesRows || function.isPolymorphic { return nil }
@@ -130,6 +131,6 @@ struct FunctionQuery {
             sql += text.string(copied..<token.start) + value(index)
             copied = text.tokens[labelled == nil ? place : place + 2].end
         }
-        return try SQLText(sql + text.string(copied..<text.bytes.count)).rewritten().assemble { _ in "NULL" }.sql
+        return try SQLText(sql + text.string(copied..<text.bytes.count)).forEngine().assemble { _ in "NULL" }.sql
     }
 }

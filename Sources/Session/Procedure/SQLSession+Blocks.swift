@@ -1,3 +1,4 @@
+internal import Analyzer
 // DO and CALL, and the statements that a block runs as if the client had sent them.
 public import Base
 internal import Catalog
@@ -79,7 +80,7 @@ extension SQLSession {
             throw LeibrixError(.readOnlyRelation, "\(name.text) is not a procedure", hint: "To call a function, use SELECT.", position: name.position, sqlState: "42809")
         }
         let macro = FunctionMacros.procedurePrefix + (known.first(where: \.isNamesake).map { $0.schema + "." } ?? "") + name.last.name
-        let composed = try parsed.text.composed([.text("SELECT * FROM \(sqlIdentifier(macro))("), .source(arguments), .text(")")])
+        let composed = try parsed.text.forEngine([.text("SELECT * FROM \(sqlIdentifier(macro))("), .source(arguments), .text(")")])
         let plan = try await context.planner.enginePlan(parsed, types, composed: composed, tag: "CALL")
         let hasRow = known.contains { !$0.columns.isEmpty && $0.columns.map(\.name) == plan.columns.map(\.name) }
         return PreparedStatement(

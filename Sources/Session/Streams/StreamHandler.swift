@@ -139,7 +139,8 @@ struct StreamHandler: StatementWork {
                 .streamNotSupported, "a view that a stream keeps takes no list of columns", hint: "Name them in its query, with AS.", position: name.position)
         }
         var object = newObject(create.isView ? .view : .stream, name, parsed)
-        let query = try StreamText(parsed.text, [.source(create.query)], context.server.streams, session: context.describing())
+        let query = try StreamText(
+            parsed.text, [.source(create.query)], context.server.streams, isPostgres: !context.planner.mayBeDuckDB(parsed.text), session: context.describing())
         take(query, into: &object)
         try take(create.emission, into: &object)
         return (object, query)

@@ -1,3 +1,4 @@
+internal import Analyzer
 internal import Base
 internal import SQLSyntax
 internal import StreamHost
@@ -14,7 +15,7 @@ struct StreamText {
 
     /// `${NAME}` in its texts is replaced for good by what the host says.
     init(
-        _ text: SQLText, _ written: [TextPart], _ host: StreamHost?, session: @Sendable (SessionReference) -> String = { _ in "NULL" }
+        _ text: SQLText, _ written: [TextPart], _ host: StreamHost?, isPostgres: Bool = false, session: @Sendable (SessionReference) -> String = { _ in "NULL" }
     ) throws(LeibrixError) {
         var parts: [TextPart] = []
         for part in written { parts += try Self.expanded(part, text, host) }
@@ -29,7 +30,9 @@ struct StreamText {
         for case .source(let range) in parts { bytes.replaceSubrange(range, with: try JoinWords.rewritten(text, range).utf8) }
         self.text = bytes == text.bytes ? text : try SQLText(bytes: bytes)
         sql = self.text.quoted(parts).assemble(session: { _ in "NULL" }).sql
-        assembled = try self.text.composed(parts).assemble(session: session)
+        var noted = self.text
+        noted.notes.keepsCapitals = true
+        assembled = try (isPostgres && parts == written ? noted.forEngine(parts) : noted.composed(parts)).assemble(session: session)
     }
 
     private static func expanded(_ part: TextPart, _ text: SQLText, _ host: StreamHost?) throws(LeibrixError) -> [TextPart] {

@@ -82,8 +82,22 @@ import Testing
         let servers = try Servers()
         let agreement = try servers.connect()
         var tally = Tally()
-        for seed in [52, 69, 1_010, 1_075, 1_120, 1_122, 1_129] as [UInt64] { try ask(seed, agreement, &tally) }
+        for seed in [52, 69, 1_010, 1_075, 1_120, 1_122, 1_129, 2_449, 2_673, 3_015, 3_117] as [UInt64] { try ask(seed, agreement, &tally) }
         #expect(tally.differences == [])
+    }
+
+    @Test func theGrammarSaysWhatBelongsTogether() throws {
+        let servers = try Servers()
+        let agreement = try servers.connect()
+        for sql in GrammarGenerator.preparation { try agreement.run(sql) }
+        var generator = GrammarGenerator(random: SeededRandom(seed: SeedRun.single))
+        var answered = 0
+        while answered < 600 {
+            let statement = GeneratedStatement(sql: generator.next())
+            guard case .result = try Agreement.answer(agreement.postgres, statement, isBinary: false) else { continue }
+            answered += 1
+            #expect(try agreement.difference(statement, isBinary: false) == nil, "\(statement.sql)")
+        }
     }
 
     @Test func parametersHaveTheTypesOfTheirPlaces() throws {

@@ -1,4 +1,5 @@
 // Rows that a foreign key's action deletes or changes. They are written as a statement's are: with their triggers, their checks and their own foreign keys.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -64,7 +65,7 @@ extension ConstraintChecks {
         let parsed = try context.server.parsed.parse("SELECT 1")
         let writer = ChangeHandler(context).changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
         let parts = try writer.withChecks(writer.withGenerated([.text("SELECT * FROM ")] + ChangeText.rows(1, type), hasRowID: false))
-        let plan = try await context.planner.enginePlan(parsed, [type], composed: try parsed.text.composed(parts), tag: "UPDATE")
+        let plan = try await context.planner.enginePlan(parsed, [type], composed: try parsed.text.forEngine(parts), tag: "UPDATE")
         let parameter = Value.list(rows.map { row in .structure(zip(table.fields, row).map { .init($0.name, $1) }) })
         let width = table.storedTypes.count
         var computed: [[Value]] = []

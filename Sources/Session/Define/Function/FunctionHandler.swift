@@ -226,7 +226,7 @@ struct FunctionHandler: StatementWork {
         let trial = "lbx_trial_\(context.sessionNumber)"
         let arguments = function.arguments.map { $0.cast($0.defaultSQL.map { "(\($0))" } ?? "NULL") }.joined(separator: ", ")
         // In a condition, where a body that is a bare aggregate or a set is refused.
-        let call = try SQLText(function.givesRows ? "SELECT * FROM \(trial)(\(arguments))" : "SELECT 1 WHERE \(trial)(\(arguments)) IS NULL").rewritten()
+        let call = try SQLText(function.givesRows ? "SELECT * FROM \(trial)(\(arguments))" : "SELECT 1 WHERE \(trial)(\(arguments)) IS NULL").forEngine()
         guard call.references.isEmpty else { throw LeibrixError(.notSupported, "a default cannot ask for the state of a session", hint: "Ask in the function's body.") }
         let macro = function.macro.replacing(function.bodyName, with: trial, maxReplacements: 1)
         let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken

@@ -1,6 +1,7 @@
 // ALTER TABLE. The actions change a copy of the definition one after the other; what that asks of the rows is done once, at
 // the end: nothing where only names and rules change, a copy where indexes change or columns go, and where values must be
 // computed a query over the table whose rows replace its own.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -202,7 +203,7 @@ struct AlterTableHandler: StatementWork {
         // What was committed before the locks were taken is looked at, too.
         tables.beginStatement()
         for check in alteration.checks {
-            let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.composed(check.parts), tag: "SELECT")
+            let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.forEngine(check.parts), tag: "SELECT")
             if try await context.rows(of: plan, [], control).contains(where: { $0.rowCount > 0 }) { throw check.error }
         }
         for var sequence in alteration.sequences + alteration.builder.sequences {
@@ -252,7 +253,7 @@ struct AlterTableHandler: StatementWork {
         let table = alteration.table
         let original = alteration.original
         let writer = ChangeHandler(context).changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
-        let composed = try parsed.text.composed(try writer.withGenerated(alteration.rowParts, hasRowID: false))
+        let composed = try parsed.text.forEngine(try writer.withGenerated(alteration.rowParts, hasRowID: false))
         let batches: [Batch]
         do throws(LeibrixError) {
             batches = try await context.rows(of: try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT"), [], control)

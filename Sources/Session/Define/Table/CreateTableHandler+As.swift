@@ -46,7 +46,7 @@ extension CreateTableHandler {
             let writer = ChangeHandler(context).changeText(table, ChangeTarget(name: create.name, range: 0..<0), parsed)
             let parts = try writer.select(from: [.source(query)], Array(table.columns.indices), nil)
             plan = try await context.planner.enginePlan(
-                parsed, [], composed: try parsed.text.composed(parts, database: context.server.configuration.database), tag: "SELECT")
+                parsed, [], composed: try parsed.text.forEngine(parts, database: context.server.configuration.database), tag: "SELECT")
         }
         table.nextAttributeNumber = Int16(table.columns.count + 1)
         let made = table

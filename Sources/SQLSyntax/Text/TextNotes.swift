@@ -1,0 +1,31 @@
+/// What the engine would not find out by itself about a token, and is told in its text.
+package enum TokenMeaning: Sendable, Hashable {
+    /// A constant or parameter has this type.
+    case cast(String)
+    /// A column is one of this relation.
+    case column(of: String)
+    /// A call in FROM unnests rows, each field of which is a column.
+    case fields
+    /// A relation's name, with or without a star, is its whole row: these columns, or nil for all that the engine sees.
+    case row(columns: [String]?)
+}
+
+/// What planning has found out about a text, for whoever writes the engine's from its tree.
+package struct TextNotes: Sendable {
+    package typealias KeyedColumns = (key: [String], all: [String])
+
+    package static let systemColumns: Set<String> = ["ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"]
+
+    /// By the tokens' first bytes.
+    package var meanings: [Int: TokenMeaning] = [:]
+    /// PostgreSQL's grammar reads it though it may name a dataset: the engine has refused it as it was.
+    package var needsTree = false
+    /// A stream's columns are spelled as they were written, which the tree does not tell.
+    package var keepsCapitals = false
+    /// Whether `systemColumns` are every row's. Tables may have columns of these names.
+    package var showsSystemColumns = false
+    /// The engine's types for relations that are cast to.
+    package var rowTypes: [String: String] = [:]
+    /// Set where GROUP BY a table's primary key must stand for its other columns, too.
+    package var tables: (@Sendable (_ schema: String?, _ name: String) -> KeyedColumns?)?
+}
