@@ -43,6 +43,8 @@ extension EngineWriter {
     /// rank(x) WITHIN GROUP (ORDER BY y) and its kin count the rows that one with these values would come behind.
     private func hypothetical(_ function: String, _ values: [Phrase], _ clauses: CallClauses) -> Phrase? {
         guard clauses.isWithinGroup, clauses.window == nil, values.count == clauses.order.count, function.hasSuffix("rank") || function == "cume_dist" else { return nil }
+        // In a grouping set a value may be NULL for the group and not for its rows.
+        if text.tokens.contains(where: { token in ["rollup", "cube", "sets"].contains { text.isWord(token, $0) } }) { return decline() }
         let keys = clauses.order.map { expression($0.value) }
         var isBefore: Phrase = "CASE"
         for (order, (key, value)) in zip(clauses.order, zip(keys, values)) {

@@ -45,6 +45,7 @@ extension EngineWriter {
 
     private func rows(of value: ExpressionSyntax, _ given: AliasSyntax?, _ columns: [(name: String, type: TypeSyntax)], _ isCounted: Bool) -> Phrase {
         guard case .call(let names, let arguments, _) = value.kind, let function = names.last, !Self.asksSession(function) else {
+            guard columns.isEmpty else { return decline() }
             let own = given ?? AliasSyntax(name: lostName(of: value) ?? text.lowered(token(at: value.position)))
             return "(SELECT \(expression(value)) AS \(name(own.name))\(", CAST(1 AS BIGINT) AS ordinality", if: isCounted))\(called(own))"
         }

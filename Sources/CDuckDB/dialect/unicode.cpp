@@ -47,12 +47,19 @@ static string CodePoint(std::string_view &text) {
 // By way of JSON, whose reader pairs surrogates.
 static string WithoutEscapes(const Row &row) {
 	string json;
+	bool is_half = false;
 	for (auto text = row.Text(0); !text.empty();) {
 		bool is_doubled = text.substr(0, 2) == "\\\\";
 		auto plain = text.substr(0, is_doubled ? 1 : text.find('\\'));
 		text.remove_prefix(plain.size() + (is_doubled || plain.empty()));
 		auto quoted = Json::String(string(plain)).ToText();
-		json += plain.empty() ? CodePoint(text) : quoted.substr(1, quoted.size() - 2);
+		auto part = plain.empty() ? CodePoint(text) : quoted.substr(1, quoted.size() - 2);
+		bool is_surrogate = plain.empty() && part.size() == 6 && part >= "\\ud800" && part <= "\\udfff";
+		bool is_second = is_surrogate && part >= "\\udc00";
+		if (std::exchange(is_half, is_surrogate && !is_second) != is_second || (is_half && text.empty())) {
+			Fail(failures::INVALID_VALUE, "42601", "invalid Unicode surrogate pair\nWrite the code point itself: \\+XXXXXX.");
+		}
+		json += part;
 	}
 	return Json::Parse('"' + json + '"').text;
 }
