@@ -82,6 +82,7 @@ final class TenantParts: Sendable {
         // Streams are made again with the functions that CREATE had: all are installed by now.
         try streams?.open()
         try streams?.attach(relations)
+        sql.renewViews()
         tables.startMaintenance()
         streams?.start()
     }

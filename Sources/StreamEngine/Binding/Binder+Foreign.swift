@@ -10,7 +10,8 @@ extension Binder {
         // The argument of count(DISTINCT …): an exact stream makes its key itself.
         if call.name == "lbx_distinct" { return scope.isExact || plain.type == plain.type.base ? plain : nil }
         // Where numbers of different scales meet, the library gives each its own.
-        guard scope.isExact, plain.type.isFixedPoint, !plain.type.isInteger, let own = try foreign(expression), own.type == .numeric else { return plain }
+        let hasScales = plain.type.isFixedPoint && !plain.type.isInteger || plain.type == .numeric && scope.library?.provesDigits == true
+        guard scope.isExact, hasScales, let own = try foreign(expression), own.type == .numeric else { return plain }
         return own
     }
 

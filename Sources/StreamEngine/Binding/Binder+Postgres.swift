@@ -29,7 +29,7 @@ extension Binder {
         if call.isOperator || call.name == "mod", arguments.contains(where: { $0.type == .integer }) {
             arguments = arguments.map { $0.type == .smallInt ? .cast($0, .integer, isTry: false) : $0 }
         }
-        if let scalar = Self.postgres(call.name, arguments) { return scalar }
+        if let scalar = try scope.withAllDigits(call.name, arguments) ?? Self.postgres(call.name, arguments) { return scalar }
         throw Self.unsupported("the function \(call.name)()", expression)
     }
 

@@ -31,6 +31,15 @@ extension Scope {
         return .call(.foreign(ForeignCall(sql: sql, expression: made)), arguments, made.type)
     }
 
+    /// A sum, difference or product of decimals that cannot overflow: a SELECT runs again when one does, and a view cannot. nil for other calls.
+    func withAllDigits(_ symbol: String, _ sides: [Scalar]) throws(LeibrixError) -> Scalar? {
+        guard library?.provesDigits == true, sides.count == 2, !sides.allSatisfy(\.type.isInteger),
+            let function = ["+": ScalarFunction.add, "-": .subtract, "*": .multiply][symbol], let a = sides[0].type.decimalShape, let b = sides[1].type.decimalShape
+        else { return nil }
+        if Typing.digits(function, a, b) <= 38 { return Typing.decimals(function, sides[0], sides[1], mayNarrow: false) }
+        return try computed("system.pg_catalog.\"\(symbol)\"(CAST(c0 AS \(DataType.numeric)), CAST(c1 AS \(DataType.numeric)))", sides)
+    }
+
     /// Whether one of the engine's own instructions would look into a value that needs a key.
     func readsBytes(_ scalar: Scalar) -> Bool {
         switch scalar {

@@ -141,22 +141,27 @@ extension Typing {
         return unify(left, right)
     }
 
-    private static func decimals(_ function: ScalarFunction, _ left: Scalar, _ right: Scalar) -> Scalar? {
+    /// The most that a product, sum or difference has.
+    static func digits(_ function: ScalarFunction, _ a: (width: Int, scale: Int), _ b: (width: Int, scale: Int)) -> Int {
+        function == .multiply ? a.width + b.width : max(a.width - a.scale, b.width - b.scale) + max(a.scale, b.scale) + 1
+    }
+
+    static func decimals(_ function: ScalarFunction, _ left: Scalar, _ right: Scalar, mayNarrow: Bool = true) -> Scalar? {
         guard let a = left.type.decimalShape, let b = right.type.decimalShape else { return nil }
+        let (digits, isWide) = (digits(function, a, b), max(a.width, b.width) > 18 || !mayNarrow)
         switch function {
         case .multiply:
             let scale = a.scale + b.scale
             guard scale <= 38 else { return nil }
-            let type = DataType.decimal(digits: a.width + b.width, scale: scale)
+            let type = DataType.decimal(digits: digits, scale: scale)
             guard let x = cast(left, to: .decimal(digits: a.width, scale: a.scale)), let y = cast(right, to: .decimal(digits: b.width, scale: b.scale))
             else { return nil }
-            return narrowed(.call(.multiply, [x, y], type), a.width + b.width, scale, unless: max(a.width, b.width) > 18 || scale >= 18)
+            return narrowed(.call(.multiply, [x, y], type), digits, scale, unless: isWide || scale >= 18)
         case .add, .subtract:
             let scale = max(a.scale, b.scale)
-            let digits = max(a.width - a.scale, b.width - b.scale) + scale + 1
             let type = DataType.decimal(digits: digits, scale: scale)
             guard let x = cast(left, to: type), let y = cast(right, to: type) else { return nil }
-            return narrowed(.call(function, [x, y], type), digits, scale, unless: max(a.width, b.width) > 18)
+            return narrowed(.call(function, [x, y], type), digits, scale, unless: isWide)
         case .modulo:
             guard let type = common(left.type, right.type), let x = cast(left, to: type), let y = cast(right, to: type) else { return nil }
             return .call(.modulo, [x, y], type)

@@ -11,6 +11,9 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// Whether values are those of a SELECT to the last digit: numerics of any size, and the library's equality and order for types that have their own.
     var isExact: Bool { get }
 
+    /// Whether sums and products of decimals get room for all the digits that they may have.
+    var provesDigits: Bool { get }
+
     /// `sql` over the columns c0, c1, … of these types. `functions` are the names it calls. Throws what it is refused with.
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression
 
@@ -21,6 +24,7 @@ public protocol FunctionLibrary: AnyObject, Sendable {
 extension FunctionLibrary {
     public var hasOwnZone: Bool { false }
     public var isExact: Bool { false }
+    public var provesDigits: Bool { false }
 }
 
 /// One expression of a library. Several threads may evaluate it.

@@ -17,6 +17,8 @@ public struct QueryMeaning: Sendable, Hashable {
     var isExact = false
     /// False for a stored view whose aggregates hold all numbers with one scale: its checkpoints have that layout.
     var gathersScales = true
+    /// False for a stored view whose products have the 18 or 38 digits of their sides, for the same reason.
+    var provesDigits = true
 
     public init(text: String, dialect: SQLDialect, dayOrder: DayOrder, timeZone: String, searchPath: [String]) {
         (self.text, self.dialect, self.dayOrder, self.timeZone, self.searchPath) = (text, dialect, dayOrder, timeZone, searchPath)
@@ -27,7 +29,7 @@ extension QueryMeaning {
     var json: JSON {
         [
             "text": .string(text), "dialect": .string(dialect.rawValue), "days": .string(dayOrder.rawValue), "zone": .string(timeZone),
-            "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact), "scales": .bool(gathersScales),
+            "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact), "scales": .bool(gathersScales), "digits": .bool(provesDigits),
         ]
     }
 
@@ -39,6 +41,7 @@ extension QueryMeaning {
         self.init(text: text, dialect: dialect, dayOrder: days, timeZone: zone, searchPath: path.compactMap(\.string))
         isExact = json["exact"] == .bool(true)
         gathersScales = json["scales"] == .bool(true)
+        provesDigits = json["digits"] == .bool(true)
     }
 }
 

@@ -78,6 +78,9 @@ public struct StreamObject: Sendable, Hashable {
     /// The name under which the engine knows what a sink with a query of its own reads. No client can write it.
     var hiddenStream: String { "\(name)\u{1}sink" }
 
+    /// Making a view again may take long, and fail: the control store keeps the definition meanwhile.
+    var staysUntilReplaced: Bool { kind == .view && failure != nil && lateName == nil }
+
     /// Where a sink's rows come from.
     var readsFrom: String { query == nil ? input ?? "" : hiddenStream }
 }

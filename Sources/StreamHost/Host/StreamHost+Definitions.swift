@@ -24,6 +24,8 @@ extension StreamHost {
             _ = try explain(object)
         }
         try resolveInputs(of: &object)
+        let failed = self.object(object.name).flatMap { $0.staysUntilReplaced ? $0 : nil }
+        defer { if let failed { state.withLock { $0.objects[failed.name] = $0.objects[failed.name] ?? failed } } }
         if !object.tables.isEmpty { return try createFollowing(object, orReplace: orReplace) }
         try defining { () throws(LeibrixError) in try finish(begin(object, orReplace: orReplace)) }
     }
@@ -42,7 +44,7 @@ extension StreamHost {
         var object = wanted
         if let old = self.object(object.name) {
             guard orReplace, old.kind == object.kind else { throw Self.duplicate(old) }
-            try drop(old, cascade: false)
+            if old.staysUntilReplaced { try forget(old) } else { try drop(old, cascade: false) }
         }
         if let late = object.lateName, let old = self.object(late) { throw Self.duplicate(old) }
         guard state.withLock({ $0.objects.count }) < StreamHostLimits.objectsMax else {

@@ -20,6 +20,8 @@ final class EngineFunctions: FunctionLibrary {
     /// Why the last row failed for which an expression had no value.
     var lastFailure: String? { last.withLock { $0 } }
 
+    var provesDigits: Bool { isExact && engine.meaning?.provesDigits == true }
+
     /// The engine's own instructions know UTC alone.
     var hasOwnZone: Bool { engine.meaning.map { !["UTC", "Etc/UTC"].contains($0.timeZone) } ?? false }
 

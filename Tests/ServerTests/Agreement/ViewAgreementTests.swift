@@ -28,11 +28,20 @@ import Testing
         mutating func compare(after event: String) throws {
             for (name, query) in queries.sorted(by: { $0.key < $1.key }) {
                 guard case let expected = try answer(query), case .result = expected,
-                    let difference = Agreement.compare(expected, try answer("SELECT * FROM \(name)"))
+                    let difference = Agreement.compare(expected, try answer("SELECT * FROM \(name)")), try !isTie(name, query)
                 else { continue }
                 differences.append("\(difference)\n  \(query)\n  after \(event)")
                 queries[name] = nil
             }
+        }
+
+        /// Of 1.0 and 1.00, min and max give the one that they meet last, and a view's rows have no order.
+        private func isTie(_ name: String, _ query: String) throws -> Bool {
+            let extremes = query.matches(of: / (?:min|max)\(.*? AS (c\d)/).map { String($0.1) }
+            guard !extremes.isEmpty else { return false }
+            let items = try connection.query(query)[0].fields.map { $0.typeOID == 1_700 && extremes.contains($0.name) ? "trim_scale(\($0.name))" : $0.name }
+            let answers = try [name, "(\(query)) q"].map { try answer("SELECT \(items.joined(separator: ", ")) FROM \($0)") }
+            return if case .result = answers[0] { answers[0] == answers[1] } else { false }
         }
 
         /// 0 and -0 are one value, of which a view keeps the first.
@@ -76,7 +85,7 @@ import Testing
     @Test func earlierFindingsStayMended() throws {
         let folder = TemporaryFolder("views")
         let server = try ServerProcess(dataDirectory: folder.path + "/data")
-        for seed in [234, 273, 519, 547, 566] as [UInt64] { #expect(try run(seed, server).differences == []) }
+        for seed in [234, 249, 273, 519, 547, 566, 602] as [UInt64] { #expect(try run(seed, server).differences == []) }
     }
 
     @Test func aViewIsItsSelect() throws {

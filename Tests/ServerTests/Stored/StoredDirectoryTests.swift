@@ -12,13 +12,17 @@ import Waiting
         ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).filter { $0.hasSuffix(".tar.gz") }.map { String($0.dropLast(7)) }.sorted()
     }
 
+    static func unpack(_ archive: String, into path: String) throws {
+        let unpacked = try CommandResult.run("/usr/bin/tar", ["-xzf", "\(folder)/\(archive)", "-C", path])
+        guard unpacked.status == 0 else { throw HarnessError(unpacked.output) }
+    }
+
     struct Stage {
         let folder = TemporaryFolder("stored")
         let server: ServerProcess
 
         init(_ release: String, _ isolation: String) throws {
-            let unpacked = try CommandResult.run("/usr/bin/tar", ["-xzf", "\(StoredDirectoryTests.folder)/\(release).tar.gz", "-C", folder.path])
-            guard unpacked.status == 0 else { throw HarnessError(unpacked.output) }
+            try StoredDirectoryTests.unpack("\(release).tar.gz", into: folder.path)
             server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--isolation", isolation], folder: folder.path)
         }
 
@@ -69,6 +73,22 @@ import Waiting
             _ = try connection.query(sql)
             return nil
         } catch { return error.server?.sqlState }
+    }
+
+    /// Tests/stored/views.sql has the definitions. With a fault the first start ends while it computes.
+    @Test(arguments: [nil, "tables-snapshot", "tables-caught-up"]) func viewsOverTablesAreComputedAnew(fault: String?) throws {
+        let folder = TemporaryFolder("stored")
+        try Self.unpack("views.tgz", into: folder.path)
+        if let fault { #expect(throws: HarnessError.self) { try ServerProcess(dataDirectory: folder.path + "/data", environment: ["LEIBRIX_FAULT": fault]) } }
+        let server = try ServerProcess(dataDirectory: folder.path + "/data")
+        _ = try server.connect().query("UPDATE t SET price = 2000 WHERE id = 2")
+        for isLast in [false, true] {
+            let bo = try PostgresConnection(host: "127.0.0.1", port: server.pgPort, user: "bo", database: "leibrix", password: "staple")
+            #expect(try text(bo, "SELECT half, square FROM halves ORDER BY id") == "3|4.000000000000\n4|4000000.000000000000")
+            #expect(try text(server.connect(), "SELECT total.s, passed.s, half FROM total, passed, written WHERE id = 1") == "7|3.5|3.5")
+            server.kill()
+            if !isLast { try server.start() }
+        }
     }
 
     @Test(arguments: releases, ["none", "process"]) func opensWhole(_ release: String, isolation: String) throws {

@@ -1,0 +1,19 @@
+internal import Analyzer
+internal import DuckDBKit
+internal import SQLSyntax
+internal import StreamHost
+internal import TableEngine
+
+extension SQLServer {
+    /// Views over tables that were stored without a meaning get that of their SELECT, in UTC as before. Before the streams start; blocks.
+    package func renewViews() {
+        streams?.renewViews { query in
+            guard var text = try? SQLText(query), let catalog = tables?.catalog else { return nil }
+            let namespace = Namespace(catalog, searchPath: ["public"]) { _, _ in nil }
+            text.notes.meanings = StatementSyntax(query).flatMap { QueryAnalyzer.analyze($0, in: namespace, parameters: [:]) }?.meanings ?? [:]
+            return (try? StreamText(text, [.source(0..<text.bytes.count)], nil, isPostgres: true)).map {
+                QueryMeaning(text: $0.engineText, dialect: .postgres, dayOrder: .monthFirst, timeZone: "UTC", searchPath: ["public"])
+            }
+        }
+    }
+}
