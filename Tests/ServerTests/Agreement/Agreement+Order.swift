@@ -7,7 +7,7 @@ extension Agreement {
     func isOfOrder(_ statement: GeneratedStatement, _ expected: Answer, _ got: Answer) throws -> Bool {
         switch (expected, got) {
         case (.refused(let first), .refused(let state)):
-            guard first.hasPrefix("22") || first.hasPrefix("23") else { return false }
+            guard Self.isOfData(first) || first.hasPrefix("23") else { return false }
             return try statement.changes != nil && Self.faultsOfStoring.contains(state) || fails(statement.parts, of: statement, with: state)
         case (.refused(let state), .result(_, _, _, let tag)):
             if statement.changes != nil, tag.hasSuffix(" 0"), Self.faultsOfStoring.contains(state), state.hasPrefix("22") { return true }
@@ -20,11 +20,14 @@ extension Agreement {
         }
     }
 
+    /// 0A000 is what PostgreSQL says to infinity and NaN as integers.
+    private static func isOfData(_ state: String) -> Bool { state.hasPrefix("22") || state == "0A000" }
+
     /// Too long, too large, NULL and a key that is taken: no expression shows them by itself.
     private static let faultsOfStoring: Set = ["22001", "22003", "23502", "23505"]
 
     private func fails(_ parts: [String], of statement: GeneratedStatement, with state: String) throws -> Bool {
-        try state.hasPrefix("22")
+        try Self.isOfData(state)
             && parts.contains { part in
                 let written = part.replacing(/\$(\d+)/) { Int($0.1).flatMap { statement.parameters[$0 - 1] }.map(SQLKind.quoted) ?? "NULL" }
                 guard part.contains(/[ab]\.[a-z]/) else { return try bothRefuse("SELECT \(written)", state) }

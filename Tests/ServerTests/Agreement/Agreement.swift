@@ -21,6 +21,8 @@ struct Agreement {
         case same
         /// They differ in which fault of the data they meet, or whether: see `isOfOrder`.
         case otherOrder
+        /// PostgreSQL has stored NaN in a numeric(p, s), which docs/sql names as refused.
+        case refusedNaN
         case different(String)
     }
 
@@ -33,9 +35,15 @@ struct Agreement {
         let expected = try Self.answer(postgres, statement, isBinary: isBinary)
         let got = try Self.answer(server, statement, isBinary: isBinary)
         let difference = Self.compare(expected, got)
+        if difference != nil, got == .refused("22003"), let table = statement.changes, try holdsFixedNaN(table) { return .refusedNaN }
         if let difference, try !isOfOrder(statement, expected, got) { return .different(difference) }
         guard difference == nil else { return .otherOrder }
         return try statement.changes.flatMap(self.difference(in:)).map { .different("afterwards: \($0)") } ?? .same
+    }
+
+    private func holdsFixedNaN(_ table: String) throws -> Bool {
+        let whole = try postgres.query("SELECT * FROM \(table)")[0]
+        return whole.textRows.contains { row in zip(whole.fields, row).contains { $0.typeOID == 1_700 && $0.typeModifier >= 0 && $1 == "NaN" } }
     }
 
     func difference(in table: String) throws -> String? {

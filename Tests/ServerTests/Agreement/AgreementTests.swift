@@ -42,6 +42,7 @@ import Testing
     private struct Tally {
         var answered = 0
         var inOtherOrder = 0
+        var refusedNaNs = 0
         var differences: [String] = []
     }
 
@@ -55,6 +56,7 @@ import Testing
             switch try agreement.verdict(statement, isBinary: number % 3 == 0) {
             case .same: continue
             case .otherOrder: tally.inOtherOrder += 1
+            case .refusedNaN: tally.refusedNaNs += 1
             case .different(let difference):
                 tally.differences.append("seed \(seed), statement \(number): \(difference)\n  \(statement.sql)\n  \(statement.parameters.map { $0 ?? "NULL" })")
             }
@@ -71,7 +73,7 @@ import Testing
             try ask(run.seed, agreement, &tally)
             try run.advance(by: tally.answered - run.done, isClean: tally.differences.isEmpty)
         }
-        print("generated statements, of which \(tally.inOtherOrder) met faults in another order: \(run.summary)")
+        print("generated statements, of which \(tally.inOtherOrder) met faults in another order and \(tally.refusedNaNs) could not store NaN: \(run.summary)")
         #expect(tally.differences.isEmpty, "\(tally.differences.count) of \(run.done) differ:\n\(tally.differences.joined(separator: "\n"))")
         // Many of them would mean that errors get lost.
         #expect(tally.inOtherOrder <= 10 + run.done / 100)
