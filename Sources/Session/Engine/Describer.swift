@@ -39,6 +39,7 @@ struct Describer {
         var names = AskedNames()
         var description = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in try whole.described(executor) }
         description.named = names
+        whole.addRelations(to: &description, executor)
         // The list of relations may be that of the text alone, without what its functions read.
         if !names.functions.isEmpty || names.relations.contains(where: { tableNames.contains($0.name.lowercased()) }) {
             (description.readsTables, description.isCacheable) = (!tableNames.isEmpty, false)
@@ -65,15 +66,20 @@ struct Describer {
         }
         let bindTypes = Dictionary(
             uniqueKeysWithValues: numbers.compactMap { number in (types[number].flatMap { $0 } ?? casts[number]).map { (number, $0) } })
-        let sql = text(casts).sql
-        let known = relations(sql, bindTypes, executor)
-        let relations = known ?? []
         return Description(
             parameterTypes: parameterTypes(bindTypes.merging(documents.map { ($0, .jsonb) }) { $1 }), bindTypes: bindTypes, columns: columns ?? [],
-            casts: arrays.merging(casts) { $1 },
-            relations: relations, isCacheable: known != nil && isCacheable(relations),
-            readsTables: known == nil ? !tableNames.isEmpty : readsTables(relations),
-            output: outputs(sql, relations, executor))
+            casts: arrays.merging(casts) { $1 }, relations: [], isCacheable: false, readsTables: false)
+    }
+
+    private func addRelations(to description: inout Description, _ executor: Executor) {
+        let (sql, asked) = (text(description.casts).sql, Set(description.named.relations.map(\.name)))
+        // Asking the engine binds the statement once more.
+        let isOfTables = !asked.isEmpty && asked.allSatisfy { tableNames.contains($0) && !datasetNames.contains($0) && Self.lastName($0) == $0 }
+        let known = isOfTables ? asked.sorted() : relations(sql, description.bindTypes, executor)
+        description.relations = known ?? []
+        description.isCacheable = known.map(isCacheable) ?? false
+        description.readsTables = known.map(readsTables) ?? !tableNames.isEmpty
+        description.output = outputs(sql, description.relations, executor)
     }
 
     private func outputs(_ sql: String, _ relations: [String], _ executor: Executor) -> [AnalyzedColumn]? {
