@@ -216,11 +216,13 @@ public:
 	bool ReadsDatasets() const {
 		return reads_datasets;
 	}
-	const duckdb::SelectStatement &GetQuery() override { return is_translated ? *translated[is_postgres] : *query; }
+	const duckdb::SelectStatement &GetQuery() override;
 
 private:
 	// In DuckDB's dialect and in PostgreSQL's. Made when the view is first looked up: what a call means depends on the functions and schemas that there are.
 	unique_ptr<duckdb::SelectStatement> translated[2];
+	// For a statement that runs again after an overflow.
+	unique_ptr<duckdb::SelectStatement> widened;
 	std::mutex translating;
 	std::atomic<bool> is_translated{false};
 	std::atomic<bool> is_postgres {false};

@@ -183,6 +183,8 @@ ViewEntry::ViewEntry(RelationCatalog &catalog, RelationSchema &schema, CreateVie
 
 // The views whose dialect this thread is finding out, each for the one before it.
 static thread_local vector<const ViewEntry *> settling;
+// The binder asks for a view's query right after it has looked the view up, and does not say for whom.
+static thread_local const ViewEntry *widening = nullptr;
 
 void ViewEntry::Settle(ClientContext &context) {
 	DialectState::Of(context)->viewed = &catalog;
@@ -215,6 +217,15 @@ void ViewEntry::Settle(ClientContext &context) {
 		WidenDecimals(*translated[true]->node);
 	}
 	is_translated = true;
+	widening = is_postgres && is_users && DialectState::Of(context)->widens ? this : nullptr;
+	if (widening && !widened) {
+		widened = unique_ptr_cast<SQLStatement, SelectStatement>(translated[true]->Copy());
+		WidenDecimals(*widened->node);
+	}
+}
+
+const SelectStatement &ViewEntry::GetQuery() {
+	return widening == this && widened ? *widened : is_translated ? *translated[is_postgres] : *query;
 }
 
 RelationEntry::RelationEntry(RelationCatalog &catalog, RelationSchema &schema, CreateTableInfo &info,

@@ -19,13 +19,17 @@ extension EngineWriter {
         return hypothetical(function, values, clauses) ?? applied(name(EngineWords.renamed[function] ?? function), values, clauses)
     }
 
-    private func applied(_ function: Phrase, _ arguments: [Phrase], _ clauses: CallClauses?) -> Phrase {
-        guard let clauses else { return "\(function)(\(arguments))" }
+    func labelled(_ arguments: [Phrase], _ clauses: CallClauses) -> [Phrase] {
         var values = arguments
         // CDuckDB spreads an argument of this name.
         let labels = clauses.isVariadic ? clauses.names.dropLast() + ["lbx_variadic"] : clauses.names
         for (place, label) in zip(values.indices.suffix(labels.count), labels) { values[place] = "\(name(label)) := \(values[place])" }
-        var phrase: Phrase = "\(function)(\("DISTINCT ", if: clauses.isDistinct)\("*", if: clauses.hasStar)\(values)"
+        return values
+    }
+
+    private func applied(_ function: Phrase, _ arguments: [Phrase], _ clauses: CallClauses?) -> Phrase {
+        guard let clauses else { return "\(function)(\(arguments))" }
+        var phrase: Phrase = "\(function)(\("DISTINCT ", if: clauses.isDistinct)\("*", if: clauses.hasStar)\(labelled(arguments, clauses))"
         phrase += "\(") WITHIN GROUP (", if: clauses.isWithinGroup)\(" ORDER BY ", clauses.order.map(order)))\(" FILTER (WHERE ", expressions(clauses.filter), ")")"
         if let over = clauses.window { phrase += " OVER \(over.name.isEmpty ? window(over) : name(over.name))" }
         return phrase

@@ -32,7 +32,6 @@ extension EngineWriter {
 
     private func operand(_ value: ExpressionSyntax) -> Phrase? {
         switch value.kind {
-        case .column(let names) where text.notes.keepsCapitals && !capitalized.isDisjoint(with: names): decline()
         case .column(let names): column(names, value.position)
         case .star(let names, _): names.isEmpty ? decline() : column(names.suffix(1), value.position)
         case .session(let kind): session(kind, value.position)
@@ -50,7 +49,8 @@ extension EngineWriter {
     }
 
     private func column(_ names: [String], _ position: Int) -> Phrase {
-        switch text.notes.meanings[position] {
+        let names = names.enumerated().map { text.notes.keepsCapitals ? spelled($1, token(at: position, skipping: 2 * $0)) : $1 }
+        return switch text.notes.meanings[position] {
         case .column(let relation)?: path([relation] + names)
         case .row(let columns?)?: "struct_pack(\(columns.map { column -> Phrase in "\(name(column)) := \(path(names + [column]))" }))"
         default: systemColumn(names) ?? path(names.dropFirst(names.count > 3 && names[0] == database || names.count > 2 && names[0] == "pg_temp" ? 1 : 0))

@@ -33,14 +33,14 @@ extension EngineWriter {
     }
 
     private func select(_ select: SelectSyntax) -> Phrase {
-        var phrase: Phrase = "SELECT \("DISTINCT ", if: select.distinct != nil)\("ON (", (select.distinct ?? []).map(expression), ") ")"
+        var phrase: Phrase = "SELECT \("DISTINCT ", if: select.distinct != nil)\("ON (", (select.distinct ?? []).map(value), ") ")"
         phrase += "\(select.targets.map(target))\("1", if: select.targets.isEmpty)\(" FROM ", select.from.map(source))\(" WHERE ", expressions(select.filter))"
         phrase += "\(" GROUP BY ", select.groups.map(expression) + determined(select))\(" HAVING ", expressions(select.having))"
         phrase += "\(" WINDOW ", select.windows.map { "\(name($0.name)) AS \(window($0))" })"
         return phrase
     }
 
-    func order(_ key: OrderSyntax) -> Phrase { order(expression(key.value), key) }
+    func order(_ key: OrderSyntax) -> Phrase { order(value(key.value), key) }
 
     private func order(_ value: Phrase, _ key: OrderSyntax) -> Phrase {
         guard key.direction != .byOperator else { return decline() }
@@ -50,9 +50,21 @@ extension EngineWriter {
     // MARK: Select lists
 
     private func target(_ target: TargetSyntax) -> Phrase {
-        if text.notes.keepsCapitals, capitalized.contains(target.name) { return decline() }
-        guard let label = target.name.isEmpty ? lostName(of: target.value) : target.name else { return item(target.value) }
+        guard let label = target.name.isEmpty ? lostName(of: target.value) : label(of: target) else { return item(target.value) }
         return "\(item(target.value)) AS \(name(label))"
+    }
+
+    /// As it was written: it is the item's last token.
+    private func label(of target: TargetSyntax) -> String {
+        guard text.notes.keepsCapitals else { return target.name }
+        var place = text.firstToken(from: target.position)
+        while text.token(at: place).kind != .end {
+            let (token, next) = (text.token(at: place), text.token(at: place + 1))
+            let isLast = [.comma, .rightParen, .end].contains(next.kind) || ["from", "union", "intersect", "except"].contains { text.isWord(next, $0) }
+            if isLast, text.name(token) == target.name { return spelled(target.name, token) }
+            place = token.kind == .leftParen || token.kind == .leftBracket ? text.afterBracket(place) : place + 1
+        }
+        return target.name
     }
 
     /// An expression that is no part of a query: a value of a change, or an item of RETURNING.
@@ -64,12 +76,13 @@ extension EngineWriter {
         return target.name.isEmpty ? expression(target.value) : self.target(target)
     }
 
-    private func item(_ value: ExpressionSyntax) -> Phrase {
-        switch value.kind {
-        case .star(let names, _): "\(at: value.position)\("", names.suffix(1).map(name), ".")*"
-        case .call(let names, _, _) where names.last == "generate_series": "unnest(\(expression(value)))"
-        default: expression(value)
-        }
+    private func item(_ item: ExpressionSyntax) -> Phrase {
+        if case .star(let names, _) = item.kind { "\(at: item.position)\("", names.suffix(1).map(name), ".")*" } else { value(item) }
+    }
+
+    /// Where a function may make several rows of one.
+    private func value(_ value: ExpressionSyntax) -> Phrase {
+        if case .call(let names, _, _) = value.kind, names.last == "generate_series" { "unnest(\(expression(value)))" } else { expression(value) }
     }
 
     /// What a key of ORDER BY or GROUP BY stands for, where it is the place or the label of an item.

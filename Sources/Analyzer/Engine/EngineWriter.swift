@@ -16,8 +16,6 @@ final class EngineWriter {
     lazy var qualifiers = Set(text.tokens.indices.compactMap { text.token(at: $0 + 1).kind == .dot ? text.name(text.tokens[$0]) : nil })
     /// Functions of rows whose column the text asks for by the function's name.
     lazy var namedColumns = EngineWords.setFunctions.filter(text.namesColumn)
-    /// Words that are written with capitals, in lower case.
-    lazy var capitalized = Set(text.tokens.filter { $0.kind == .word && text.lowered($0) != text.string($0) }.map(text.lowered))
     private(set) var isDeclined = false
 
     init(_ text: SQLText, _ database: String) { (self.text, self.database) = (text, database) }
@@ -39,6 +37,9 @@ final class EngineWriter {
 
     func name(_ name: String) -> Phrase { Phrase(sqlIdentifier(text.renames?.name(name) ?? name)) }
     func path(_ names: some Sequence<String>) -> Phrase { "\(names.map(name), between: ".")" }
+
+    /// A name with the capitals of the word that it was read from.
+    func spelled(_ name: String, _ token: Token) -> String { token.kind == .word && text.name(token) == name ? text.string(token) : name }
 
     /// The token that begins at a byte, or one behind it.
     func token(at position: Int, skipping count: Int = 0) -> Token { text.token(at: text.firstToken(from: position) + count) }

@@ -8,7 +8,7 @@ extension SQLText {
         try forEngine([.source(range ?? 0..<bytes.count)], database: database)
     }
 
-    /// Each of the client's parts is a query, a WITH, a list of expressions, or the items of a FROM.
+    /// Each of the client's parts is a query, a WITH, a list of expressions or arguments, or the items of a FROM.
     package func forEngine(_ parts: [TextPart], database: String = firstDatabase) throws(LeibrixError) -> RewrittenSQL {
         let writer = EngineWriter(self, database)
         if notes.showsSystemColumns, let change = StatementSyntax(string(0..<bytes.count))?.change {
@@ -44,8 +44,12 @@ extension EngineWriter {
         if !["select", "with", "values", "table"].contains(where: { text.isWord(first, $0) }), let select = parsed("SELECT ", range)?.bareSelect, select.from.isEmpty {
             return "\(select.targets.map(returned))"
         }
-        guard let whole = parsed("", range) else { return parsed("", range, "\nSELECT").flatMap { $0.with.items.isEmpty ? nil : with($0.with) } }
-        return whole.hasColumns ? query(whole) : nil
+        if let whole = parsed("", range) { return whole.hasColumns ? query(whole) : nil }
+        if let common = parsed("", range, "\nSELECT")?.with, !common.items.isEmpty { return with(common) }
+        guard case .call(_, let values, let clauses?)? = parsed("SELECT f(", range, "\n)")?.bareSelect?.targets.first?.value.kind,
+            clauses.isVariadic || !clauses.names.isEmpty, clauses.order.isEmpty
+        else { return nil }
+        return "\(labelled(values.map(expression), clauses))"
     }
 }
 

@@ -26,7 +26,7 @@ extension GrammarNode {
         ActionSyntax(targets: self[0].targets, source: number == 0 ? nil : QuerySyntax(body: .values([self[2].expressions])), condition: self[1].present?.expression)
     }
 
-    private var targets: [TargetSyntax] { items.map { TargetSyntax(name: $0.text, value: $0[0].expression, isPart: $0.number != 0) } }
+    private var targets: [TargetSyntax] { items.map { TargetSyntax(name: $0.text, value: $0[0].expression, isPart: $0.number != 0, position: $0.position) } }
 
     // MARK: Queries
 

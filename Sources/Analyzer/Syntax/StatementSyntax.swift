@@ -21,6 +21,7 @@ struct TargetSyntax: Sendable {
     var value: ExpressionSyntax
     /// An element or a field of the column is written.
     var isPart = false
+    var position = -1
 }
 
 /// What is written to a table's columns: by INSERT, by UPDATE, by DO UPDATE or by a WHEN of MERGE.

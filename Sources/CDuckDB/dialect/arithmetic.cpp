@@ -7,6 +7,7 @@
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/common/types/decimal.hpp"
 #include "duckdb/common/vector_operations/binary_executor.hpp"
+#include "duckdb/planner/expression/bound_function_expression.hpp"
 
 #include <cmath>
 
@@ -34,7 +35,22 @@ static int RankOf(LogicalTypeId type) {
 	return found == std::end(TYPES) ? -1 : static_cast<int>(found - std::begin(TYPES));
 }
 
+// The optimizer moves the constants of (a + -1) + (5 + b) to the front, where a sum may overflow that nobody wrote. It knows such chains by their operator.
+static void KeepBrackets(const string &name, Bound &operand) {
+	if ((name != "+" && name != "*") || !operand->return_type.IsIntegral() || operand->GetExpressionClass() != ExpressionClass::BOUND_FUNCTION) {
+		return;
+	}
+	auto &inner = operand->Cast<BoundFunctionExpression>();
+	if (inner.function.name == name && inner.children.size() == 2 && !inner.IsFoldable()) {
+		inner.function.name = name == "+" ? "add" : "multiply";
+		inner.function.schema_name = DEFAULT_SCHEMA;
+	}
+}
+
 static unique_ptr<FunctionData> BindNumbers(ClientContext &, ScalarFunction &function, vector<Bound> &arguments) {
+	for (auto &argument : arguments) {
+		KeepBrackets(function.name, argument);
+	}
 	int rank = 0;
 	int least = DOUBLE;
 	for (auto &argument : arguments) {
@@ -205,8 +221,7 @@ static Bound BindOperands(FunctionBindExpressionInput &input) {
 	return OwnCall(input.context, name, std::move(sides));
 }
 
-// Arithmetic with intervals has its own SQLSTATE, and PostgreSQL's timestamps begin in 4714 BC.
-static ScalarFunction WithinCalendar(ScalarFunction function) {
+ScalarFunction WithinCalendar(ScalarFunction function) {
 	static constexpr int64_t FIRST_MICROS = -210'866'803'200'000'000;
 	function.SetFunctionCallback([inner = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
 		bool is_interval = result.GetType().id() == LogicalTypeId::INTERVAL;

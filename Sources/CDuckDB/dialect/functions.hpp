@@ -83,6 +83,8 @@ void AddValues(Functions &functions);
 void AddArithmetic(ClientContext &context, Functions &functions);
 // f(T, T) of numbers, whose type is PostgreSQL's: see arithmetic.cpp. `is_alone`: none of the engine's overloads stay beside it.
 void AddNumeric(Functions &functions, ScalarFunction function, bool is_alone = false);
+// Arithmetic with intervals has its own SQLSTATE, and PostgreSQL's timestamps begin in 4714 BC.
+ScalarFunction WithinCalendar(ScalarFunction function);
 void AddDivision(Functions &functions);
 void AddNetworks(ClientContext &context, Functions &functions);
 void AddHstore(ClientContext &context, Functions &functions);

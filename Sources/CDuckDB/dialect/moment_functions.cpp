@@ -89,7 +89,7 @@ void AddMoments(ClientContext &context, Functions &functions) {
 		for (auto function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 			if (std::is_permutation(sides.begin(), sides.end(), function.arguments.begin(), function.arguments.end())) {
 				function.name = name;
-				functions.Replace(Stepwise(function));
+				functions.Replace(Stepwise(WithinCalendar(function)));
 			}
 		}
 	}

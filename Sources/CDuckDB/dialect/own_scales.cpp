@@ -27,6 +27,11 @@ static bool HandsScaleOn(const string &name) {
 	return name == "+" || name == "-" || name == "*" || name == "abs";
 }
 
+// These compute with numerics without a precision anyway.
+static bool IsDivision(const string &name) {
+	return name == "/" || name == "%" || name == "mod";
+}
+
 // 1. The parsed tree
 
 static bool IsFraction(const Tree &item) {
@@ -45,7 +50,8 @@ static bool MayMixScales(const Tree &item) {
 		return false;
 	}
 	auto &call = item->Cast<FunctionExpression>();
-	return IsExtreme(call.function_name) || (HandsScaleOn(call.function_name) && std::any_of(call.children.begin(), call.children.end(), MayMixScales));
+	return IsExtreme(call.function_name) ||
+	       ((HandsScaleOn(call.function_name) || IsDivision(call.function_name)) && std::any_of(call.children.begin(), call.children.end(), MayMixScales));
 }
 
 // Whether a call or cast shows the digits of its arguments.
@@ -140,6 +146,15 @@ static vector<Bound *> NumbersOf(Expression &expression, const string &function)
 static bool KeepScales(ClientContext &context, Bound &expression) {
 	auto &type = expression->return_type;
 	auto name = FunctionOf(*expression);
+	if (IsOpen(type)) {
+		// Decimals on their way into it.
+		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) {
+			if (IsOpen(child->return_type) && KeepScales(context, Uncast(child))) {
+				child = Bound(std::move(Uncast(child)));
+			}
+		});
+		return false;
+	}
 	if ((name == "list_value" ? ListType::GetChildType(type) : type).id() != LogicalTypeId::DECIMAL) {
 		return false;
 	}
@@ -235,8 +250,8 @@ static Bound VaryingScale(ClientContext &context, Expression &expression) {
 
 static Bound BindGathered(FunctionBindExpressionInput &input) {
 	auto value = std::move(input.children[0]);
-	// These cannot be computed twice.
-	if (value->IsVolatile() || value->HasSubquery()) {
+	// The last two cannot be computed twice.
+	if (IsOpen(value->return_type) || value->IsVolatile() || value->HasSubquery()) {
 		KeepScales(input.context, value);
 		return value;
 	}

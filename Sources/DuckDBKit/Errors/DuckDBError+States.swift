@@ -50,6 +50,7 @@ private struct ErrorRule {
         .init("does not exist on left side of join", .undefinedColumn),
         .init("does not exist on right side of join", .undefinedColumn),
         .init("interval cannot be 0", .invalidValue, "22023", "step size cannot equal zero"),
+        .init("does not support the supplied arguments", .undefinedFunction),
         .init("Could not choose a best candidate function", .undefinedFunction, "42725"),
     ]
 }

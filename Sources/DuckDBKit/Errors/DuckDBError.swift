@@ -12,6 +12,11 @@ extension LeibrixError {
         if error.hint?.contains("SET threads") == true {
             error.hint = "Ask for less at a time (a filter, fewer columns or groups), or have the tenant's or the server's memory raised."
         }
+        // Users' functions are macros to the engine, with names and parameters that nobody wrote.
+        if error.hint?.contains("(lbx_1") == true, let name = error.message.firstMatch(of: /^Macro (?:lbx_procedure_)?(.*)\(\) does not support/)?.1 {
+            error.message = "no function or procedure \(name) takes these arguments"
+            error.hint = "pg_proc lists what there is. You might need to add explicit type casts."
+        }
         return error
     }
 

@@ -133,8 +133,16 @@ extension Rewriter {
         case 0x6E: rewriteMatchOfArray() || rewriteSymmetric() || rewriteSimilar()
         case 0x73: rewriteEmptySelect() || rewriteSimilar()
         case 0x74: rewriteSample()
+        case 0x76: rewriteVariadic()
         default: false
         }
+    }
+
+    /// The engine's parser would drop the word.
+    private mutating func rewriteVariadic() -> Bool {
+        guard isWord(index, "variadic"), kind(index - 1) == .leftParen || kind(index - 1) == .comma else { return false }
+        replace(index, index + 1, with: "lbx_variadic :=")
+        return true
     }
 
     /// OPERATOR(pg_catalog.~), also without the schema.

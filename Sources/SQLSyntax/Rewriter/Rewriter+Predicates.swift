@@ -82,6 +82,10 @@ extension Rewriter {
                 end += 1
             }
         case "bpchar": break
+        case "interval":
+            var parser = Parser(text, at: end)
+            guard let fields = try? parser.intervalFields(), kind(parser.index) != .leftBracket else { return nil }
+            return ("lbx_interval(\(fields.modifier))", parser.index)
         case "float": return kind(end) == .leftParen ? nil : ("lbx_float", end)
         default: return nil
         }

@@ -139,11 +139,14 @@ struct StreamHandler: StatementWork {
                 .streamNotSupported, "a view that a stream keeps takes no list of columns", hint: "Name them in its query, with AS.", position: name.position)
         }
         var object = newObject(create.isView ? .view : .stream, name, parsed)
-        let query = try StreamText(
-            parsed.text, [.source(create.query)], context.server.streams, isPostgres: !context.planner.mayBeDuckDB(parsed.text), session: context.describing())
+        let query = try streamText(parsed, [.source(create.query)])
         take(query, into: &object)
         try take(create.emission, into: &object)
         return (object, query)
+    }
+
+    private func streamText(_ parsed: ParsedQuery, _ parts: [TextPart]) throws(LeibrixError) -> StreamText {
+        try StreamText(parsed.text, parts, context.server.streams, isPostgres: !context.planner.mayBeDuckDB(parsed.text), session: context.describing())
     }
 
     /// Gives an object its query, which means what a SELECT of this session would.
@@ -275,12 +278,11 @@ struct StreamHandler: StatementWork {
             }
             object.input = last.name
             if !condition.isEmpty || isTable || read?.kind == .source {
-                query = try StreamText(
-                    parsed.text, [.text("SELECT * FROM \(sqlIdentifier(last.name))")] + condition, context.server.streams, session: context.describing())
+                query = try streamText(parsed, [.text("SELECT * FROM \(sqlIdentifier(last.name))")] + condition)
             }
         case .query(let range, let emission):
             let parts = condition.isEmpty ? [.source(range)] : [.text("SELECT * FROM ("), .source(range), .text(")")] + condition
-            query = try StreamText(parsed.text, parts, context.server.streams, session: context.describing())
+            query = try streamText(parsed, parts)
             try take(emission, into: &object)
             guard object.lateName == nil else {
                 throw LeibrixError(.streamNotSupported, "LATE DATA TO needs a stream with a name", hint: "CREATE STREAM first, then the sink.", position: name.position)
