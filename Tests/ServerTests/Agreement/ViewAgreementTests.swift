@@ -37,7 +37,7 @@ import Testing
 
         /// Of 1.0 and 1.00, min and max give the one that they meet last, and a view's rows have no order.
         private func isTie(_ name: String, _ query: String) throws -> Bool {
-            let extremes = query.matches(of: / (?:min|max)\(.*? AS (c\d)/).map { String($0.1) }
+            let extremes = query.matches(of: /\s(?:min|max)\(.*? AS (c\d)/).map { String($0.1) }
             guard !extremes.isEmpty else { return false }
             let items = try connection.query(query)[0].fields.map { $0.typeOID == 1_700 && extremes.contains($0.name) ? "trim_scale(\($0.name))" : $0.name }
             let answers = try [name, "(\(query)) q"].map { try answer("SELECT \(items.joined(separator: ", ")) FROM \($0)") }
