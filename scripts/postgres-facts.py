@@ -19,7 +19,7 @@ FUNCTIONS = (
     "pg_size_pretty pg_database_size has_table_privilege has_schema_privilege has_database_privilege "
     "pg_encoding_to_char pg_get_serial_sequence to_regclass to_regtype pg_table_is_visible pg_type_is_visible "
     "pg_function_is_visible array_to_string quote_ident current_database version pg_backend_pid current_setting "
-    "set_config array_upper array_lower pg_is_in_recovery txid_current pg_get_keywords"
+    "set_config array_upper array_lower pg_is_in_recovery txid_current pg_get_keywords enum_in enum_out enum_recv enum_send"
 ).split()
 
 

@@ -9,6 +9,7 @@ import zipfile
 import jinja2
 import psycopg
 
+from browsed import SCHEMA
 from check import check, done, new_database
 
 VERSION = 15
@@ -16,24 +17,6 @@ VERSION = 15
 READING = r"/(nodes?|properties|count|acl|defacl|stats|coll_\w*stats|depend\w*|variables|is_catalog|backend_support|get_\w+|locks|activity|prepared|config)\.sql$"
 # Kinds of objects that PostgreSQL's relatives and extensions have, and a query that PostgreSQL refuses too.
 OTHERS = r"ppas|edb|pgagent|pgd_|dbms_|synonym|packages|resource_group|directories|compound|debugger|get_inherits|/tests/"
-SCHEMA = """
-CREATE SCHEMA shop;
-CREATE TYPE shop.mood AS ENUM ('calm', 'busy');
-CREATE TYPE shop.pair AS (a integer, b text);
-CREATE DOMAIN shop.positive AS integer CHECK (VALUE > 0);
-CREATE SEQUENCE shop.numbers;
-CREATE TABLE shop.customers (id serial PRIMARY KEY, name varchar(40) NOT NULL UNIQUE, mood shop.mood);
-CREATE TABLE shop.orders (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, customer integer REFERENCES shop.customers, amount numeric(9, 2) CHECK (amount > 0));
-CREATE INDEX orders_customer ON shop.orders (customer DESC) WHERE amount > 1;
-CREATE TABLE shop.visits (day date) PARTITION BY RANGE (day);
-CREATE TABLE shop.visits_rest PARTITION OF shop.visits DEFAULT;
-CREATE VIEW shop.totals AS SELECT customer, sum(amount) FROM shop.orders GROUP BY 1;
-CREATE FUNCTION shop.keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
-CREATE FUNCTION shop.twice(n integer) RETURNS integer LANGUAGE sql AS 'SELECT n * 2';
-CREATE TRIGGER kept BEFORE INSERT ON shop.orders FOR EACH ROW EXECUTE FUNCTION shop.keep();
-COMMENT ON TABLE shop.orders IS 'what was bought';
-GRANT SELECT ON shop.orders TO PUBLIC
-"""
 # The templates' variables that name an object.
 OBJECTS = {
     "did": "SELECT oid FROM pg_database WHERE datname = current_database()", "scid": "SELECT oid FROM pg_namespace WHERE nspname = 'shop'",

@@ -32,6 +32,8 @@ void Become(FUNCTION &function, FUNCTION other) {
 }
 // What the engine has cast to the type of the values beside it; the value itself where it has not, or where the text has the cast.
 Bound &Uncast(Bound &value);
+// Gives the rows of a plan a further column, their number.
+duckdb::ColumnBinding NumberRows(duckdb::Binder &binder, unique_ptr<duckdb::LogicalOperator> &rows);
 bool IsCallOf(const duckdb::Expression &expression, const char *name);
 
 template <class... T>

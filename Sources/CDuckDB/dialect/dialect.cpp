@@ -204,6 +204,7 @@ private:
 			break;
 		case ExpressionClass::SUBQUERY:
 			ShapeAny(expression);
+			ShapeOuterMembership(expression);
 			if (context && expression->GetExpressionClass() == ExpressionClass::SUBQUERY && ShapeScalar(expression, *context)) {
 				Shape(expression);
 			}

@@ -66,16 +66,16 @@ struct FloatRemainder {
 };
 
 // What is left of a month goes to days of which it has 30, what is left of a day to its 24 hours.
-interval_t Scaled(interval_t value, double factor) {
+interval_t Scaled(interval_t value, double factor, double divisor = 1) {
 	auto to_micros = [](double seconds) { return std::nearbyint(seconds * 1e6) / 1e6; };
-	double months = value.months * factor;
-	double days = value.days * factor;
+	double months = value.months * factor / divisor;
+	double days = value.days * factor / divisor;
 	double left_days = to_micros((months - std::trunc(months)) * 30);
 	double seconds = to_micros((days - std::trunc(days) + left_days - std::trunc(left_days)) * 86400);
 	double more_days = std::trunc(seconds / 86400);
 	seconds -= more_days * 86400;
 	double whole_days = std::trunc(days) + std::trunc(left_days) + more_days;
-	double micros = std::nearbyint(value.micros * factor + seconds * 1e6);
+	double micros = std::nearbyint(value.micros * factor / divisor + seconds * 1e6);
 	if (!(std::abs(months) < 2147483648.0 && std::abs(whole_days) < 2147483648.0 && std::abs(micros) < 9223372036854775807.0)) {
 		Fail(failures::OUT_OF_RANGE, "22008", "interval out of range");
 	}
@@ -92,7 +92,7 @@ struct IntervalDivision {
 		if (right == 0) {
 			FailDivision();
 		}
-		return Scaled(left, 1.0 / right);
+		return Scaled(left, 1, right);
 	}
 };
 

@@ -62,7 +62,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddMoments(context, functions);
 	AddAngles(functions);
 	AddDigests(functions);
-	AddRounding(functions);
+	AddRounding(context, functions);
 	AddBytes(functions);
 	AddBits(functions);
 	AddHashes(functions);
@@ -82,6 +82,8 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddJsonPath(functions);
 	AddGuards(context);
 	AddNumberedRows(context);
+	AddFarPlaces(context);
+	AddOuterValues(context);
 	// After all others that change plans: it hides expressions from them.
 	AddEffects(context);
 }

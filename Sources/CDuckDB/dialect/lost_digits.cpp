@@ -162,6 +162,14 @@ static void WidenInside(Tree &expression) {
 	           type == ExpressionType::ARRAY_CONSTRUCTOR || type == ExpressionType::COMPARE_IN || type == ExpressionType::COMPARE_NOT_IN) {
 		ParsedExpressionIterator::EnumerateChildren(*expression, Widen);
 	}
+	// Beside an integer a constant is the only decimal.
+	if (auto name = kind == ExpressionClass::FUNCTION ? expression->Cast<FunctionExpression>().function_name : string(); name == "*" || name == "+" || name == "-") {
+		ParsedExpressionIterator::EnumerateChildren(*expression, [](Tree &operand) {
+			if (operand->GetExpressionClass() == ExpressionClass::CONSTANT && operand->Cast<ConstantExpression>().value.type().id() == LogicalTypeId::DECIMAL) {
+				operand = Wrapped("lbx_widened", std::move(operand));
+			}
+		});
+	}
 }
 
 static void WidenFrom(TableRef &ref) {

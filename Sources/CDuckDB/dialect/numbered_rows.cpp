@@ -17,7 +17,7 @@ namespace lbx {
 
 using namespace duckdb;
 
-static BoundOrderByNode AsTheyCome(Binder &binder, unique_ptr<LogicalOperator> &rows) {
+ColumnBinding NumberRows(Binder &binder, unique_ptr<LogicalOperator> &rows) {
 	auto place = make_uniq<BoundWindowExpression>(ExpressionType::WINDOW_ROW_NUMBER, LogicalType::BIGINT, nullptr, nullptr);
 	place->start = WindowBoundary::UNBOUNDED_PRECEDING;
 	place->end = WindowBoundary::CURRENT_ROW_RANGE;
@@ -26,6 +26,11 @@ static BoundOrderByNode AsTheyCome(Binder &binder, unique_ptr<LogicalOperator> &
 	window->expressions.push_back(std::move(place));
 	window->children.push_back(std::move(rows));
 	rows = std::move(window);
+	return binding;
+}
+
+static BoundOrderByNode AsTheyCome(Binder &binder, unique_ptr<LogicalOperator> &rows) {
+	auto binding = NumberRows(binder, rows);
 	return BoundOrderByNode(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, make_uniq<BoundColumnRefExpression>(LogicalType::BIGINT, binding));
 }
 

@@ -1,5 +1,5 @@
-// The engine has no plan for an outer join whose condition has a subquery over both sides, nor for a lateral one whose condition is more than comparisons.
-// A filter inside a lateral subquery means the same:
+// The engine has no plan for an outer join whose condition has a subquery over both sides or reads an outer row, nor for a lateral one whose condition is
+// more than comparisons. A filter inside a lateral subquery means the same:
 //
 //   a LEFT JOIN b ON b.id IN (SELECT … a.x …)
 //   a LEFT JOIN (SELECT * FROM b WHERE b.id IN (SELECT … a.x …)) b ON true
@@ -23,6 +23,41 @@ bool HasRelation(const TableRef &ref, const string &name) {
 		return StringUtil::CIEquals(NameOfRelation(ref), name);
 	}
 	return HasRelation(*ref.Cast<JoinRef>().left, name) || HasRelation(*ref.Cast<JoinRef>().right, name);
+}
+
+namespace {
+
+// What stands before the names of columns in a query and its subqueries, and what they call their relations.
+struct Qualifiers {
+	case_insensitive_set_t used, own;
+
+	void Visit(QueryNode &node) {
+		ParsedExpressionIterator::EnumerateQueryNodeChildren(
+			node, [&](Tree &child) { Visit(*child); }, [&](TableRef &ref) { own.insert(NameOfRelation(ref)); });
+	}
+
+	void Visit(ParsedExpression &expression) {
+		if (expression.GetExpressionClass() == ExpressionClass::SUBQUERY) {
+			Visit(*expression.Cast<SubqueryExpression>().subquery->node);
+		} else if (expression.GetExpressionClass() == ExpressionClass::COLUMN_REF && expression.Cast<ColumnRefExpression>().IsQualified()) {
+			used.insert(expression.Cast<ColumnRefExpression>().column_names.end()[-2]);
+		}
+		ParsedExpressionIterator::EnumerateChildren(expression, [&](ParsedExpression &child) { Visit(child); });
+	}
+};
+
+} // namespace
+
+bool ReadsOuterRow(QueryNode &node) {
+	Qualifiers names;
+	names.Visit(node);
+	return std::any_of(names.used.begin(), names.used.end(), [&](const string &name) { return !names.own.count(name); });
+}
+
+static bool ReadsOuterRow(JoinRef &join) {
+	Qualifiers names;
+	names.Visit(*join.condition);
+	return std::any_of(names.used.begin(), names.used.end(), [&](const string &name) { return !names.own.count(name) && !HasRelation(join, name); });
 }
 
 // Whether a column has a relation of `side` before its name; without `counts`, only one inside a subquery.
@@ -49,7 +84,7 @@ void ShapeOuterJoin(TableRef &ref, optional_ptr<ClientContext> context) {
 	}
 	bool is_lateral = false;
 	ParsedExpressionIterator::EnumerateTableRefChildren(*join.right, [&](Tree &child) { is_lateral = is_lateral || NamesSide(*child, *join.left, true); });
-	if (!NamesSide(*join.condition, *join.left, is_lateral, context)) {
+	if (!NamesSide(*join.condition, *join.left, is_lateral, context) && !ReadsOuterRow(join)) {
 		return;
 	}
 	auto filtered = QueryOf(make_uniq<StarExpression>(), std::move(join.right), std::move(join.condition));

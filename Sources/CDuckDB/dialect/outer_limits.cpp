@@ -1,4 +1,4 @@
-// The engine takes no LIMIT or OFFSET by a column of an outer query. The rows are numbered instead:
+// The engine takes no LIMIT or OFFSET by a column of an outer query, and none but a constant in a query that names such a column. The rows are numbered instead:
 //
 //   SELECT … ORDER BY k LIMIT t.n
 //   SELECT … QUALIFY row_number() OVER (ORDER BY k) <= t.n ORDER BY k
@@ -21,7 +21,7 @@ static bool NamesOuter(const ParsedExpression &bound, const TableRef &own) {
 
 // As a number that sums cannot overflow; `otherwise` where there is none, or NULL.
 static Tree RowCount(Tree bound, int64_t otherwise) {
-	Tree fallback = make_uniq<ConstantExpression>(Value::HUGEINT(otherwise));
+	Tree fallback = make_uniq<CastExpression>(LogicalType::HUGEINT, make_uniq<ConstantExpression>(Value::BIGINT(otherwise)));
 	if (!bound) {
 		return fallback;
 	}
@@ -61,7 +61,7 @@ static Tree PlaceOfRow(const SelectNode &node) {
 		for (idx_t i = 0; modifier->type == ResultModifierType::ORDER_MODIFIER && i < modifier->Cast<OrderModifier>().orders.size(); i++) {
 			auto &order = modifier->Cast<OrderModifier>().orders[i];
 			auto key = SortedBy(*order.expression, node.select_list);
-			if (!key) {
+			if (!key || key->IsWindow()) {
 				return nullptr;
 			}
 			place->orders.emplace_back(order.type, order.null_order, key->Copy());
@@ -75,7 +75,9 @@ void ShapeOuterLimit(SelectNode &node, bool is_visited) {
 		return;
 	}
 	auto &bounds = node.modifiers.back()->Cast<LimitModifier>();
-	auto is_outer = [&](const Tree &bound) { return bound && NamesOuter(*bound, *node.from_table); };
+	auto is_outer = [&](const Tree &bound) {
+		return bound && (NamesOuter(*bound, *node.from_table) || ((bound->HasParameter() || bound->HasSubquery()) && ReadsOuterRow(node)));
+	};
 	if (!is_outer(bounds.limit) && !is_outer(bounds.offset)) {
 		return;
 	}

@@ -3,6 +3,9 @@
 #include "open_type.hpp"
 #include "rows.hpp"
 
+#include "duckdb/catalog/catalog.hpp"
+#include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
+
 #include <cmath>
 
 namespace lbx {
@@ -81,7 +84,19 @@ static Value Steps(const Row &row) {
 	return Value::LIST(type, std::move(values));
 }
 
-void AddRounding(Functions &functions) {
+// The engine puts a NULL without a type for a call with a constant NULL, unless the function wants to see NULLs.
+static void KeepTypesOfNulls(ClientContext &context) {
+	for (auto name : {"abs", "@", "round", "trunc", "ceil", "ceiling", "floor", "-", "+"}) {
+		for (auto &function : Catalog::GetEntry<ScalarFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, name).functions.functions) {
+			if (function.arguments.size() == 1 && function.arguments[0].id() == LogicalTypeId::DECIMAL) {
+				function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+			}
+		}
+	}
+}
+
+void AddRounding(ClientContext &context, Functions &functions) {
+	KeepTypesOfNulls(context);
 	for (auto type : {LogicalTypeId::DECIMAL, LogicalTypeId::SMALLINT, LogicalTypeId::INTEGER, LogicalTypeId::BIGINT, LogicalTypeId::HUGEINT}) {
 		AddExact(functions, "round", {type, INT4}, BindPlaces<false>);
 		AddExact(functions, "trunc", {type, INT4}, BindPlaces<true>);

@@ -77,6 +77,19 @@ void ShapeRowQuery(Tree &expression) {
 	}
 }
 
+static Tree HasRow(RowSource &source, Tree condition) {
+	auto exists = QueryOf(Text(""), std::move(source.table), std::move(condition));
+	exists->Cast<SubqueryExpression>().subquery_type = SubqueryType::EXISTS;
+	return exists;
+}
+
+void ShapeOuterMembership(Tree &expression) {
+	auto query = RowQueryOf(*expression, SubqueryType::ANY);
+	if (query && CallOf(*query->child, "row") && ReadsOuterRow(*query->subquery->node)) {
+		ShapeRowMembership(expression);
+	}
+}
+
 void ShapeRowMembership(Tree &expression) {
 	auto query = RowQueryOf(*expression, SubqueryType::ANY);
 	auto row = query && query->comparison_type == ExpressionType::COMPARE_EQUAL ? CallOf(*query->child, "row") : nullptr;
@@ -85,15 +98,18 @@ void ShapeRowMembership(Tree &expression) {
 	}
 	auto answer = make_uniq<CaseExpression>();
 	answer->SetAlias(expression->GetAlias());
-	answer->case_checks.push_back({std::move(expression), make_uniq<ConstantExpression>(Value::BOOLEAN(true))});
+	Tree is_found;
+	if (ReadsOuterRow(*query->subquery->node)) {
+		RowSource source(*query, row->children.size());
+		is_found = HasRow(source, source.Compared(ExpressionType::COMPARE_EQUAL, *row));
+	}
+	answer->case_checks.push_back({std::move(is_found ? is_found : expression), make_uniq<ConstantExpression>(Value::BOOLEAN(true))});
 	// Every pair would be too many: each side's rows that have a NULL are held against the other side.
 	for (bool is_left : {true, false}) {
 		RowSource source(*query, row->children.size());
 		auto unknown = make_uniq<OperatorExpression>(ExpressionType::OPERATOR_IS_NULL, source.Compared(ExpressionType::COMPARE_EQUAL, *row));
 		auto condition = make_uniq<ConjunctionExpression>(ExpressionType::CONJUNCTION_AND, HasNull(is_left ? *row : *source.row), std::move(unknown));
-		auto exists = QueryOf(Text(""), std::move(source.table), std::move(condition));
-		exists->Cast<SubqueryExpression>().subquery_type = SubqueryType::EXISTS;
-		answer->case_checks.push_back({std::move(exists), make_uniq<ConstantExpression>(Value())});
+		answer->case_checks.push_back({HasRow(source, std::move(condition)), make_uniq<ConstantExpression>(Value())});
 	}
 	answer->else_expr = make_uniq<ConstantExpression>(Value::BOOLEAN(false));
 	expression = std::move(answer);

@@ -132,7 +132,7 @@ string ShapeSet(TableRef &ref, idx_t number) {
 // The session's macro for such a function packs the columns of a query.
 static bool GivesRow(ClientContext &context, const ParsedExpression &call) {
 	auto name = call.GetExpressionClass() == ExpressionClass::FUNCTION ? call.Cast<FunctionExpression>().function_name : string();
-	if (name == "json_populate_record" || name == "jsonb_populate_record") {
+	if (name == "json_populate_record" || name == "jsonb_populate_record" || name == "aclexplode") {
 		return true;
 	}
 	auto entry = name.empty() ? nullptr : FindMacro(context, name, CatalogType::MACRO_ENTRY);

@@ -103,6 +103,10 @@ string ShapeSet(duckdb::TableRef &join, idx_t number);
 // The alias, or a table's name.
 string NameOfRelation(const duckdb::TableRef &ref);
 bool HasRelation(const duckdb::TableRef &from, const string &name);
+// The engine compares no rows with those of a query that reads an outer row.
+void ShapeOuterMembership(Tree &expression);
+// As far as names with their relation tell.
+bool ReadsOuterRow(duckdb::QueryNode &node);
 // SEARCH and CYCLE in a query's WITH, in either dialect.
 void ShapeWalks(duckdb::QueryNode &node);
 // LIMIT and OFFSET by a column of an outer query. `is_visited`: its expressions were.

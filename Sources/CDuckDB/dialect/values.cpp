@@ -16,14 +16,42 @@ namespace lbx {
 
 using namespace duckdb;
 
+// Whether a whole number, as to_chars writes it, has so many binary digits from its first 1 to its last.
+static bool IsHalfway(const string &text, int bits) {
+	auto mark = text.find('e');
+	auto power = std::atoi(text.c_str() + mark + 1) + 1;
+	uint64_t odd = 0;
+	for (auto letter : text.substr(0, mark)) {
+		if (letter >= '0') {
+			odd = odd * 10 + (letter - '0');
+			power--;
+		}
+	}
+	for (odd >>= __builtin_ctzll(odd); power > 0 && odd >> bits == 0; power--) {
+		odd *= 5;
+	}
+	return power == 0 && odd >> (bits - 1) == 1;
+}
+
+// PostgreSQL writes no decimal that lies just between two numbers, as 1e23 does, though it would read back the same.
+template <class T>
+static string Shortest(T value) {
+	static constexpr int BITS = std::numeric_limits<T>::digits;
+	char buffer[64];
+	string text(buffer, std::to_chars(buffer, std::end(buffer), value, std::chars_format::scientific).ptr);
+	T read = value;
+	for (int places = 1; std::abs(value) >= T(uint64_t(1) << BITS) && (read != value || IsHalfway(text, BITS + 1)); places++) {
+		text.assign(buffer, std::to_chars(buffer, std::end(buffer), value, std::chars_format::scientific, places).ptr);
+		std::from_chars(text.data(), text.data() + text.size(), read);
+	}
+	return text;
+}
+
 string WrittenFloat(double value, bool is_single) {
 	if (!std::isfinite(value)) {
 		return std::isnan(value) ? "NaN" : value < 0 ? "-Infinity" : "Infinity";
 	}
-	char buffer[64];
-	auto end = is_single ? std::to_chars(buffer, buffer + sizeof(buffer), static_cast<float>(value), std::chars_format::scientific).ptr
-	                     : std::to_chars(buffer, buffer + sizeof(buffer), value, std::chars_format::scientific).ptr;
-	string text(buffer, end);
+	auto text = is_single ? Shortest(static_cast<float>(value)) : Shortest(value);
 	auto mark = text.find('e');
 	auto exponent = std::atoi(text.c_str() + mark + 1);
 	if (exponent < -4 || exponent >= (is_single ? 6 : 15)) {

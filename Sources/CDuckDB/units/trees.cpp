@@ -17,6 +17,8 @@
 #include "../dialect/readings.cpp"
 #include "../dialect/repetition.cpp"
 #include "../dialect/numbered_rows.cpp"
+#include "../dialect/far_places.cpp"
+#include "../dialect/outer_values.cpp"
 #include "../dialect/outer_joins.cpp"
 #include "../dialect/outer_limits.cpp"
 #include "../dialect/row_queries.cpp"

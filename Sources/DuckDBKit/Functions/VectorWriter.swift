@@ -31,6 +31,10 @@ struct VectorWriter {
         case (.varchar, .string(let text)):
             unsafe duckdb_vector_assign_string_element_len(vector, idx_t(row), text, idx_t(text.utf8.count))
         case (.list(let element), .list(let items)): try writeList(items, element, row)
+        case (.structure(let fields), .structure(let values)) where fields.count == values.count:
+            for (place, field) in fields.enumerated() {
+                try unsafe VectorWriter(duckdb_struct_vector_get_child(vector, idx_t(place)), field.type).write(values[place].value, at: row)
+            }
         default: throw LeibrixError(.internal, "a function of type \(type) returned \(value.duckDBLiteral)")
         }
     }

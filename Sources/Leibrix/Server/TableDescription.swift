@@ -18,7 +18,7 @@ struct TableDescription {
     }
 
     var schemaAccess: [String: CatalogSnapshot.Access] {
-        Dictionary(catalog.schemas.map { ($0.name, .init(owner: $0.owner, privileges: $0.shownPrivileges, defaults: $0.defaults)) }) { $1 }
+        Dictionary(catalog.schemas.map { ($0.name, .init(owner: $0.owner, privileges: $0.shownPrivileges, defaults: $0.defaults, comment: $0.comment)) }) { $1 }
     }
 
     private func relation(_ table: TableDefinition) -> CatalogSnapshot.Relation {

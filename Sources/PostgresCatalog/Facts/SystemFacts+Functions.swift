@@ -267,21 +267,23 @@ extension SystemFacts {
         3407 pg_dependencies_send 10s 17 3402; 3446 macaddr8_recv 10i 774 2281; 3447 macaddr8_send 10i 17 774
         3449 numeric 10i 1700 3802; 3450 int2 10i 21 3802; 3451 int4 10i 23 3802; 3452 int8 10i 20 3802
         3453 float4 10i 700 3802; 3478 jsonb_object_field 10i 3802 3802,25; 3493 to_regtype 10s 2206 25
-        3495 to_regclass 10s 2205 25; 3504 anyenum_in 10i 3500 2275; 3505 anyenum_out 10s 2275 3500; 3556 bool 10i 16 3802
-        3594 event_trigger_in 00i 3838 2275; 3595 event_trigger_out 10i 2275 3838; 3610 tsvectorin 10i 3614 2275
-        3611 tsvectorout 10i 2275 3614; 3612 tsqueryin 10i 3615 2275; 3613 tsqueryout 10i 2275 3615
-        3638 tsvectorsend 10i 17 3614; 3639 tsvectorrecv 10i 3614 2281; 3640 tsquerysend 10i 17 3615
-        3641 tsqueryrecv 10i 3615 2281; 3646 gtsvectorin 10i 3642 2275; 3647 gtsvectorout 10i 2275 3642
-        3688 ts_typanalyze 10s 16 2281; 3736 regconfigin 10s 3734 2275; 3737 regconfigout 10s 2275 3734
-        3738 regconfigrecv 10i 3734 2281; 3739 regconfigsend 10i 17 3734; 3771 regdictionaryin 10s 3769 2275
-        3772 regdictionaryout 10s 2275 3769; 3773 regdictionaryrecv 10i 3769 2281; 3774 regdictionarysend 10i 17 3769
-        3803 jsonb_send 10i 17 3802; 3804 jsonb_out 10i 2275 3802; 3805 jsonb_recv 10i 3802 2281
-        3806 jsonb_in 10i 3802 2275; 3810 pg_is_in_recovery 10v 16; 3816 array_typanalyze 10s 16 2281
-        3817 arraycontsel 10s 701 2281,26,2281,23; 3818 arraycontjoinsel 10s 701 2281,26,2281,21,2281
-        3832 anyrange_in 10s 3831 2275,26,23; 3833 anyrange_out 10s 2275 3831; 3834 range_in 10s 3831 2275,26,23
-        3835 range_out 10s 2275 3831; 3836 range_recv 10s 3831 2281,26,23; 3837 range_send 10s 17 3831
-        3914 int4range_canonical 10i 3904 3904; 3915 daterange_canonical 10i 3912 3912; 3916 range_typanalyze 10s 16 2281
-        3922 int4range_subdiff 10i 701 23,23; 3923 int8range_subdiff 10i 701 20,20; 3924 numrange_subdiff 10i 701 1700,1700
+        3495 to_regclass 10s 2205 25; 3504 anyenum_in 10i 3500 2275; 3505 anyenum_out 10s 2275 3500
+        3506 enum_in 10s 3500 2275,26; 3507 enum_out 10s 2275 3500; 3532 enum_recv 10s 3500 2281,26
+        3533 enum_send 10s 17 3500; 3556 bool 10i 16 3802; 3594 event_trigger_in 00i 3838 2275
+        3595 event_trigger_out 10i 2275 3838; 3610 tsvectorin 10i 3614 2275; 3611 tsvectorout 10i 2275 3614
+        3612 tsqueryin 10i 3615 2275; 3613 tsqueryout 10i 2275 3615; 3638 tsvectorsend 10i 17 3614
+        3639 tsvectorrecv 10i 3614 2281; 3640 tsquerysend 10i 17 3615; 3641 tsqueryrecv 10i 3615 2281
+        3646 gtsvectorin 10i 3642 2275; 3647 gtsvectorout 10i 2275 3642; 3688 ts_typanalyze 10s 16 2281
+        3736 regconfigin 10s 3734 2275; 3737 regconfigout 10s 2275 3734; 3738 regconfigrecv 10i 3734 2281
+        3739 regconfigsend 10i 17 3734; 3771 regdictionaryin 10s 3769 2275; 3772 regdictionaryout 10s 2275 3769
+        3773 regdictionaryrecv 10i 3769 2281; 3774 regdictionarysend 10i 17 3769; 3803 jsonb_send 10i 17 3802
+        3804 jsonb_out 10i 2275 3802; 3805 jsonb_recv 10i 3802 2281; 3806 jsonb_in 10i 3802 2275
+        3810 pg_is_in_recovery 10v 16; 3816 array_typanalyze 10s 16 2281; 3817 arraycontsel 10s 701 2281,26,2281,23
+        3818 arraycontjoinsel 10s 701 2281,26,2281,21,2281; 3832 anyrange_in 10s 3831 2275,26,23
+        3833 anyrange_out 10s 2275 3831; 3834 range_in 10s 3831 2275,26,23; 3835 range_out 10s 2275 3831
+        3836 range_recv 10s 3831 2281,26,23; 3837 range_send 10s 17 3831; 3914 int4range_canonical 10i 3904 3904
+        3915 daterange_canonical 10i 3912 3912; 3916 range_typanalyze 10s 16 2281; 3922 int4range_subdiff 10i 701 23,23
+        3923 int8range_subdiff 10i 701 20,20; 3924 numrange_subdiff 10i 701 1700,1700
         3925 daterange_subdiff 10i 701 1082,1082; 3928 int8range_canonical 10i 3926 3926
         3929 tsrange_subdiff 10i 701 1114,1114; 3930 tstzrange_subdiff 10i 701 1184,1184
         3947 json_object_field 10i 114 114,25; 3948 json_object_field_text 10i 25 114,25

@@ -18,7 +18,7 @@ extension CatalogFunctions {
 
     var privileges: [ScalarFunction] {
         Self.kinds.flatMap { kind, names in Self.forms(names).map { privilege("has_\(kind)_privilege", $0) } }
-            + Self.forms(1).map { privilege("pg_has_role", $0) } + [firstAccessList]
+            + Self.forms(1).map { privilege("pg_has_role", $0) } + [firstAccessList, grants]
     }
 
     /// The letters of everybody and of the owner on a new object, by its kind.
@@ -35,6 +35,32 @@ extension CatalogFunctions {
             }
             let owner = SQLName.quoted(model.roleName(values[1].number))
             return .list([("", letters.everybody), (owner, letters.owner)].filter { !$1.isEmpty }.map { .string("\($0)=\($1)/\(owner)") })
+        }
+    }
+
+    private static let words = Dictionary(
+        uniqueKeysWithValues: TablePrivilege.allCases.map { ($0.letter, $0.rawValue.uppercased()) } + [
+            ("T", "TEMPORARY"), ("c", "CONNECT"), ("s", "SET"), ("A", "ALTER SYSTEM"),
+        ])
+
+    /// The rows of aclexplode.
+    private var grants: ScalarFunction {
+        let fields: [DataType.Field] = [
+            .init("grantor", SystemType.oid), .init("grantee", SystemType.oid), .init("privilege_type", .varchar), .init("is_grantable", .boolean),
+        ]
+        return strict("lbx_grants", [.list(.varchar)], .list(.structure(fields))) { (model, values) throws(LeibrixError) in
+            guard case .list(let items) = values[0] else { return .null }
+            func role(_ name: Substring) -> Value { model.oid(model.roles.first { SQLName.quoted($0.name) == name }?.oid ?? 0) }
+            var rows: [[Value]] = []
+            for item in items {
+                guard let (_, grantee, letters, grantor) = item.text.wholeMatch(of: /((?:"[^"]*"|[^="])*)=([arwdDxtXUCTcsA*]*)\/(.+)/)?.output else {
+                    throw LeibrixError(.invalidValue, "invalid access privilege: \"\(item.text)\"", hint: "Write grantee=letters/grantor.")
+                }
+                for letter in letters where letter != "*" {
+                    rows.append([role(grantor), role(grantee), .optional(Self.words[String(letter)]), .boolean(letters.contains("\(letter)*"))])
+                }
+            }
+            return .list(rows.map { row in .structure(zip(fields, row).map { .init($0.name, $1) }) })
         }
     }
 

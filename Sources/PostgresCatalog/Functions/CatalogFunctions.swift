@@ -90,10 +90,10 @@ struct CatalogFunctions: Sendable {
             strict("to_regrole", [.varchar], SystemType.number("regrole")) { model, values in
                 model.roles.first { $0.name == values[0].text }.map { .integer(Int64($0.oid)) } ?? .null
             },
-            strict("to_regproc", [.varchar], SystemType.number("regproc")) { model, values in
-                model.function(named: values[0].text).map { .integer(Int64($0.oid)) } ?? .null
-            },
         ]
+        functions += ["regproc", "regprocedure"].map { type in
+            strict("to_" + type, [.varchar], SystemType.number(type)) { model, values in model.function(named: values[0].text).map { model.oid($0.oid) } ?? .null }
+        }
         functions += alongPath("format_type", [.bigInt, .bigInt], .varchar) { model, schemas, values in
             .string(model.name(ofType: values[0].number, modifier: values[1].isNull ? nil : Int32(truncatingIfNeeded: values[1].signed), in: schemas))
         }
@@ -110,7 +110,6 @@ struct CatalogFunctions: Sendable {
     private var definitions: [ScalarFunction] {
         let none: [(String, [[DataType]])] = [
             ("pg_get_partition_constraintdef", [[.bigInt]]),
-            ("pg_get_ruledef", [[.bigInt], [.bigInt, .boolean]]),
             ("pg_get_statisticsobjdef", [[.bigInt]]), ("pg_get_statisticsobjdef_columns", [[.bigInt]]),
             ("pg_get_function_sqlbody", [[.bigInt]]),
             ("pg_get_function_arg_default", [[.bigInt, .bigInt]]), ("pg_relation_filepath", [[.bigInt]]),
@@ -136,7 +135,13 @@ struct CatalogFunctions: Sendable {
             return .list(found.map { .integer(Int64($0)) })
         }
         functions += onRelation("pg_get_partkeydef", [], .varchar) { _, relation in .optional(relation?.division?.definition) }
-        functions += [[], [DataType.boolean]].flatMap(viewDefinition)
+        functions += [[], [DataType.boolean], [.integer]].flatMap(viewDefinition)
+        functions += [[DataType.bigInt], [.bigInt, .boolean]].map { parameters in
+            strict("pg_get_ruledef", parameters, .varchar) { model, values in
+                guard let view = model.relations.first(where: { $0.hasRule && $0.ruleOID == values[0].number }), let query = view.definition else { return .null }
+                return .string("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO \(model.name(of: view, in: [])) DO INSTEAD \(query)")
+            }
+        }
         return functions + routineDefinitions
     }
 
@@ -187,6 +192,7 @@ struct CatalogFunctions: Sendable {
             strict("obj_description", [.bigInt, .varchar], .varchar) { model, values in
                 switch values[1].text {
                 case "pg_class": .optional(model.relation(oid: values[0].number)?.comment)
+                case "pg_namespace": .optional(model.schemas.first { $0.oid == values[0].number }.flatMap { model.snapshot.schemaAccess[$0.name]?.comment })
                 case "pg_proc": .optional(model.ownFunction(values[0].number)?.comment)
                 case "pg_type": .optional(model.snapshot.types.first { $0.id.rawValue == values[0].number }?.comment)
                 case "pg_trigger": .optional(model.triggers.first { $0.oid == values[0].number }?.definition.comment)
@@ -204,41 +210,6 @@ struct CatalogFunctions: Sendable {
                     ? .optional(columns[position - 1].comment) : .null
             },
         ] + constant("shobj_description", [[.bigInt, .varchar]], .varchar, .null)
-    }
-
-    // MARK: Sizes
-
-    private var sizes: [ScalarFunction] {
-        var functions: [ScalarFunction] = []
-        for name in ["pg_relation_size", "pg_table_size", "pg_total_relation_size"] {
-            functions += onRelation(name, [], .bigInt) { _, relation in .optional(relation?.bytes) }
-        }
-        functions += onRelation("pg_relation_size", [.varchar], .bigInt) { _, relation in .optional(relation?.bytes) }
-        functions += onRelation("pg_indexes_size", [], .bigInt) { _, relation in relation == nil ? .null : 0 }
-        for (name, parameter) in [("pg_database_size", DataType.bigInt), ("pg_database_size", .varchar), ("pg_tablespace_size", .bigInt)] {
-            functions.append(strict(name, [parameter], .bigInt) { model, _ in .integer(model.bytes) })
-        }
-        functions.append(strict("pg_size_pretty", [.bigInt], .varchar) { _, values in .string(Self.prettySize(values[0].signed)) })
-        functions += constant("pg_tablespace_location", [[.bigInt]], .varchar, "")
-        functions += constant("pg_relation_filenode", [[.bigInt]], SystemType.oid, .null)
-        return functions
-    }
-
-    /// PostgreSQL's rounding: to the next unit from 10 of it on, halves away from zero.
-    static func prettySize(_ bytes: Int64) -> String {
-        var value = bytes
-        var isFirst = true
-        let units = ["bytes", "kB", "MB", "GB", "TB", "PB"]
-        for (index, unit) in units.enumerated() {
-            let limit: Int64 = isFirst ? 10 * 1_024 : 20 * 1_024 - 1
-            if value.magnitude < limit || index == units.count - 1 {
-                return "\(isFirst ? value : (value + (value < 0 ? -1 : 1)) / 2) \(unit)"
-            }
-            // From the second unit on the value is kept in halves, so that the last step rounds.
-            value = isFirst ? value / 512 : value / 1_024
-            isFirst = false
-        }
-        return "\(value) bytes"
     }
 
     // MARK: Visibility

@@ -10,7 +10,11 @@ enum CatalogMacros {
             CREATE MACRO setting_of(which) AS
                 (SELECT setting_row.setting FROM \(catalog).pg_catalog.pg_settings setting_row WHERE setting_row.name = which)
             """,
-            "CREATE MACRO pg_options_to_table(options) AS TABLE SELECT NULL::VARCHAR AS option_name, NULL::VARCHAR AS option_value WHERE options IS NULL AND false",
+            """
+            CREATE MACRO pg_options_to_table(options) AS TABLE
+                SELECT split_part(item, '=', 1) AS option_name, substr(item, nullif(strpos(item, '='), 0) + 1) AS option_value
+                FROM (SELECT unnest(options::VARCHAR[]) AS item)
+            """,
             "CREATE MACRO pg_show_all_settings() AS TABLE SELECT * FROM \(catalog).pg_catalog.pg_settings",
             "CREATE MACRO pg_available_extensions() AS TABLE SELECT name, default_version, comment FROM \(catalog).pg_catalog.pg_available_extensions",
             """
@@ -46,10 +50,8 @@ enum CatalogMacros {
             ELSE list_aggregate(list_transform(a::VARCHAR[], lambda x: coalesce(x, n)), 'string_agg', s) END
         """,
         "_pg_expandarray(a) AS unnest(list_transform(generate_series(1, len(a)), lambda i: {'x': list_extract(a, i), 'n': i::INTEGER}))",
-        """
-        aclexplode(acl) AS unnest(list_filter(
-          [{'grantor': 0::oid, 'grantee': 0::oid, 'privilege_type': '', 'is_grantable': false}], lambda x: false))
-        """,
+        "aclexplode(acl) AS unnest(lbx_grants(acl::VARCHAR[]))",
+        "aclexplode(acl) AS TABLE SELECT unnest(lbx_grants(acl::VARCHAR[]), max_depth := 2)",
         "pg_partition_root(relation) AS CAST(NULL AS regclass)",
         "oidvectortypes(types) AS array_to_string(list_transform(types::BIGINT[], lambda t: format_type(t, NULL)), ', ')",
         "bpchar(x) AS x::VARCHAR",

@@ -33,7 +33,11 @@ extension PostgresModel {
         if relation.kind == "i" { return [] }
         let own = Address.relation(relation.oid)
         var found: [Dependency] = relation.schema == "leibrix" ? [] : [(own, .schema(relation.schemaOID), "n")]
-        if relation.kind == "c" { found = [(own, .type(relation.rowTypeOID), "i")] }
+        if relation.kind == "c" {
+            found = [(own, .type(relation.rowTypeOID), "i")]
+        } else if relation.rowTypeOID != 0 {
+            found.append((.type(relation.rowTypeOID), own, "i"))
+        }
         // A sequence goes with its column: automatically (serial) or as a part of it (identity).
         if let sequence = relation.sequence, let owner = sequence.ownerOID {
             found.append((own, .relation(owner, sequence.ownerColumn), sequence.isInternal ? "i" : "a"))
@@ -57,6 +61,7 @@ extension PostgresModel {
         let own = Address.constraint(constraint.oid)
         let columns = constraint.columns.isEmpty ? [0] : constraint.columns
         var found: [Dependency] = columns.map { (own, .relation(relation.oid, $0), "a") }
+        if constraint.kind == .check { found += constraint.columns.map { (own, .relation(relation.oid, $0), "n") } }
         guard constraint.kind == .foreign else { return found }
         found += constraint.referencedColumns.map { (own, .relation(constraint.referencedOID, $0), "n") }
         if constraint.indexOID != 0 { found.append((own, .relation(constraint.indexOID), "n")) }

@@ -10,7 +10,7 @@ extension PostgresModel {
         case "pg_attribute": relations.flatMap { attributeRows(shape, $0) }
         case "pg_namespace": schemas.map { schemaRow(shape, $0.oid, $0.name) }
         case "pg_default_acl": schemas.flatMap { defaultAccessRows(shape, $0.oid, $0.name) }
-        case "pg_description": descriptionRows(shape) + routineCommentRows(shape) + triggerCommentRows(shape)
+        case "pg_description": descriptionRows(shape) + routineCommentRows(shape) + triggerCommentRows(shape) + schemaCommentRows(shape)
         case "pg_trigger": triggers.map { triggerRow(shape, $0) }
         case "pg_tables": tableRows(shape)
         case "pg_views": viewRows(shape)
@@ -63,14 +63,22 @@ extension PostgresModel {
             let isEnumeration = type == nil && snapshot.types.contains { $0.id.rawValue == column.typeOID && $0.domain == nil && $0.fields.isEmpty }
             return shape.row([
                 "attrelid": oid(relation.oid), "attname": .string(column.name), "atttypid": oid(column.typeOID), "attstattarget": -1,
-                "attlen": .integer(Int64(type?.length ?? -1)), "attnum": .integer(Int64(index + 1)),
+                "attlen": .integer(Int64(type?.length ?? (isEnumeration ? 4 : -1))), "attnum": .integer(Int64(index + 1)),
                 "attndims": .integer(column.dimensions), "attcacheoff": -1, "atttypmod": .integer(Int64(column.modifier)),
-                "attbyval": .boolean(type?.isByValue ?? false), "attalign": .string(String(type?.alignment ?? "i")),
-                "attstorage": .string(String(type?.storage ?? (isEnumeration ? "p" : "x"))), "attnotnull": .boolean(column.isNotNull), "attislocal": true,
+                "attbyval": .boolean(type?.isByValue ?? isEnumeration), "attalign": .string(String(type?.alignment ?? "i")),
+                "attstorage": .string(String(type?.storage ?? (isEnumeration ? "p" : "x"))), "attnotnull": .boolean(column.isNotNull),
+                "attislocal": .boolean(relation.partition == nil), "attinhcount": relation.partition == nil ? 0 : 1,
                 "atthasdef": .boolean(column.defaultSQL != nil), "attidentity": .string(column.identity),
                 "attgenerated": .string(column.isGenerated ? "s" : ""),
                 "attcollation": oid(column.collation.map { $0 == "C" ? SystemOID.cCollation : 951 } ?? collation(of: column.typeOID)),
             ])
+        }
+    }
+
+    private func schemaCommentRows(_ shape: TableShape) -> [[Value]] {
+        schemas.compactMap { schema in
+            guard let comment = snapshot.schemaAccess[schema.name]?.comment else { return nil }
+            return shape.row(["objoid": oid(schema.oid), "classoid": oid(SystemOID.classes.namespace), "objsubid": 0, "description": .string(comment)])
         }
     }
 

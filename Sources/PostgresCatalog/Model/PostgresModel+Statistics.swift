@@ -8,6 +8,15 @@ extension PostgresModel {
         case "pg_stat_all_tables", "pg_stat_user_tables", "pg_stat_sys_tables", "pg_stat_xact_all_tables", "pg_stat_xact_user_tables",
             "pg_stat_xact_sys_tables", "pg_statio_all_tables", "pg_statio_user_tables", "pg_statio_sys_tables":
             tables(for: shape.name).map { tableStatistics(shape, $0) }
+        case "pg_stat_all_indexes", "pg_stat_user_indexes", "pg_statio_all_indexes", "pg_statio_user_indexes":
+            tables(for: shape.name).flatMap { table in
+                table.indexes.map {
+                    shape.row([
+                        "relid": oid(table.oid), "indexrelid": oid($0.oid), "schemaname": .string(table.schema), "relname": .string(table.name),
+                        "indexrelname": .string($0.name),
+                    ])
+                }
+            }
         case "pg_stat_database", "pg_stat_database_conflicts": [databaseStatistics(shape)]
         case "pg_available_extensions": []
         case "pg_extension": extensionRows(shape)

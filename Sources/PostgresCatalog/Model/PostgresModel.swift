@@ -48,8 +48,8 @@ public final class PostgresModel: Sendable {
             relations.append(
                 DescribedRelation(
                     relation, oid: allocator.take(relation.oid ?? SystemOID.derived("relation", schema, name)),
-                    rowTypeOID: allocator.take(type?.id.rawValue ?? SystemOID.derived("row type", schema, name)),
-                    arrayTypeOID: allocator.take(type?.arrayOID ?? SystemOID.derived("array type", schema, name))))
+                    rowTypeOID: relation.sequence != nil ? 0 : allocator.take(type?.id.rawValue ?? SystemOID.derived("row type", schema, name)),
+                    arrayTypeOID: relation.sequence != nil ? 0 : allocator.take(type?.arrayOID ?? SystemOID.derived("array type", schema, name))))
             relations += relation.indexes.map { DescribedRelation($0, of: relation, oid: allocator.take($0.oid)) }
         }
         return relations

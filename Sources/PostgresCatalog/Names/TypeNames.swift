@@ -85,7 +85,7 @@ enum TypeNames {
         if let domain = PostgresModel.Domain.all.first(where: { $0.name == name.name && name.schema == "information_schema" }) {
             return domain.oid
         }
-        return model.relation(name)?.rowTypeOID
+        return model.relation(name).flatMap { $0.rowTypeOID == 0 ? nil : $0.rowTypeOID }
     }
 
     /// varchar(10) and timestamp(3) with time zone: what stands without the bracket.

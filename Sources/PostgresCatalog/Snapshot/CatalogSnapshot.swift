@@ -27,7 +27,9 @@ public struct CatalogSnapshot: Sendable {
         public var owner: String
         public var privileges: [PrivilegeGrant]
         public var defaults: [DefaultPrivileges]
-        public init(owner: String, privileges: [PrivilegeGrant], defaults: [DefaultPrivileges] = []) {
+        public var comment: String?
+        public init(owner: String, privileges: [PrivilegeGrant], defaults: [DefaultPrivileges] = [], comment: String? = nil) {
+            self.comment = comment
             self.defaults = defaults
             self.owner = owner
             self.privileges = privileges

@@ -12,18 +12,35 @@ enum FloatText {
     static func double(_ value: Double, to out: Bytes) -> Int {
         if let used = unsafe special(value, to: out) { return used }
         if let used = unsafe short(value, to: out) { return used }
-        return unsafe general(value.description, exponentFrom: 15, to: out)
+        return unsafe general(shortest(value), exponentFrom: 15, to: out)
     }
 
     static func real(_ value: Float, to out: Bytes) -> Int {
         if let used = unsafe special(Double(value), to: out) { return used }
-        return unsafe general(value.description, exponentFrom: 6, to: out)
+        return unsafe general(shortest(value), exponentFrom: 6, to: out)
     }
 
     /// With at most so many digits, as extra_float_digits below 1 asks.
     static func rounded(_ value: Double, digits: Int, to out: Bytes) -> Int {
         if let used = unsafe special(value, to: out) { return used }
         return unsafe general(value.scientific(digits: max(digits, 1)), exponentFrom: max(digits, 1), to: out)
+    }
+
+    /// PostgreSQL writes no decimal that lies just between two numbers, as 1e23 does, though it would read back the same.
+    private static func shortest<Number: BinaryFloatingPoint & LosslessStringConvertible>(_ value: Number) -> String {
+        let text = value.description
+        guard value.ulp >= 2, isHalfway(text, bits: Number.significandBitCount + 2) else { return text }
+        return (1...17).lazy.map(Double(value).scientific).first { Number($0) == value && !isHalfway($0, bits: Number.significandBitCount + 2) } ?? text
+    }
+
+    /// Whether a whole number has so many binary digits from its first 1 to its last.
+    private static func isHalfway(_ text: String, bits: Int) -> Bool {
+        let parts = text.utf8.split(separator: UInt8(ascii: "e"))
+        var number = parts[0].reduce(0 as UInt128) { $1 < 48 ? $0 : $0 * 10 + UInt128($1 - 48) }
+        let power = (parts.count > 1 ? Int(Substring(parts[1])) ?? 0 : 0) - parts[0].drop { $0 != UInt8(ascii: ".") }.dropFirst().count
+        guard power < 24 else { return false }
+        for _ in 0..<abs(power) { number = power < 0 ? number / 10 : number * 5 }
+        return number.bitWidth - number.leadingZeroBitCount - number.trailingZeroBitCount == bits
     }
 
     private static func special(_ value: Double, to out: Bytes) -> Int? {

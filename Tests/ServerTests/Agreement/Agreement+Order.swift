@@ -4,20 +4,29 @@
 import PostgresClient
 
 extension Agreement {
-    func isOfOrder(_ statement: GeneratedStatement, _ expected: Answer, _ got: Answer) throws -> Bool {
+    func isOfOrder(_ statement: GeneratedStatement, _ expected: Answer, _ got: Answer, isBinary: Bool) throws -> Bool {
         switch (expected, got) {
         case (.refused(let first), .refused(let state)):
             guard Self.isOfData(first) || first.hasPrefix("23") else { return false }
             return try statement.changes != nil && Self.faultsOfStoring.contains(state) || fails(statement.parts, of: statement, with: state)
         case (.refused(let state), .result(_, _, _, let tag)):
             if statement.changes != nil, tag.hasSuffix(" 0"), Self.faultsOfStoring.contains(state), state.hasPrefix("22") { return true }
-            return try fails(statement.parts, of: statement, with: state)
+            return try fails(statement.parts, of: statement, with: state) || isAnswerOfShuffledRows(got, to: statement, isBinary: isBinary)
         case (.result, .refused(let state)):
             // CASE and coalesce do promise an order: a fault inside one counts only if it comes out of it.
             let guards = statement.parts.filter { $0.hasPrefix("CASE") || $0.hasPrefix("coalesce") }
             return try fails(statement.parts.filter { part in !guards.contains { $0 != part && $0.contains(part) } }, of: statement, with: state)
         case (.result, .result): return false
         }
+    }
+
+    /// A sum may overflow on its way in one order of the rows alone.
+    private func isAnswerOfShuffledRows(_ answer: Answer, to statement: GeneratedStatement, isBinary: Bool) throws -> Bool {
+        try statement.changes == nil
+            && (1...50).contains { turn in
+                let sql = statement.sql.replacing(/FROM (g\d) a/) { "FROM (SELECT * FROM \($0.1) ORDER BY md5(id || ' \(turn)')) a" }
+                return try Self.answer(postgres, GeneratedStatement(sql: sql, parameters: statement.parameters), isBinary: isBinary) == answer
+            }
     }
 
     /// 0A000 is what PostgreSQL says to infinity and NaN as integers.

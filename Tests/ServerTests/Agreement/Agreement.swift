@@ -36,7 +36,7 @@ struct Agreement {
         let got = try Self.answer(server, statement, isBinary: isBinary)
         let difference = Self.compare(expected, got)
         if difference != nil, got == .refused("22003"), let table = statement.changes, try holdsFixedNaN(table) { return .refusedNaN }
-        if let difference, try !isOfOrder(statement, expected, got) { return .different(difference) }
+        if let difference, try !isOfOrder(statement, expected, got, isBinary: isBinary) { return .different(difference) }
         guard difference == nil else { return .otherOrder }
         return try statement.changes.flatMap(self.difference(in:)).map { .different("afterwards: \($0)") } ?? .same
     }

@@ -10,7 +10,7 @@ import Testing
             "moments", "calls", "search", "gin", "edges", "routines", "triggers", "ranges", "forms", "scales", "view_changes", "definitions", "styles", "values",
             "cascades", "coercions", "dependents", "digits", "namesakes", "reflected", "few_rows", "interval_fields", "hstore", "citext",
             "trigrams", "key_options", "met_numbers", "quotes", "accents", "rare_calls", "sorted_sets", "small_values",
-            "walks", "replanning", "migrations", "partition_moves", "changed_rows", "readers", "shown_names", "gathered_scales", "excerpts",
+            "walks", "replanning", "migrations", "partition_moves", "changed_rows", "readers", "shown_names", "gathered_scales", "excerpts", "outer_bounds",
         ]
         .map {
             "tables/\($0).slt"

@@ -166,9 +166,11 @@ struct FunctionHandler: StatementWork {
         if function.language == "plpgsql" { _ = try ProcedureBlock(function.body) }
         var bound = function
         if function.language == "sql" { bound.body = context.names.withNamesakes(try SQLText(function.body), in: context.searchSchemas) ?? function.body }
-        let query = try FunctionQuery(bound, among: context.tableCatalog.functions)
-        let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? [])
         let mayFail = !context.settings.isOn("check_function_bodies")
+        let unknown = function.language == "sql" ? try Self.unknownParameter(of: function) : nil
+        if let unknown, !mayFail { throw LeibrixError(.undefinedParameter, "there is no parameter $\(unknown)", hint: "Declare it, or name one of the function's.") }
+        let query = unknown == nil ? try FunctionQuery(bound, among: context.tableCatalog.functions) : nil
+        let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? [])
         if !mayFail, function.language == "sql", !function.returnsVoid { try Self.requireRows(function) }
         var failure: LeibrixError?
         for body in queries + [function.callingBody] {
@@ -183,6 +185,11 @@ struct FunctionHandler: StatementWork {
             return made
         }
         throw failure ?? LeibrixError(.internal, "a function has no body")
+    }
+
+    private static func unknownParameter(of function: FunctionDefinition) throws(LeibrixError) -> Int? {
+        let text = try SQLText(function.body)
+        return text.tokens.compactMap(text.parameterNumber).first { !function.arguments.indices.contains($0 - 1) }
     }
 
     private static func requireRows(_ function: FunctionDefinition) throws(LeibrixError) {
