@@ -112,6 +112,7 @@ void AddEffects(ClientContext &context);
 void AddGuards(ClientContext &context);
 void AddNumberedRows(ClientContext &context);
 void AddOuterValues(ClientContext &context);
+void AddEqualIntervals(ClientContext &context);
 void AddFarPlaces(ClientContext &context);
 void AddTruncation(ClientContext &context, Functions &functions);
 void AddMomentCasts(ClientContext &context);

@@ -80,6 +80,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddJsonb(functions);
 	AddValues(functions);
 	AddJsonPath(functions);
+	AddEqualIntervals(context);
 	AddGuards(context);
 	AddNumberedRows(context);
 	AddFarPlaces(context);

@@ -18,6 +18,7 @@
 #include "../dialect/repetition.cpp"
 #include "../dialect/numbered_rows.cpp"
 #include "../dialect/far_places.cpp"
+#include "../dialect/equal_intervals.cpp"
 #include "../dialect/outer_values.cpp"
 #include "../dialect/outer_joins.cpp"
 #include "../dialect/outer_limits.cpp"

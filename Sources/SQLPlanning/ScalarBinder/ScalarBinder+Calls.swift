@@ -182,7 +182,7 @@ extension ScalarBinder {
 
     /// NULLs are passed over.
     private mutating func extreme(_ operands: [Operand], isGreatest: Bool) -> Operand? {
-        guard let type = commonType(operands), type.kind != .null else { return nil }
+        guard let type = typeOfChoice(operands), type.kind != .null else { return nil }
         let answer = emit(.constant(place(of: .null)), type)
         for operand in operands {
             guard let value = cast(operand, to: type) else { return nil }

@@ -92,7 +92,7 @@ extension ScalarBinder {
         return answer
     }
 
-    private func typeOf(_ items: [Expression]) -> ScalarType? {
+    private mutating func typeOf(_ items: [Expression]) -> ScalarType? {
         guard trials < Self.trialsMax else { return nil }
         var trial = self
         trial.trials += 1
@@ -101,6 +101,12 @@ extension ScalarBinder {
             guard let operand = trial.bind(item) else { return nil }
             operands.append(operand)
         }
-        return commonType(operands)
+        return typeOfChoice(operands)
+    }
+
+    mutating func typeOfChoice(_ operands: [Operand]) -> ScalarType? {
+        guard let type = commonType(operands) else { return nil }
+        if type.kind == .decimal, operands.contains(where: { $0.type?.kind != .null && $0.type?.scale != type.scale }) { mixesScales = true }
+        return type
     }
 }

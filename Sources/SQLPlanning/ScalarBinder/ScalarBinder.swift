@@ -37,6 +37,8 @@ struct ScalarBinder {
     var code: [ScalarProgram.Instruction] = []
     var constants: [Scalar] = []
     var columns: Set<Int> = []
+    /// A choice gave numbers of different scales the largest. In PostgreSQL each keeps its own, which a text or a numeric without a precision would show.
+    var mixesScales = false
     /// Trials inside trials: each level binds once more.
     var trials = 0
     static let trialsMax = 5
@@ -173,7 +175,8 @@ struct ScalarBinder {
             else { return nil }
             return constant(value, target)
         }
-        guard ScalarCast.isKnown(from: type, to: target) else { return nil }
+        let showsScale = type.kind == .decimal && (target.kind == .open || target.kind == .varchar)
+        guard ScalarCast.isKnown(from: type, to: target), !(showsScale && mixesScales) else { return nil }
         return emit(.cast(operand.register, from: type, to: target), target)
     }
 
