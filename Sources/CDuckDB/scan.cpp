@@ -7,6 +7,7 @@
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
 #include "duckdb/parser/parsed_data/parse_info.hpp"
+#include "duckdb/planner/expression/bound_between_expression.hpp"
 #include "duckdb/planner/operator/logical_get.hpp"
 
 namespace lbx {
@@ -327,6 +328,10 @@ static vector<column_t> RowIdColumns(ClientContext &context, optional_ptr<Functi
 }
 
 static bool PushExpression(ClientContext &context, const LogicalGet &get, Expression &expression) {
+	// It is taken apart when the plan is optimised (dialect/keyed_plans.cpp).
+	if (expression.GetExpressionClass() == ExpressionClass::BOUND_BETWEEN && expression.Cast<BoundBetweenExpression>().input->return_type.IsNested()) {
+		return false;
+	}
 	return !get.bind_data->Cast<ScanBindData>().entry->Shards() || CanShip(context, expression);
 }
 

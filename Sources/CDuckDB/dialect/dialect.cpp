@@ -179,6 +179,7 @@ private:
 		if (is_exact) {
 			ShapeGatheredScales(*expression);
 		}
+		ShapeRowOperands(expression);
 		switch (expression->GetExpressionClass()) {
 		case ExpressionClass::FUNCTION:
 			ShapeArguments(expression->Cast<FunctionExpression>(), context);
@@ -267,8 +268,6 @@ private:
 		case ExpressionType::OPERATOR_IS_NULL:
 		case ExpressionType::OPERATOR_IS_NOT_NULL:
 			return ShapeNullTest(expression);
-		case ExpressionType::OPERATOR_NOT:
-			return ShapeRowMembership(expression->Cast<OperatorExpression>().children[0]);
 		case ExpressionType::ARRAY_CONSTRUCTOR:
 			return ParsedExpressionIterator::EnumerateChildren(*expression, ShapeSeriesValue);
 		case ExpressionType::ARRAY_SLICE:
@@ -370,6 +369,9 @@ private:
 		for (auto &modifier : node.modifiers) {
 			if (modifier->type == ResultModifierType::ORDER_MODIFIER) {
 				PlaceNulls(modifier->Cast<OrderModifier>().orders);
+				for (auto &key : modifier->Cast<OrderModifier>().orders) {
+					ShapeRowMembership(key.expression);
+				}
 			}
 		}
 		for (auto &entry : node.cte_map.map) {

@@ -1,4 +1,5 @@
 // Division as PostgreSQL has it: whole numbers truncate, numeric gives as many digits as PostgreSQL's, and a zero divisor is an error.
+#include "spans.hpp"
 #include "functions.hpp"
 #include "open_type.hpp"
 
@@ -64,27 +65,6 @@ struct FloatRemainder {
 		return std::fmod(left, right);
 	}
 };
-
-// What is left of a month goes to days of which it has 30, what is left of a day to its 24 hours.
-interval_t Scaled(interval_t value, double factor, double divisor = 1) {
-	auto to_micros = [](double seconds) { return std::nearbyint(seconds * 1e6) / 1e6; };
-	double months = value.months * factor / divisor;
-	double days = value.days * factor / divisor;
-	double left_days = to_micros((months - std::trunc(months)) * 30);
-	double seconds = to_micros((days - std::trunc(days) + left_days - std::trunc(left_days)) * 86400);
-	double more_days = std::trunc(seconds / 86400);
-	seconds -= more_days * 86400;
-	double whole_days = std::trunc(days) + std::trunc(left_days) + more_days;
-	double micros = std::nearbyint(value.micros * factor / divisor + seconds * 1e6);
-	if (!(std::abs(months) < 2147483648.0 && std::abs(whole_days) < 2147483648.0 && std::abs(micros) < 9223372036854775807.0)) {
-		Fail(failures::OUT_OF_RANGE, "22008", "interval out of range");
-	}
-	interval_t result;
-	result.months = static_cast<int32_t>(months);
-	result.days = static_cast<int32_t>(whole_days);
-	result.micros = static_cast<int64_t>(micros);
-	return result;
-}
 
 struct IntervalDivision {
 	template <class A, class B, class R>

@@ -113,6 +113,7 @@ void AddGuards(ClientContext &context);
 void AddNumberedRows(ClientContext &context);
 void AddOuterValues(ClientContext &context);
 void AddEqualIntervals(ClientContext &context);
+void AddIntervalChoices(Functions &functions);
 void AddFarPlaces(ClientContext &context);
 void AddTruncation(ClientContext &context, Functions &functions);
 void AddMomentCasts(ClientContext &context);

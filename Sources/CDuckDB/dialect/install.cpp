@@ -27,6 +27,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddArithmetic(context, functions);
 	AddDivision(functions);
 	AddOrders(context, functions);
+	AddIntervalChoices(functions);
 	AddSeries(functions);
 	AddSubscripts(functions);
 	AddWholeRows(functions);

@@ -1,6 +1,7 @@
 // Values that are compared by a key (order.cpp, open_keys.cpp), in a plan that was just bound: keys are put where the engine has left them out, and taken
 // out where a number of a fixed size can be compared as it is.
 #include "dialect.hpp"
+#include "spans.hpp"
 #include "open_type.hpp"
 #include "ranges.hpp"
 
@@ -57,6 +58,10 @@ public:
 			CompareDirectly({&between.input, &between.lower, &between.upper});
 		} else if (expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
 			KeyArguments(*place);
+		} else if (expression.GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE) {
+			ChooseByLength(expression.Cast<BoundAggregateExpression>().function, expression.return_type);
+		} else if (expression.GetExpressionType() == ExpressionType::WINDOW_AGGREGATE) {
+			ChooseByLength(*expression.Cast<BoundWindowExpression>().aggregate, expression.return_type);
 		} else if (expression.GetExpressionClass() == ExpressionClass::BOUND_CAST) {
 			// For x IN (SELECT …) and lag's default the engine takes one of its built-in casts, which do not know the type.
 			auto &cast = expression.Cast<BoundCastExpression>();
@@ -68,6 +73,28 @@ public:
 	}
 
 private:
+	void ChooseByLength(AggregateFunction &function, const LogicalType &type) {
+		if (type.id() == LogicalTypeId::INTERVAL && (function.name == "min" || function.name == "max") && DialectState::Of(context)->IsPostgres(context)) {
+			function = ExtremeInterval(function.name == "max");
+		}
+	}
+
+	// greatest and least.
+	void ChooseByKey(Bound &expression, const string &name) {
+		auto &values = expression->Cast<BoundFunctionExpression>().children;
+		auto type = expression->return_type;
+		if (IsOpen(type)) {
+			expression = OwnCall(context, OPEN_PREFIX + name, std::move(values));
+		} else if (type.id() == LogicalTypeId::INTERVAL) {
+			expression = OwnCall(context, "lbx_interval_" + name, std::move(values));
+		} else if ((type.HasAlias() || type.id() == LogicalTypeId::TIME_TZ || TypeVisitor::Contains(type, IsOpen)) && !expression->IsVolatile()) {
+			for (auto &value : values) {
+				value = OwnCall(context, "lbx_ranked_one", Arguments(std::move(value)));
+			}
+			expression = CastTo(context, OwnCall(context, "lbx_unranked", Arguments(EngineCall(context, name, std::move(values)))), type);
+		}
+	}
+
 	// The optimiser takes a cast to a whole number for one that loses nothing, and would move it to the constant that it is compared with.
 	static void KeepRounding(Bound &cast) {
 		if (cast->return_type.IsIntegral()) {
@@ -117,13 +144,14 @@ private:
 		                                                "<@",
 		                                                "&&"};
 		auto &call = expression->Cast<BoundFunctionExpression>();
+		auto name = call.function.name;
+		if (name == "greatest" || name == "least") {
+			return ChooseByKey(expression, name);
+		}
 		if (call.children.empty() || !TypeVisitor::Contains(call.children[0]->return_type, IsOpen)) {
 			return;
 		}
-		auto name = call.function.name;
-		if (IsOpen(call.return_type) && (name == "greatest" || name == "least")) {
-			expression = OwnCall(context, OPEN_PREFIX + name, std::move(call.children));
-		} else if (searches.count(name) && !RangeKind::Of(call.children.back()->return_type)) {
+		if (searches.count(name) && !RangeKind::Of(call.children.back()->return_type)) {
 			for (auto &child : call.children) {
 				PushOpen(context, child, LogicalType(child->return_type));
 			}
@@ -201,11 +229,24 @@ private:
 	ClientContext &context;
 };
 
+// The optimiser makes BETWEEN of two bounds, which no filter computes for arrays and rows.
+struct NestedBounds final : public LogicalOperatorVisitor {
+	Bound VisitReplace(BoundBetweenExpression &between, Bound *) override {
+		if (!between.input->return_type.IsNested()) {
+			return nullptr;
+		}
+		auto from = make_uniq<BoundComparisonExpression>(between.LowerComparisonType(), between.input->Copy(), std::move(between.lower));
+		auto to = make_uniq<BoundComparisonExpression>(between.UpperComparisonType(), std::move(between.input), std::move(between.upper));
+		return make_uniq<BoundConjunctionExpression>(ExpressionType::CONJUNCTION_AND, std::move(from), std::move(to));
+	}
+};
+
 } // namespace
 
 void AddKeyedPlans(ClientContext &context) {
 	OptimizerExtension extension;
 	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { KeyPlacer(input.context).Visit(plan); };
+	extension.optimize_function = [](OptimizerExtensionInput &, unique_ptr<LogicalOperator> &plan) { NestedBounds().VisitOperator(*plan); };
 	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
 }
 

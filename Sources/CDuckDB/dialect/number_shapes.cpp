@@ -140,8 +140,15 @@ void ShapeNumericOrder(Tree &expression) {
 	auto &call = expression->Cast<FunctionExpression>();
 	auto &name = call.function_name;
 	auto order = call.order_bys && call.order_bys->orders.size() == 1 ? &call.order_bys->orders[0].expression : nullptr;
+	// The engine tells a descending percentile by its sign, which 0 lacks.
+	if (order && StringUtil::StartsWith(name, "quantile_") && call.order_bys->orders[0].type == OrderType::DESCENDING && call.children.size() == 1 &&
+	    call.children[0]->ToString().find_first_not_of("0.") == string::npos) {
+		call.order_bys->orders[0].type = OrderType::ASCENDING;
+		call.children[0] = make_uniq<ConstantExpression>(Value::INTEGER(1));
+	}
 	if (order && (name == "quantile_disc" || name == "mode")) {
-		*order = Wrapped("lbx_ranked", std::move(*order));
+		bool is_one = call.children.empty() || (call.children[0]->GetExpressionClass() == ExpressionClass::CONSTANT && !ConstantText(*call.children[0]));
+		*order = Wrapped(is_one ? "lbx_ranked_one" : "lbx_ranked", std::move(*order));
 		expression = Wrapped("lbx_unranked", std::move(expression));
 	} else if (call.distinct && call.children.size() == 1 && !order && (name == "sum" || name == "avg" || name == "count")) {
 		auto all = name == "sum" ? call.Copy() : nullptr;

@@ -13,8 +13,8 @@
 #include "duckdb/common/vector_operations/unary_executor.hpp"
 #include "duckdb/function/cast/cast_function_set.hpp"
 #include "duckdb/main/config.hpp"
-#include "duckdb/planner/expression/bound_cast_expression.hpp"
-#include "duckdb/planner/expression/bound_function_expression.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_binder.hpp"
 
 namespace lbx {
 
@@ -98,6 +98,34 @@ bool PushOpen(ClientContext &context, Bound &source, const LogicalType &type) {
 	return true;
 }
 
+// Where one value is chosen, those of other types that have keys are ranked as a row of key and value.
+static constexpr const char *RANKED_VALUE = "lbx_ranked_value";
+
+static Bound Ranked(FunctionBindExpressionInput &input) {
+	auto value = std::move(input.children[0]);
+	auto type = value->return_type;
+	bool may_have_key = type.HasAlias() || type.id() == LogicalTypeId::INTERVAL || type.id() == LogicalTypeId::TIME_TZ;
+	auto key = may_have_key && !TypeVisitor::Contains(type, IsOpen) && !value->IsVolatile() && !value->HasSubquery() ? value->Copy() : nullptr;
+	if (!key || !ExpressionBinder::PushCollation(input.context, key, type)) {
+		return Retyped(input.context, std::move(value), OpenType(), RANKED_TYPE);
+	}
+	auto is_there = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_IS_NOT_NULL, LogicalType::BOOLEAN);
+	is_there->children.push_back(value->Copy());
+	key->SetAlias("key");
+	value->SetAlias(RANKED_VALUE);
+	auto pair = EngineCall(input.context, "struct_pack", Arguments(std::move(key), std::move(value)));
+	auto none = make_uniq<BoundConstantExpression>(Value(pair->return_type));
+	return make_uniq<BoundCaseExpression>(std::move(is_there), std::move(pair), std::move(none));
+}
+
+static Bound Unranked(FunctionBindExpressionInput &input) {
+	auto &type = input.children[0]->return_type;
+	if (type.id() == LogicalTypeId::STRUCT && StructType::GetChildTypes(type).back().first == RANKED_VALUE) {
+		return EngineCall(input.context, "struct_extract", Arguments(std::move(input.children[0]), BoundText(RANKED_VALUE)));
+	}
+	return Retyped(input.context, std::move(input.children[0]), RANKED_TYPE, OpenType());
+}
+
 static Bound Trimmed(FunctionBindExpressionInput &input) {
 	return IsOpen(input.children[0]->return_type) ? OwnCall(input.context, "lbx_open_trim_scale", std::move(input.children)) : std::move(input.children[0]);
 }
@@ -115,8 +143,8 @@ void AddOpenKeys(ClientContext &context, Functions &functions) {
 	functions.Add(Marker(OWN_KEY));
 	functions.Add(
 		Planned("lbx_ranked", 1, [](FunctionBindExpressionInput &input) { return Retyped(input.context, std::move(input.children[0]), OpenType(), RANKED_TYPE); }));
-	functions.Add(
-		Planned("lbx_unranked", 1, [](FunctionBindExpressionInput &input) { return Retyped(input.context, std::move(input.children[0]), RANKED_TYPE, OpenType()); }));
+	functions.Add(Planned("lbx_ranked_one", 1, Ranked));
+	functions.Add(Planned("lbx_unranked", 1, Unranked));
 	// Equal numbers as equal bytes, where the engine takes no key.
 	functions.Add(Planned("lbx_alike", 1, Trimmed));
 	functions.Add(Planned("lbx_grouped", 1, [](FunctionBindExpressionInput &input) {

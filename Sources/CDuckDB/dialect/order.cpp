@@ -2,6 +2,7 @@
 // sorts or groups, it first pushes a column's collation; these are pushed as collations are.
 #include "binding.hpp"
 #include "citext.hpp"
+#include "spans.hpp"
 #include "json.hpp"
 #include "network.hpp"
 #include "open_type.hpp"
@@ -126,7 +127,7 @@ bool TrimBesideChar(ClientContext &context, Bound &source, const LogicalType &ty
 
 // A month is 30 days, a day 24 hours; all parts get the sign of the whole.
 interval_t Levelled(interval_t value) {
-	auto whole = (static_cast<__int128>(value.months) * Interval::DAYS_PER_MONTH + value.days) * Interval::MICROS_PER_DAY + value.micros;
+	auto whole = SpanOf(value);
 	auto days = whole / Interval::MICROS_PER_DAY;
 	interval_t levelled;
 	levelled.micros = static_cast<int64_t>(whole % Interval::MICROS_PER_DAY);

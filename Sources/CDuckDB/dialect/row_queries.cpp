@@ -90,7 +90,30 @@ void ShapeOuterMembership(Tree &expression) {
 	}
 }
 
+void ShapeRowOperands(Tree &expression) {
+	auto kind = expression->GetExpressionClass();
+	if (kind == ExpressionClass::BETWEEN && CallOf(*expression->Cast<BetweenExpression>().input, "row")) {
+		auto &between = expression->Cast<BetweenExpression>();
+		auto from = make_uniq<ComparisonExpression>(ExpressionType::COMPARE_GREATERTHANOREQUALTO, between.input->Copy(), std::move(between.lower));
+		auto to = make_uniq<ComparisonExpression>(ExpressionType::COMPARE_LESSTHANOREQUALTO, std::move(between.input), std::move(between.upper));
+		auto both = make_uniq<ConjunctionExpression>(ExpressionType::CONJUNCTION_AND, std::move(from), std::move(to));
+		both->SetAlias(expression->GetAlias());
+		expression = std::move(both);
+	} else if (kind == ExpressionClass::CASE) {
+		// To a condition, NULL and false are one.
+		for (auto &check : expression->Cast<CaseExpression>().case_checks) {
+			ShapeRowMembership(check.then_expr);
+		}
+		ShapeRowMembership(expression->Cast<CaseExpression>().else_expr);
+	} else if (kind != ExpressionClass::CONJUNCTION) {
+		ParsedExpressionIterator::EnumerateChildren(*expression, ShapeRowMembership);
+	}
+}
+
 void ShapeRowMembership(Tree &expression) {
+	if (expression->GetExpressionClass() == ExpressionClass::CONJUNCTION) {
+		return ParsedExpressionIterator::EnumerateChildren(*expression, ShapeRowMembership);
+	}
 	auto query = RowQueryOf(*expression, SubqueryType::ANY);
 	auto row = query && query->comparison_type == ExpressionType::COMPARE_EQUAL ? CallOf(*query->child, "row") : nullptr;
 	if (!row) {

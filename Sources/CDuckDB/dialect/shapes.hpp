@@ -103,6 +103,8 @@ string ShapeSet(duckdb::TableRef &join, idx_t number);
 // The alias, or a table's name.
 string NameOfRelation(const duckdb::TableRef &ref);
 bool HasRelation(const duckdb::TableRef &from, const string &name);
+// BETWEEN of rows, and (a, b) IN (SELECT …) as an operand.
+void ShapeRowOperands(Tree &expression);
 // The engine compares no rows with those of a query that reads an outer row.
 void ShapeOuterMembership(Tree &expression);
 // As far as names with their relation tell.

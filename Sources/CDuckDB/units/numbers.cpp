@@ -7,6 +7,7 @@
 #include "../dialect/concat.cpp"
 #include "../dialect/dates.cpp"
 #include "../dialect/division.cpp"
+#include "../dialect/spans.cpp"
 #include "../dialect/functions.cpp"
 #include "../dialect/install.cpp"
 #include "../dialect/moment_functions.cpp"

@@ -118,6 +118,26 @@ import Testing
         }
     }
 
+    @Test func typesHaveTheirOrderInEveryPlace() throws {
+        let servers = try Servers()
+        let agreement = try servers.connect()
+        for sql in OrderedTypes.preparation { try agreement.run(sql) }
+        for (type, values) in OrderedTypes.values {
+            let written = values.map { "'\($0)'::\(type)" }
+            let rows = written.enumerated().map { "(\($0 + 1), \($1))" }.joined(separator: ", ")
+            try agreement.run("DROP TABLE IF EXISTS t; CREATE TABLE t (id int, v \(type)); INSERT INTO t VALUES \(rows), (6, NULL)")
+            for sql in OrderedTypes.queries(written[0], written[1]) where OrderedTypes.exceptions[type].map(sql.contains) != true {
+                let statement = GeneratedStatement(sql: sql)
+                // Rows alone: the servers number users' types differently. Some types have no min there.
+                guard case .result(_, _, let expected, _) = try Agreement.answer(agreement.postgres, statement, isBinary: false) else {
+                    #expect(sql.contains("min(v)"))
+                    continue
+                }
+                #expect(try agreement.server.query(sql)[0].rows.sorted(by: Agreement.ordered) == expected, "\(type): \(sql)")
+            }
+        }
+    }
+
     /// Every production by itself, without restrictions: what still differs, and which restrictions are needed no longer.
     @Test(.enabled(if: environment["LEIBRIX_SURVEY"] != nil, "LEIBRIX_SURVEY is not set")) func survey() throws {
         let servers = try Servers()
