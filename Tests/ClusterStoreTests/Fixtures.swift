@@ -25,7 +25,8 @@ final class TestEtcd: Sendable {
 
     init(members count: Int = 1, quotaBytes: Int = 1 << 30) throws {
         folder = try Folder()
-        let first = 20_000 + Int(Random.integer(UInt16.self)) % 20_000
+        // Below 32,768, where the ports begin that the kernel gives to connections.
+        let first = 20_000 + Int(Random.integer(UInt16.self)) % 12_000
         let addresses = (0..<count * 2).map { EtcdAddress(host: "127.0.0.1", port: first + $0) }
         let peers = (0..<count).map { (name: "m\($0)", address: addresses[count + $0]) }
         let path = folder.path

@@ -47,10 +47,10 @@ import Testing
     }
 
     /// Statements over the tables of a seed, until one of them leaves the tables different.
-    private func ask(_ seed: UInt64, _ agreement: Agreement, _ tally: inout Tally) throws {
+    private func ask(_ seed: UInt64, _ agreement: Agreement, _ tally: inout Tally, length: Int = Self.length) throws {
         var generator = StatementGenerator(seed: seed, leavingOut: Restriction.left)
         if let difference = try prepare(&generator, seed, agreement) { return tally.differences.append(difference) }
-        for number in 0..<Self.length {
+        for number in 0..<length {
             let statement = generator.next()
             tally.answered += 1
             switch try agreement.verdict(statement, isBinary: number % 3 == 0) {
@@ -85,6 +85,9 @@ import Testing
         let agreement = try servers.connect()
         var tally = Tally()
         for seed in [52, 69, 1_010, 1_075, 1_120, 1_122, 1_129, 2_449, 2_673, 3_015, 3_117] as [UInt64] { try ask(seed, agreement, &tally) }
+        for (seed, statement) in [704: 30, 1_002: 16, 1_015: 155, 1_609: 176, 2_752: 34] as KeyValuePairs<UInt64, Int> {
+            try ask(seed, agreement, &tally, length: statement + 1)
+        }
         #expect(tally.differences == [])
     }
 
