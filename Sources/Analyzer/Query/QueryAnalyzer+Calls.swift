@@ -34,6 +34,10 @@ extension QueryAnalyzer {
         let name = names.last ?? ""
         let candidates = clauses?.isVariadic == true ? [] : signatures(names).compactMap { $0.taking(values.count, named: clauses?.names ?? []) }
         guard let types = Self.types(values), let found = rules.choose(candidates, types).overload else { return Typed(nil, .own(name)) }
+        // cidr('…') is a cast of the constant, which is not read as an inet first.
+        if values.count == 1, case .string? = arguments.first?.kind, PostgresType[found.actual.result]?.name == name {
+            return Typed(oid: found.actual.result, .own(name))
+        }
         pass(values, to: found, isWritten: true)
         var result = Typed(oid: found.actual.result, .own(name))
         if !found.actual.columns.isEmpty { result.fields = found.actual.columns.map { Typed(oid: $0.type, .own($0.name.isEmpty ? nil : $0.name)) } }
