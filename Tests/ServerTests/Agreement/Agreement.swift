@@ -54,11 +54,17 @@ struct Agreement {
     static func answer(_ connection: PostgresConnection, _ statement: GeneratedStatement, isBinary: Bool) throws -> Answer {
         do {
             let (result, types) = try run(connection, statement, isBinary: isBinary)
-            let rows = result.rows.sorted { ordered($0, $1) }
+            let rows = result.rows.map { zip(result.fields, $0).map { withOneNaN($1, type: $0.typeOID) } }.sorted { ordered($0, $1) }
             return .result(fields: result.fields.map { "\($0.name) \($0.typeOID)" }, parameters: types, rows: rows, tag: result.tag)
         } catch ClientError.server(let error) {
             return .refused(error.sqlState)
         }
+    }
+
+    /// The sign of a NaN is the processor's choice, and SQL cannot tell one NaN from another.
+    private static func withOneNaN(_ cell: [UInt8]?, type: UInt32) -> [UInt8]? {
+        let isNegativeNaN = type == 700 && cell == [0xFF, 0xC0, 0, 0] || type == 701 && cell == [0xFF, 0xF8, 0, 0, 0, 0, 0, 0]
+        return isNegativeNaN ? cell.map { [0x7F] + $0.dropFirst() } : cell
     }
 
     private static func run(_ connection: PostgresConnection, _ statement: GeneratedStatement, isBinary: Bool) throws -> (StatementResult, [UInt32]) {

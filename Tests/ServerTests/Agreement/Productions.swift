@@ -104,7 +104,9 @@ enum Productions {
             "count(*) FILTER (WHERE {bool})", "max({int8})",
         ],
         .numeric: [
-            "sum({numeric})", "sum({int8})", "avg({int4})", "avg({numeric})", "min({numeric})", "max({numeric})", "avg({int8})", "sum(DISTINCT {numeric})",
+            "sum({numeric})", "sum({int8})", "avg({int4})", "avg({numeric})", "min({numeric})", "max({numeric})", "avg({int8})",
+            // Whether DISTINCT keeps 1.0 or 1.00 depends on the order of the rows.
+            "trim_scale(sum(DISTINCT {numeric}))",
             "stddev({int4})", "var_pop({int4})",
         ],
         .int4: ["min({int4})", "max({int4})", "bit_and({int4})", "bit_or({int4})"],
