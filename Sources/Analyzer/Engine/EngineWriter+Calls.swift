@@ -31,12 +31,15 @@ extension EngineWriter {
         guard let clauses else { return "\(function)(\(arguments))" }
         var phrase: Phrase = "\(function)(\("DISTINCT ", if: clauses.isDistinct)\("*", if: clauses.hasStar)\(labelled(arguments, clauses))"
         phrase += "\(") WITHIN GROUP (", if: clauses.isWithinGroup)\(" ORDER BY ", clauses.order.map(order)))\(" FILTER (WHERE ", expressions(clauses.filter), ")")"
-        if let over = clauses.window { phrase += " OVER \(over.name.isEmpty ? window(over) : name(over.name))" }
+        if let over = clauses.window { phrase += " OVER \(over.name.isEmpty ? window(over) : windowName(over.name))" }
         return phrase
     }
 
+    /// The engine lets no subquery use the name of a window of a query around it.
+    func windowName(_ own: String) -> Phrase { name(scopes.count > 1 ? "\(own) \(scopes.count)" : own) }
+
     func window(_ window: WindowSyntax) -> Phrase {
-        var phrase: Phrase = "(\(window.extended.map(name) ?? "")\(" PARTITION BY ", window.partition.map(expression))\(" ORDER BY ", window.order.map(order))"
+        var phrase: Phrase = "(\(window.extended.map(windowName) ?? "")\(" PARTITION BY ", window.partition.map(expression))\(" ORDER BY ", window.order.map(order))"
         if let frame = window.frame {
             let bounds: [Phrase] = [frame.start, frame.end].map { "\("", expressions($0.offset), " ")\(sql: $0.words)" }
             phrase += " \(sql: frame.unit) BETWEEN \(bounds, between: " AND ")\(sql: frame.exclusion.map { " EXCLUDE " + $0 } ?? "")"

@@ -51,6 +51,7 @@ extension EngineWriter {
     private func column(_ names: [String], _ position: Int) -> Phrase {
         let names = names.enumerated().map { text.notes.keepsCapitals ? spelled($1, token(at: position, skipping: 2 * $0)) : $1 }
         return switch text.notes.meanings[position] {
+        case .cast(let type)?: "CAST(\(path(names)) AS \(sql: type))"
         case .column(let relation)?: path([relation] + names)
         case .row(let columns?)?: "struct_pack(\(columns.map { column -> Phrase in "\(name(column)) := \(path(names + [column]))" }))"
         default: systemColumn(names) ?? path(names.dropFirst(names.count > 3 && names[0] == database || names.count > 2 && names[0] == "pg_temp" ? 1 : 0))

@@ -11,7 +11,8 @@ extension EngineWriter {
             return "\("LATERAL ", if: isLateral)(\(query(syntax)))\(called(alias))"
         case .functions(let calls, let columns, let isCounted):
             return calls.count == 1 ? rows(of: calls[0], item.alias, columns, isCounted) : "\(rows(of: calls, isCounted))\(called(item.alias))"
-        case .join(let join): return "(\(self.join(join)))\(called(item.alias))"
+        // The engine loses the name of a join with USING.
+        case .join(let join): return "(\("SELECT * FROM ", if: item.alias != nil)\(self.join(join)))\(called(item.alias))"
         case .other: return decline()
         }
     }

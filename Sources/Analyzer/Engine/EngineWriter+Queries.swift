@@ -34,9 +34,10 @@ extension EngineWriter {
 
     private func select(_ select: SelectSyntax) -> Phrase {
         var phrase: Phrase = "SELECT \("DISTINCT ", if: select.distinct != nil)\("ON (", (select.distinct ?? []).map(value), ") ")"
-        phrase += "\(select.targets.map(target))\("1", if: select.targets.isEmpty)\(" FROM ", select.from.map(source))\(" WHERE ", expressions(select.filter))"
+        let targets = text.notes.labelsItems && !text.notes.keepsCapitals ? select.labelledTargets : select.targets
+        phrase += "\(targets.map(target))\("1", if: select.targets.isEmpty)\(" FROM ", select.from.map(source))\(" WHERE ", expressions(select.filter))"
         phrase += "\(" GROUP BY ", select.groups.map(expression) + determined(select))\(" HAVING ", expressions(select.having))"
-        phrase += "\(" WINDOW ", select.windows.map { "\(name($0.name)) AS \(window($0))" })"
+        phrase += "\(" WINDOW ", select.windows.map { "\(windowName($0.name)) AS \(window($0))" })"
         return phrase
     }
 
@@ -77,7 +78,17 @@ extension EngineWriter {
     }
 
     private func item(_ item: ExpressionSyntax) -> Phrase {
-        if case .star(let names, _) = item.kind { "\(at: item.position)\("", names.suffix(1).map(name), ".")*" } else { value(item) }
+        guard case .star(let names, _) = item.kind else { return value(item) }
+        guard case .columns(let columns)? = text.notes.meanings[item.position] else { return "\(at: item.position)\("", names.suffix(1).map(name), ".")*" }
+        return "\(columns.map(part))"
+    }
+
+    private func part(_ part: TokenMeaning.StarPart) -> Phrase {
+        switch part {
+        case .column(let names, nil): path(names)
+        case .column(let names, let type?): "CAST(\(path(names)) AS \(sql: type))"
+        case .rest(let relation, let others): "\(name(relation)).*\(" EXCLUDE (", others.map(name), ")")"
+        }
     }
 
     /// Where a function may make several rows of one.
@@ -91,7 +102,7 @@ extension EngineWriter {
         case .integer(let place) where place > 0:
             // Behind a star nobody knows the places.
             select.targets.prefix { if case .star = $0.value.kind { false } else { true } }.dropFirst(Int(place) - 1).first?.value
-        case .column(let names): select.targets.first { [$0.name] == names }?.value
+        case .column(let names): select.targets.first { [$0.computedName] == names }?.value
         default: nil
         }
     }

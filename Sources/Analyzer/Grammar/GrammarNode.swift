@@ -6,6 +6,14 @@ extension StatementSyntax {
     /// The one statement that the text holds; nil for what PostgreSQL's grammar refuses or misreads, and for what has no syntax here.
     /// Positions count from `origin`.
     package init?(_ sql: String, origin: Int = 0) {
+        guard let statement = GrammarNode.reading(sql, origin: origin, \.statement) else { return nil }
+        self = statement
+    }
+}
+
+extension GrammarNode {
+    /// What `read` makes of the tree of one statement.
+    static func reading<Result>(_ sql: String, origin: Int, _ read: (GrammarNode) -> Result?) -> Result? {
         // C's texts end at the first zero.
         guard !sql.utf8.contains(0) else { return nil }
         var text = GrammarText(sql)
@@ -18,9 +26,7 @@ extension StatementSyntax {
                 unsafe nodes[place].position = Int32(origin + text.written(Int(nodes[place].position)))
             }
             let root = unsafe GrammarNode(nodes, 0)
-            guard !root.hasEngineWords, let statement = root.statement else { return nil }
-            self = statement
-            return
+            return root.hasEngineWords ? nil : read(root)
         }
     }
 }
@@ -64,12 +70,14 @@ struct GrammarNode {
         return items
     }
 
+    /// Itself and all below it, each before its children.
+    var all: some Sequence<GrammarNode> { (place..<end).lazy.map { unsafe GrammarNode(nodes, $0) } }
+
     var names: [String] { items.map(\.text) }
 
     /// Whether it has what DuckDB's grammar reads otherwise: `a SEMI JOIN b` would be a relation with an alias, `COLUMNS(…)` a call, `#1` an operation.
     fileprivate var hasEngineWords: Bool {
-        (place..<end).contains { place in
-            let node = unsafe GrammarNode(nodes, place)
+        all.contains { node in
             switch node.kind {
             case LBX_NODE_ALIAS: return ["asof", "semi", "anti", "positional", "qualify"].contains(node.text)
             case LBX_NODE_CALL: return node[0][0].text == "columns"

@@ -32,6 +32,8 @@ package struct AnalyzedColumn: Sendable, Equatable {
     package var origin: Origin?
     /// Of a column that FROM gives: what its relation is called there.
     var owner: String?
+    /// Of one that USING makes of two types: the common one. The engine would take that of one side.
+    var cast: String?
 
     package init(name: String?, type: SQLType? = nil) { (self.name, self.type) = (name, type) }
 

@@ -24,6 +24,7 @@ extension QueryAnalyzer {
     }
 
     mutating func call(_ names: [String], _ arguments: [ExpressionSyntax], _ clauses: CallClauses?, _ scope: Scope) -> Typed {
+        let scope = clauses?.window == nil ? scope : scope.namingOwners
         var values = expressions(arguments, scope)
         if let clauses {
             let ordered = expressions(clauses.order.map(\.value), scope)

@@ -28,7 +28,9 @@ extension QueryAnalyzer {
                 wholeRow(names, at: expression.position, scope)
                 return Typed(nil, .own(names[0]))
             }
-            return scope.column(names).map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
+            let found = scope.column(names)
+            if let cast = found?.cast, expression.position >= 0 { analysis.meanings[expression.position] = .cast(cast) }
+            return found.map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
         case .star(let names, _):
             if names.count == 1 { wholeRow(names, at: expression.position, scope) }
             return Typed(nil, .own(nil))

@@ -32,7 +32,9 @@ extension QueryAnalyzer {
         case .join(let syntax):
             let joined = join(syntax, outer, left: left)
             if item.alias == nil { return joined }
-            columns = joined.all
+            var named = Sources(name: name, columns: joined.all?.renamed(item.alias?.columns ?? []))
+            named.moved = joined.moved
+            return named
         case .other:
             uses?.isWhole = false
             columns = nil
@@ -54,7 +56,7 @@ extension QueryAnalyzer {
         let right = source(join.right, outer, left: beside)
         var joined = left
         joined += right
-        if let condition = join.condition { conditions([condition], outer.adding(joined)) }
+        if let condition = join.condition { conditions([condition], join.kind == .left ? outer.adding(joined).namingOwners : outer.adding(joined)) }
         guard !join.isNatural && join.using.isEmpty || affords(joined.size * (join.isNatural ? joined.size : join.using.count)) else {
             return Sources(name: nil, columns: nil)
         }
@@ -69,6 +71,7 @@ extension QueryAnalyzer {
         for (own, other) in pairs { joined.columns[own[0]] = merged(left.columns[own[0]], right.columns[other[0]], join.kind) }
         if isPostgres {
             // What USING names comes first.
+            joined.moved.formUnion(using)
             let first = pairs.map { $0.0[0] }
             joined.columns = (first + left.columns.indices.filter { !first.contains($0) }).map { joined.columns[$0] }
         }
@@ -81,6 +84,9 @@ extension QueryAnalyzer {
         let type = unify([Typed(left), Typed(right)])
         var own = kind == .right ? right : left
         own.name = left.name
-        return kind == .full || type != nil && own.type != type ? AnalyzedColumn(name: left.name, type: type) : own
+        guard kind == .full || type != nil && own.type != type else { return own }
+        var common = AnalyzedColumn(name: left.name, type: type)
+        common.cast = own.type?.oid == type?.oid ? own.cast : type?.castName
+        return common
     }
 }

@@ -60,7 +60,7 @@ extension QueryAnalyzer {
 
     private mutating func select(_ select: SelectSyntax, order: [ExpressionSyntax], _ outer: Scope) -> [Typed]? {
         var sources = from(select.from, outer)
-        sources.lures = Set(select.targets.compactMap { $0.name.isEmpty ? $0.value.castColumn : $0.name })
+        sources.lures = Set(select.targets.compactMap(\.computedName))
         let scope = outer.adding(sources)
         let values = targets(select.targets, scope)
         conditions([select.filter, select.having].compactMap(\.self), scope)
@@ -68,7 +68,7 @@ extension QueryAnalyzer {
             // A name by itself may be a label.
             if case .column(let names) = key.kind { uses?.note(key: names, at: key.position, among: values, scope) } else { _ = expression(key, scope) }
         }
-        for window in select.windows { self.window(window, scope) }
+        for window in select.windows { self.window(window, scope.namingOwners) }
         return values
     }
 
@@ -86,6 +86,9 @@ extension QueryAnalyzer {
             switch target.value.kind {
             case .star(let names, let changes):
                 uses?.note(star: names, at: target.value.position, scope)
+                if names.isEmpty, target.value.position >= 0, scope.isReordered, affords(scope.size * scope.size / 8) {
+                    analysis.meanings[target.value.position] = scope.starMeaning
+                }
                 found = affords(scope.size) ? scope.star(names)?.compactMap(changes.applied) : nil
             case .fields(let row): found = fields(of: expression(row, scope))
             default:
@@ -106,15 +109,5 @@ extension StarChanges {
         var value = replaced.contains(name) ? Typed(nil, .own(column.name)) : Typed(column)
         if let other = renamed[name] { value.name = .own(other) }
         return value
-    }
-}
-
-extension ExpressionSyntax {
-    /// The column that a cast is named after.
-    fileprivate var castColumn: String? {
-        switch kind {
-        case .cast(let inner, _), .collated(let inner, _), .element(let inner, _): if case .column(let names) = inner.kind { names.last } else { inner.castColumn }
-        default: nil
-        }
     }
 }

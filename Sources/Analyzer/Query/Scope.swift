@@ -1,4 +1,5 @@
 // The columns that an expression can name: those of its own query's FROM, then those of the queries around it.
+internal import SQLSyntax
 
 /// What FROM, or a part of it, gives.
 struct Sources {
@@ -16,6 +17,8 @@ struct Sources {
     var columns: [AnalyzedColumn] = []
     /// Whether there are more columns than these.
     var isOpen = false
+    /// The columns that USING has put first, which the engine leaves in their places.
+    var moved: Set<String> = []
     /// Names that mean nothing here to PostgreSQL, and that the engine would find: the labels of the select list, and columns to the left of a subquery
     /// without LATERAL.
     var lures: Set<String> = []
@@ -40,6 +43,7 @@ struct Sources {
         left.relations += right.relations
         left.columns += right.columns
         left.isOpen = left.isOpen || right.isOpen
+        left.moved.formUnion(right.moved)
     }
 }
 
@@ -48,6 +52,14 @@ struct Scope {
     private var levels: [Sources] = []
     /// The items of WITH by their names in lower case, each with its columns where they are known.
     var common: [String: [AnalyzedColumn]?] = [:]
+    private var namesOwners = false
+
+    /// For windows and conditions of outer joins: CDuckDB has to know outer columns there, and knows them by their relation.
+    var namingOwners: Scope {
+        var scope = self
+        scope.namesOwners = levels.count > 1
+        return scope
+    }
 
     var size: Int { levels.reduce(0) { $0 + $1.size } }
 
@@ -77,11 +89,11 @@ struct Scope {
 
     /// The relation to write before the name of an outer query's column, where the engine would find something nearer by that name.
     func owner(ofLured name: String) -> String? {
-        guard levels.contains(where: { $0.lures.contains(name) }), let depth = levels.lastIndex(where: { $0.isOpen || !$0.columns.places(of: name, \.name).isEmpty })
-        else { return nil }
+        func lures(_ level: Sources) -> Bool { namesOwners || level.lures.contains(name) }
+        guard levels.contains(where: lures), let depth = levels.lastIndex(where: { $0.isOpen || !$0.columns.places(of: name, \.name).isEmpty }) else { return nil }
         let (nearer, owners) = (levels[(depth + 1)...], levels[depth].relations.filter { $0.columns?.column(named: name) != nil })
-        guard owners.count == 1, nearer.contains(where: { $0.lures.contains(name) }), !nearer.contains(where: { $0.relations.contains { $0.name == owners[0].name } })
-        else { return nil }
+        let isLured = !nearer.isEmpty && levels[depth...].contains(where: lures)
+        guard owners.count == 1, isLured, !nearer.contains(where: { $0.relations.contains { $0.name == owners[0].name } }) else { return nil }
         return owners[0].name
     }
 
@@ -92,6 +104,26 @@ struct Scope {
     func path(to column: AnalyzedColumn) -> [String]? {
         guard let name = column.name else { return nil }
         return ((column.owner.map { [[$0, name]] } ?? []) + [[name]]).first { self.column($0) == column }
+    }
+
+    var isReordered: Bool { levels.last?.moved.isEmpty == false }
+
+    /// `*` in its parts; nil where no name finds one of them.
+    var starMeaning: TokenMeaning? {
+        guard let own = levels.last, var rest = own.all?[...] else { return nil }
+        var parts: [TokenMeaning.StarPart] = []
+        while let first = rest.first {
+            let run = rest.prefix { $0.owner == first.owner && !own.moved.contains($0.name ?? "") }
+            // The engine may have other names for what is computed.
+            if run.contains(where: { $0.origin == nil }), case let owners = own.relations.filter({ $0.name == first.owner }), owners.count == 1 {
+                parts.append(.rest(of: owners[0].name, without: owners[0].columns?.filter { !run.contains($0) }.compactMap(\.name) ?? []))
+                rest.removeFirst(run.count)
+            } else {
+                guard let names = path(to: rest.removeFirst()) else { return nil }
+                parts.append(.column(names, cast: first.cast))
+            }
+        }
+        return .columns(parts)
     }
 
     /// What `*` or `t.*` stands for.

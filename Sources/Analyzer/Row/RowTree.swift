@@ -14,6 +14,9 @@ struct RowTree {
             select.windows.isEmpty, !select.targets.isEmpty, let from = Self.table(select.from), var query = query(select.targets, from: from, where: select.filter),
             let count = optional(syntax.limit), let offset = optional(syntax.offset)
         else { return nil }
+        // In ORDER BY the name that an item has by itself comes before a column's.
+        let implied = select.targets.filter(\.name.isEmpty).map(\.computedName)
+        for case .column(let names) in syntax.order.map(\.value.kind) where names.count == 1 && implied.contains(names[0]) { return nil }
         if count != nil || offset != nil { query.limit = Limit(count: count, offset: offset) }
         query.order = syntax.order.compactMap(key)
         return query.order.count == syntax.order.count ? query : nil

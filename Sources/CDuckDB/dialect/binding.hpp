@@ -34,6 +34,12 @@ void Become(FUNCTION &function, FUNCTION other) {
 Bound &Uncast(Bound &value);
 // Gives the rows of a plan a further column, their number.
 duckdb::ColumnBinding NumberRows(duckdb::Binder &binder, unique_ptr<duckdb::LogicalOperator> &rows);
+// Sorts by such a number what array_agg and string_agg get, unless they have an order of their own.
+void LineUp(duckdb::BoundAggregateExpression &call, const std::function<duckdb::ColumnBinding()> &number);
+// Whether it has values that are equal and not alike, as 1.0 and 1.00.
+bool HasUnlikeEquals(const LogicalType &type);
+// Makes a plan compare such values by their keys where the engine would not (missed_keys.cpp).
+void UseKeys(duckdb::Binder &binder, duckdb::LogicalOperator &plan);
 bool IsCallOf(const duckdb::Expression &expression, const char *name);
 
 template <class... T>

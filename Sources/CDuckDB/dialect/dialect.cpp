@@ -362,6 +362,9 @@ private:
 		if (!is_postgres) {
 			return;
 		}
+		if (context && !keeps_sets) {
+			ShapeHiddenTables(node, *context);
+		}
 		if (!keeps_sets) {
 			ShapeScales(node);
 			ShapeDistinct(node);
@@ -389,6 +392,7 @@ private:
 			vector<string> hidden;
 			ShapeFrom(node.Cast<SelectNode>().from_table, hidden);
 			if (context && !keeps_sets) {
+				ShapeAnchoredCalls(node.Cast<SelectNode>(), *context, hidden);
 				ShapeCalledFields(node.Cast<SelectNode>(), *context, hidden);
 			}
 			HideColumns(node.Cast<SelectNode>(), hidden);
@@ -400,6 +404,7 @@ private:
 			ShapeOwnScales(node.Cast<SelectNode>());
 			if (!keeps_sets) {
 				ShapeOuterLimit(node.Cast<SelectNode>(), is_visited);
+				ShapeOuterWindows(node.Cast<SelectNode>());
 				ShapeGroups(node.Cast<SelectNode>());
 			}
 		}

@@ -173,30 +173,36 @@ static const ParsedExpression &Grouped(const SelectNode &node, const ParsedExpre
 	return group;
 }
 
-static void MarkGroup(Tree &expression, const ParsedExpression &group) {
+static void MarkGroup(Tree &expression, const ParsedExpression &group, const char *mark) {
 	if (expression->Equals(group)) {
-		expression = Wrapped("lbx_grouped", std::move(expression));
-	} else {
-		ParsedExpressionIterator::EnumerateChildren(*expression, [&](Tree &child) { MarkGroup(child, group); });
+		expression = Wrapped(mark, std::move(expression));
+	} else if (auto marked = CallOf(*expression, mark); !marked || !marked->children[0]->Equals(group)) {
+		ParsedExpressionIterator::EnumerateChildren(*expression, [&](Tree &child) { MarkGroup(child, group, mark); });
+	}
+}
+
+// In all clauses: the engine knows a key only by an expression that is just like it.
+static void MarkGroup(SelectNode &node, const ParsedExpression &group, const char *name) {
+	auto mark = [&](Tree &expression) { MarkGroup(expression, group, name); };
+	std::for_each(node.select_list.begin(), node.select_list.end(), mark);
+	std::for_each(node.groups.group_expressions.begin(), node.groups.group_expressions.end(), mark);
+	ParsedExpressionIterator::EnumerateQueryNodeModifiers(node, mark);
+	for (auto clause : {&node.having, &node.qualify}) {
+		if (*clause) {
+			mark(*clause);
+		}
 	}
 }
 
 void ShapeGroups(SelectNode &node) {
 	auto has_subquery = [](const Tree &expression) { return expression->HasSubquery(); };
-	auto &groups = node.groups.group_expressions;
-	if (groups.empty() || std::none_of(node.select_list.begin(), node.select_list.end(), has_subquery)) {
-		return;
-	}
-	for (auto &written : groups) {
+	for (auto &written : node.groups.group_expressions) {
 		auto group = Grouped(node, *written).Copy();
-		if (group->HasSubquery()) {
-			auto mark = [&](Tree &expression) { MarkGroup(expression, *group); };
-			std::for_each(node.select_list.begin(), node.select_list.end(), mark);
-			std::for_each(groups.begin(), groups.end(), mark);
-			ParsedExpressionIterator::EnumerateQueryNodeModifiers(node, mark);
-			if (node.having) {
-				mark(node.having);
-			}
+		if (auto scaled = CallOf(*group, "lbx_scaled")) {
+			MarkGroup(node, *scaled->children[0], "lbx_scaled");
+		}
+		if (group->HasSubquery() && std::any_of(node.select_list.begin(), node.select_list.end(), has_subquery)) {
+			MarkGroup(node, *group, "lbx_grouped");
 		}
 	}
 }

@@ -29,8 +29,7 @@ ColumnBinding NumberRows(Binder &binder, unique_ptr<LogicalOperator> &rows) {
 	return binding;
 }
 
-static BoundOrderByNode AsTheyCome(Binder &binder, unique_ptr<LogicalOperator> &rows) {
-	auto binding = NumberRows(binder, rows);
+static BoundOrderByNode AsTheyCome(ColumnBinding binding) {
 	return BoundOrderByNode(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, make_uniq<BoundColumnRefExpression>(LogicalType::BIGINT, binding));
 }
 
@@ -40,9 +39,12 @@ static bool CountsRows(const BoundWindowExpression &call) {
 	return kind == ExpressionType::WINDOW_ROW_NUMBER || kind == ExpressionType::WINDOW_LAG || kind == ExpressionType::WINDOW_LEAD || kind == ExpressionType::WINDOW_NTILE;
 }
 
-static bool LinesUp(const BoundAggregateExpression &call) {
+void LineUp(BoundAggregateExpression &call, const std::function<ColumnBinding()> &number) {
 	auto &name = call.function.name;
-	return !call.order_bys && !call.IsDistinct() && (name == "list" || name == "array_agg" || StringUtil::EndsWith(name, "string_agg"));
+	if (!call.order_bys && !call.IsDistinct() && (name == "list" || name == "array_agg" || StringUtil::EndsWith(name, "string_agg"))) {
+		call.order_bys = make_uniq<BoundOrderModifier>();
+		call.order_bys->orders.push_back(AsTheyCome(number()));
+	}
 }
 
 static bool IsSortedInput(const LogicalOperator &plan) {
@@ -62,11 +64,9 @@ static bool KeepPlaces(Binder &binder, LogicalOperator &plan) {
 		auto kind = expression->GetExpressionClass();
 		auto window = reads_outer && kind == ExpressionClass::BOUND_WINDOW ? &expression->Cast<BoundWindowExpression>() : nullptr;
 		if (window && CountsRows(*window) && window->orders.empty() && !window->partitions.empty()) {
-			window->orders.push_back(AsTheyCome(binder, plan.children[0]));
-		} else if (is_sorted && kind == ExpressionClass::BOUND_AGGREGATE && LinesUp(expression->Cast<BoundAggregateExpression>())) {
-			auto &order = expression->Cast<BoundAggregateExpression>().order_bys;
-			order = make_uniq<BoundOrderModifier>();
-			order->orders.push_back(AsTheyCome(binder, plan.children[0]));
+			window->orders.push_back(AsTheyCome(NumberRows(binder, plan.children[0])));
+		} else if (is_sorted && kind == ExpressionClass::BOUND_AGGREGATE) {
+			LineUp(expression->Cast<BoundAggregateExpression>(), [&] { return NumberRows(binder, plan.children[0]); });
 		}
 	}
 	return reads_outer;

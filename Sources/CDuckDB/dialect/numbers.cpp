@@ -61,11 +61,11 @@ void AddNumbers(Functions &functions) {
 	                "zero')::INTEGER WHEN low = high THEN error('LBX-1009/2201G: lower bound cannot equal upper bound')::INTEGER "
 	                "WHEN low < high THEN CASE WHEN x < low THEN 0 WHEN x >= high THEN n + 1 ELSE floor((x - low) * n / (high - low))::INTEGER + 1 END "
 	                "ELSE CASE WHEN x > low THEN 0 WHEN x <= high THEN n + 1 ELSE floor((low - x) * n / (low - high))::INTEGER + 1 END END, "
-	                "(x, bounds) AS len(list_filter(bounds, lambda b: b <= x))::INTEGER");
+	                "(x, bounds) AS CASE WHEN x IS NOT NULL THEN len(list_filter(bounds, lambda b: b <= x))::INTEGER END");
 	for (auto name : {"scale", "min_scale", "trim_scale"}) {
 		functions.Macro(string(name) + "(x) AS lbx_open_" + name + "(x::open_numeric)");
 	}
-	for (auto type : {"int2", "int4", "int8", "float4", "float8", "bool", "inet", "cidr", "regclass", "regtype", "tsquery", "tsvector"}) {
+	for (auto type : {"int2", "int4", "int8", "float4", "float8", "bool", "inet", "cidr", "regclass", "regtype", "tsquery", "tsvector", "timestamptz", "timetz"}) {
 		functions.Macro("\"" + string(type) + "\"(x) AS x::" + type);
 	}
 	for (bool wants_null : {true, false}) {

@@ -185,6 +185,10 @@ void AddOrders(ClientContext &context, Functions &functions) {
 		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) { return PushNetwork(context, source, type); }));
 	CollationBinding::Get(context).RegisterCollation(
 		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) { return PushOpen(context, source, type); }));
+	functions.Add(Each("lbx_span", {LogicalType::INTERVAL}, LogicalType::HUGEINT, [](const Row &row) {
+		auto span = SpanOf(row.Get<interval_t>(0));
+		return hugeint_t(static_cast<int64_t>(span >> 64), static_cast<uint64_t>(span));
+	}));
 	// The engine looks for this function when it compares intervals.
 	functions.ReplaceInMain(Each("normalized_interval", {LogicalType::INTERVAL}, LogicalType::INTERVAL, [](const Row &row) { return Levelled(row.Get<interval_t>(0)); }));
 }

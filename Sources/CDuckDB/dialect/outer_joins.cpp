@@ -1,4 +1,4 @@
-// The engine has no plan for an outer join whose condition has a subquery over both sides or reads an outer row, nor for a lateral one whose condition is
+// The engine has no plan for an outer join whose condition has a subquery beyond its right side or reads an outer row, nor for a lateral one whose condition is
 // more than comparisons. A filter inside a lateral subquery means the same:
 //
 //   a LEFT JOIN b ON b.id IN (SELECT … a.x …)
@@ -76,6 +76,21 @@ static bool NamesSide(ParsedExpression &expression, const TableRef &side, bool c
 	return is_named;
 }
 
+static bool HasQuery(const ParsedExpression &expression, optional_ptr<ClientContext> context) {
+	bool has = context ? StandsForQuery(*context, expression) : expression.GetExpressionClass() == ExpressionClass::SUBQUERY;
+	ParsedExpressionIterator::EnumerateChildren(expression, [&](const ParsedExpression &child) { has = has || HasQuery(child, context); });
+	return has;
+}
+
+// The engine plans a subquery in a part of the condition that is about the right side alone.
+static bool HasUnplannedSubquery(ParsedExpression &part, JoinRef &join, bool is_lateral, optional_ptr<ClientContext> context) {
+	if (part.GetExpressionType() == ExpressionType::CONJUNCTION_AND) {
+		auto &parts = part.Cast<ConjunctionExpression>().children;
+		return std::any_of(parts.begin(), parts.end(), [&](Tree &each) { return HasUnplannedSubquery(*each, join, is_lateral, context); });
+	}
+	return HasQuery(part, context) && (is_lateral || NamesSide(part, *join.left, true) || !NamesSide(part, *join.right, true));
+}
+
 void ShapeOuterJoin(TableRef &ref, optional_ptr<ClientContext> context) {
 	auto &join = ref.Cast<JoinRef>();
 	auto name = NameOfRelation(*join.right);
@@ -84,7 +99,7 @@ void ShapeOuterJoin(TableRef &ref, optional_ptr<ClientContext> context) {
 	}
 	bool is_lateral = false;
 	ParsedExpressionIterator::EnumerateTableRefChildren(*join.right, [&](Tree &child) { is_lateral = is_lateral || NamesSide(*child, *join.left, true); });
-	if (!NamesSide(*join.condition, *join.left, is_lateral, context) && !ReadsOuterRow(join)) {
+	if (!NamesSide(*join.condition, *join.left, is_lateral, context) && !ReadsOuterRow(join) && !HasUnplannedSubquery(*join.condition, join, is_lateral, context)) {
 		return;
 	}
 	auto filtered = QueryOf(make_uniq<StarExpression>(), std::move(join.right), std::move(join.condition));

@@ -1,4 +1,4 @@
-// The engine takes no LIMIT or OFFSET by a column of an outer query, and none but a constant in a query that names such a column. The rows are numbered instead:
+// The engine takes no LIMIT or OFFSET by a column of an outer query. The rows are numbered instead:
 //
 //   SELECT … ORDER BY k LIMIT t.n
 //   SELECT … QUALIFY row_number() OVER (ORDER BY k) <= t.n ORDER BY k
@@ -75,9 +75,7 @@ void ShapeOuterLimit(SelectNode &node, bool is_visited) {
 		return;
 	}
 	auto &bounds = node.modifiers.back()->Cast<LimitModifier>();
-	auto is_outer = [&](const Tree &bound) {
-		return bound && (NamesOuter(*bound, *node.from_table) || ((bound->HasParameter() || bound->HasSubquery()) && ReadsOuterRow(node)));
-	};
+	auto is_outer = [&](const Tree &bound) { return bound && NamesOuter(*bound, *node.from_table); };
 	if (!is_outer(bounds.limit) && !is_outer(bounds.offset)) {
 		return;
 	}

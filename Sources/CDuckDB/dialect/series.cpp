@@ -34,7 +34,7 @@ static bool IsWrittenAsNumeric(const ParsedExpression &bound) {
 // generate_series(1, 3) g -> (SELECT lbx_counted(generate_series, 1, 3) AS g FROM generate_series(1, 3)) g
 void ShapeSeries(unique_ptr<TableRef> &ref) {
 	auto &source = ref->Cast<TableFunctionRef>();
-	if (source.alias == SERIES_DONE || source.subquery || source.function->GetExpressionClass() != ExpressionClass::FUNCTION || source.function->HasSubquery()) {
+	if (source.alias == SERIES_DONE || source.subquery || source.function->GetExpressionClass() != ExpressionClass::FUNCTION) {
 		return;
 	}
 	auto &call = source.function->Cast<FunctionExpression>();
@@ -42,8 +42,9 @@ void ShapeSeries(unique_ptr<TableRef> &ref) {
 		return;
 	}
 	auto name = ref->alias.empty() ? call.function_name : ref->alias;
-	// The engine's own counts in whole numbers alone.
-	if (std::any_of(call.children.begin(), call.children.end(), [](const Tree &bound) { return IsWrittenAsNumeric(*bound); })) {
+	// The engine's own counts in whole numbers alone. Bounds are written twice for it, which would double with each series inside them.
+	auto needs_list = [](const Tree &bound) { return IsWrittenAsNumeric(*bound) || (bound->HasSubquery() && StringUtil::Contains(bound->ToString(), "_series(")); };
+	if (std::any_of(call.children.begin(), call.children.end(), needs_list)) {
 		source.function = Wrapped("unnest", make_uniq<FunctionExpression>("lbx_series", std::move(call.children)));
 		source.alias = name;
 		source.column_name_alias.resize(std::max<idx_t>(source.column_name_alias.size(), 1), name);

@@ -31,6 +31,8 @@ const string *ConstantText(const duckdb::ParsedExpression &expression);
 
 // Gives columns without a name PostgreSQL's, in a query and in those of its WITH and FROM.
 void NameColumns(duckdb::QueryNode &node);
+void ShapeAnchoredCalls(duckdb::SelectNode &node, ClientContext &context, vector<string> &hidden);
+void ShapeHiddenTables(duckdb::QueryNode &node, ClientContext &context);
 // Constants of dates, intervals, booleans and arrays as PostgreSQL reads them; lengths of varchar(n); numeric without a precision.
 void ShapeCast(Tree &expression, lbx_day_order order);
 // An array keeps its dimensions through a cast, whatever number of them the type is written with. Once its children were visited.
@@ -107,6 +109,7 @@ bool HasRelation(const duckdb::TableRef &from, const string &name);
 void ShapeRowOperands(Tree &expression);
 // The engine compares no rows with those of a query that reads an outer row.
 void ShapeOuterMembership(Tree &expression);
+void ShapeOuterWindows(duckdb::SelectNode &node);
 // As far as names with their relation tell.
 bool ReadsOuterRow(duckdb::QueryNode &node);
 // SEARCH and CYCLE in a query's WITH, in either dialect.

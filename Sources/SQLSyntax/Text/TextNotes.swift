@@ -1,6 +1,6 @@
 /// What the engine would not find out by itself about a token, and is told in its text.
 package enum TokenMeaning: Sendable, Hashable {
-    /// A constant or parameter has this type.
+    /// A constant, a parameter or a column of USING has this type.
     case cast(String)
     /// A column is one of this relation.
     case column(of: String)
@@ -8,6 +8,13 @@ package enum TokenMeaning: Sendable, Hashable {
     case fields
     /// A relation's name, with or without a star, is its whole row: these columns, or nil for all that the engine sees.
     case row(columns: [String]?)
+    /// A star stands for these, where USING has changed their order.
+    case columns([StarPart])
+
+    package enum StarPart: Sendable, Hashable {
+        case column([String], cast: String?)
+        case rest(of: String, without: [String])
+    }
 }
 
 /// What planning has found out about a text, for whoever writes the engine's from its tree.
@@ -18,6 +25,8 @@ package struct TextNotes: Sendable {
 
     /// By the tokens' first bytes.
     package var meanings: [Int: TokenMeaning] = [:]
+    /// Items get their implied names as labels: `meanings` keeps outer columns apart from these.
+    package var labelsItems = false
     /// PostgreSQL's grammar reads it though it may name a dataset: the engine has refused it as it was.
     package var needsTree = false
     /// A stream's columns are spelled as they were written, which the tree does not tell.

@@ -67,11 +67,10 @@ extension ChangePlanner {
     private func rows(
         of clause: MergeStatement.Clause, _ earlier: [Range<Int>?], _ merge: MergeStatement, _ source: [TextPart]
     ) -> (from: [TextPart], condition: [TextPart]) {
-        let rowID = "\(writer.alias).rowid"
-        var from: [TextPart] = source + [.text(" LEFT JOIN \(writer.relation) ON ("), .source(merge.condition), .text(")")]
+        var from: [TextPart] = source + [.text(" JOIN \(writer.relation) ON ("), .source(merge.condition), .text(")")]
         var condition: [TextPart]
         switch clause.match {
-        case .matched: condition = [.text(" WHERE \(rowID) IS NOT NULL")]
+        case .matched: condition = [.text(" WHERE true")]
         case .notMatchedByTarget:
             // The clause sees the source alone: its columns need no name in front.
             from = source

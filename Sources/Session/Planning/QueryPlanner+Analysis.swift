@@ -16,6 +16,7 @@ extension QueryPlanner {
         func text(_ meanings: [Int: TokenMeaning]) -> SQLText {
             var text = parsed.text
             text.notes.meanings = Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) })
+            text.notes.labelsItems = meanings.count == analysis.meanings.count
             return text
         }
         do throws(LeibrixError) {

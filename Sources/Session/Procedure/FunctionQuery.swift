@@ -8,11 +8,13 @@ struct FunctionQuery {
     private let function: FunctionDefinition
     private let arguments: [FunctionDefinition.Parameter]
     private let text: SQLText
+    private let namespace: Namespace
+    private var hasCasts = true
     /// It answers otherwise each time, as random() does. The engine would compute a subquery once for all calls with the same arguments.
     let draws: Bool
 
     /// nil for a body that the session has to run: several statements, changes, what asks for the session's state or calls itself.
-    init?(_ function: FunctionDefinition, among others: [FunctionDefinition]) throws(LeibrixError) {
+    init?(_ function: FunctionDefinition, among others: [FunctionDefinition], in namespace: Namespace) throws(LeibrixError) {
         let statements = try splitStatements(function.body)
         guard function.language == "sql", !function.isProcedure, !function.returnsVoid, function.settings.isEmpty, !function.isDefiner, !function.isRestricted,
             statements.count == 1,
@@ -22,7 +24,7 @@ struct FunctionQuery {
         let callsItself = zip(text.tokens, text.tokens.dropFirst()).contains { text.name($0) == function.name && $1.kind == .leftParen }
         let usesSettings = text.tokens.contains { text.isWord($0, "current_setting") || text.isWord($0, "set_config") }
         guard !callsItself, !usesSettings, try text.forEngine().references.isEmpty else { return nil }
-        (self.function, arguments, self.text) = (function, function.arguments, text)
+        (self.function, arguments, self.text, self.namespace) = (function, function.arguments, text, namespace)
         draws = function.volatility == "VOLATILE" && Self.draws(text, others)
         if draws, !isExpression || function.givesRows || function.isPolymorphic { return nil }
         // The engine takes no column of the caller's in a LIMIT.
@@ -61,6 +63,14 @@ struct FunctionQuery {
         return readings(of: body).map { "TABLE \(given.isEmpty ? "" : "WITH \(given) ")SELECT \(outputList) FROM (\($0)) \(rowsAlias)\(strictCondition)" }
     }
 
+    /// Without the analyzer's casts, for what the engine takes beyond PostgreSQL's rules.
+    var asWritten: FunctionQuery {
+        var query = self
+        query.hasCasts = false
+        return query
+    }
+
+    private var names: [String] { arguments.enumerated().map { sqlIdentifier($1.name ?? "lbx_\($0 + 1)_value") } }
     private var isStrict: Bool { function.isStrict && !arguments.isEmpty }
     private var isNull: String { arguments.indices.map { "lbx_\($0 + 1) IS NULL" }.joined(separator: " OR ") }
     private var strictCondition: String { isStrict ? " WHERE NOT (\(isNull))" : "" }
@@ -80,7 +90,6 @@ struct FunctionQuery {
                 return [strict(draws ? result : "(SELECT \(result))")]
             }
             // Columns of what it reads come before arguments of their name, as names of an inner query do.
-            let names = arguments.enumerated().map { sqlIdentifier($1.name ?? "lbx_\($0 + 1)_value") }
             let label = sqlIdentifier(function.name)
             let body = try replaced({ "\(label).\(names[$0])" }, []) + (!function.returnsSet && endsWithOrder ? "\nLIMIT 1" : "")
             let given = arguments.indices.map(value).joined(separator: ", ")
@@ -120,6 +129,18 @@ struct FunctionQuery {
         return arguments.firstIndex { $0.name == name }
     }
 
+    /// The analyzer sees the arguments as the columns of an outer query.
+    private func meanings(in body: String) -> [Int: TokenMeaning] {
+        let given = zip(arguments, names).map { "\(hasCasts ? $0.cast("NULL") : "NULL") AS \($1)" }
+        let head = "SELECT FROM (SELECT \(given.joined(separator: ", "))) AS \(sqlIdentifier(function.name)) WHERE EXISTS ("
+        var meanings: [Int: TokenMeaning] = [:]
+        for (position, meaning) in StatementSyntax(head + body + "\n)").flatMap({ QueryAnalyzer.analyze($0, in: namespace, parameters: [:]) })?.meanings ?? [:] {
+            if case .cast = meaning, !hasCasts { continue }
+            if position >= head.utf8.count { meanings[position - head.utf8.count] = meaning }
+        }
+        return meanings
+    }
+
     /// With values for $1, for function.argument, and for the names at `places`.
     private func replaced(_ value: (Int) -> String, _ places: Set<Int>) throws(LeibrixError) -> String {
         var sql = ""
@@ -131,6 +152,9 @@ struct FunctionQuery {
             sql += text.string(copied..<token.start) + value(index)
             copied = text.tokens[labelled == nil ? place : place + 2].end
         }
-        return try SQLText(sql + text.string(copied..<text.bytes.count)).forEngine().assemble { _ in "NULL" }.sql
+        sql += text.string(copied..<text.bytes.count)
+        var whole = try SQLText(sql)
+        whole.notes.meanings = meanings(in: sql)
+        return try whole.forEngine().assemble { _ in "NULL" }.sql
     }
 }

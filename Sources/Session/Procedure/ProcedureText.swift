@@ -1,4 +1,5 @@
 // A part of a block's text with constants in the place of its variables.
+internal import Analyzer
 internal import Base
 internal import Columnar
 internal import SQLSyntax
@@ -34,6 +35,7 @@ struct ProcedureText {
 
     /// `left` is what INTO takes up.
     func filled(without left: Range<Int>? = nil) throws(LeibrixError) -> String {
+        let known = valueNames(without: left)
         var result = ""
         var copied = range.lowerBound
         var index = places.lowerBound
@@ -42,8 +44,9 @@ struct ProcedureText {
             if let left, left.contains(token.start) {
                 result += text.string(copied..<max(copied, left.lowerBound))
                 copied = left.upperBound
-            } else if let (sql, last) = try replacement(at: index) {
+            } else if let (sql, last) = try replacement(at: index, known) {
                 result += text.string(copied..<token.start) + sql
+                if known?.items.contains(token.start) == true, kind(last + 1) != .dot, let name = text.name(text.tokens[last]) { result += " AS " + sqlIdentifier(name) }
                 (copied, index) = (text.tokens[last].end, last)
             }
             index += 1
@@ -51,8 +54,15 @@ struct ProcedureText {
         return result + text.string(copied..<max(copied, range.upperBound))
     }
 
+    private func valueNames(without left: Range<Int>?) -> ValueNames? {
+        guard places.count > 1 else { return nil }
+        let sql = String(decoding: range.map { left?.contains($0) == true ? UInt8(ascii: " ") : text.bytes[$0] }, as: UTF8.self)
+        let isStatement = ["select", "with", "values", "insert", "update", "delete", "merge"].contains { isWord(places.lowerBound, $0) }
+        return ValueNames.of(sql, isStatement: isStatement, origin: range.lowerBound)
+    }
+
     /// What stands for the tokens from one on, and the last of them.
-    private func replacement(at index: Int) throws(LeibrixError) -> (sql: String, last: Int)? {
+    private func replacement(at index: Int, _ known: ValueNames?) throws(LeibrixError) -> (sql: String, last: Int)? {
         guard let first = kind(index) == .parameter ? text.string(text.tokens[index]) : text.name(text.tokens[index]), kind(index - 1) != .dot else { return nil }
         var names = [first]
         while kind(index + 2 * names.count - 1) == .dot, let name = text.name(text.tokens[index + 2 * names.count]) { names.append(name) }
@@ -61,7 +71,7 @@ struct ProcedureText {
         let last = index + 2 * count - 2
         if case .relation(let query) = variable.shape { return relation(query, at: index) }
         if isWord(index - 1, "of"), isWord(index - 2, "current") { return (sqlIdentifier(variable.fields[0].value.asText ?? ""), last) }
-        guard isValue(index) else { return nil }
+        guard kind(index) == .parameter || known?.values.contains(text.tokens[index].start) ?? isValue(index) else { return nil }
         guard variable.isRow else {
             // TG_ARGV counts from 0.
             return first == "tg_argv" && kind(last + 1) == .leftBracket ? ("(\(variable.sql))[1 + ", last + 1) : bracketed(variable.sql, last)
@@ -103,7 +113,7 @@ struct ProcedureText {
         "into", "update", "join", "table", "as", "column", "constraint", "view", "schema", "exists", "only", "type", "index", "sequence",
     ]
 
-    /// Not where a relation, a column to be written, an alias, a function or its argument is named.
+    /// For statements without a tree, such as CREATE TABLE AS. Not where a relation, a column to be written, an alias, a function or its argument is named.
     private func isValue(_ index: Int) -> Bool {
         let next = text.token(at: index + 1)
         guard index >= afterColumns, conflict?.contains(index) != true, next.kind != .leftParen, next.kind != .assign, !text.isSymbol(next, "=>") else { return false }

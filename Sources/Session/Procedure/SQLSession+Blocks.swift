@@ -139,6 +139,14 @@ extension SQLSession {
             }
             for row in 0..<batch.rowCount { answer.rows.append(batch.row(row)) }
         }
+        // Variables hold a character(n) as tables do, without the blanks that clients get.
+        for place in answer.columns.indices where answer.columns[place].declared?.oid == 1_042 {
+            for row in answer.rows.indices {
+                guard var text = answer.rows[row][place].asText else { continue }
+                while text.last == " " { text.removeLast() }
+                answer.rows[row][place] = .string(text)
+            }
+        }
         let tag = execution.commandTag(rows: answer.rows.count).split(separator: " ")
         (answer.command, answer.count) = (String(tag.first ?? ""), tag.last.flatMap { Int($0) } ?? 0)
         let notices = execution.takeNotices()

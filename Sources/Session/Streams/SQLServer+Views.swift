@@ -11,6 +11,8 @@ extension SQLServer {
             guard var text = try? SQLText(query), let catalog = tables?.catalog else { return nil }
             let namespace = Namespace(catalog, searchPath: ["public"]) { _, _ in nil }
             text.notes.meanings = StatementSyntax(query).flatMap { QueryAnalyzer.analyze($0, in: namespace, parameters: [:]) }?.meanings ?? [:]
+            // Their columns keep their places.
+            text.notes.meanings = text.notes.meanings.filter { if case .columns = $0.value { false } else { true } }
             return (try? StreamText(text, [.source(0..<text.bytes.count)], nil, isPostgres: true)).map {
                 QueryMeaning(text: $0.engineText, dialect: .postgres, dayOrder: .monthFirst, timeZone: "UTC", searchPath: ["public"])
             }

@@ -105,6 +105,29 @@ import Testing
         }
     }
 
+    @Test func nestedQueriesMeanTheSame() throws {
+        let servers = try Servers()
+        let agreement = try servers.connect()
+        for sql in NestingGenerator.preparation { try agreement.run(sql) }
+        // PostgreSQL overrates these joins, and would take seconds to compile them.
+        _ = try agreement.postgres.query("SET jit = off")
+        var run = SeedRun("nesting", short: 600, long: 10_000)
+        var differences: [String] = []
+        while !run.isOver && differences.count < 20 {
+            var generator = NestingGenerator(seed: run.seed)
+            for _ in 0..<100 {
+                let statement = generator.next()
+                try agreement.run("BEGIN")
+                let verdict = try agreement.verdict(statement, isBinary: false)
+                if verdict != .same { differences.append("seed \(run.seed): \(verdict)\n  \(statement.sql)") }
+                try agreement.run("ROLLBACK")
+            }
+            try run.advance(by: 100, isClean: differences.isEmpty)
+        }
+        print("nested queries: \(run.summary)")
+        #expect(differences.isEmpty, "\(differences.count) of \(run.done) differ:\n\(differences.joined(separator: "\n"))")
+    }
+
     @Test func parametersHaveTheTypesOfTheirPlaces() throws {
         let servers = try Servers()
         let agreement = try servers.connect()

@@ -169,8 +169,8 @@ struct FunctionHandler: StatementWork {
         let mayFail = !context.settings.isOn("check_function_bodies")
         let unknown = function.language == "sql" ? try Self.unknownParameter(of: function) : nil
         if let unknown, !mayFail { throw LeibrixError(.undefinedParameter, "there is no parameter $\(unknown)", hint: "Declare it, or name one of the function's.") }
-        let query = unknown == nil ? try FunctionQuery(bound, among: context.tableCatalog.functions) : nil
-        let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? [])
+        let query = unknown == nil ? try FunctionQuery(bound, among: context.tableCatalog.functions, in: context.planner.namespace) : nil
+        let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? []) + (try query?.asWritten.bodies ?? [])
         if !mayFail, function.language == "sql", !function.returnsVoid { try Self.requireRows(function) }
         var failure: LeibrixError?
         for body in queries + [function.callingBody] {
