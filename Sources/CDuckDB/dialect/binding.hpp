@@ -36,6 +36,8 @@ Bound &Uncast(Bound &value);
 duckdb::ColumnBinding NumberRows(duckdb::Binder &binder, unique_ptr<duckdb::LogicalOperator> &rows);
 // Sorts by such a number what array_agg and string_agg get, unless they have an order of their own.
 void LineUp(duckdb::BoundAggregateExpression &call, const std::function<duckdb::ColumnBinding()> &number);
+// Puts a sorted item of WITH in the place of its only reader, so that its order counts there.
+void InlineSortedItems(unique_ptr<duckdb::LogicalOperator> &plan);
 // Whether it has values that are equal and not alike, as 1.0 and 1.00.
 bool HasUnlikeEquals(const LogicalType &type);
 // Makes a plan compare such values by their keys where the engine would not (missed_keys.cpp).

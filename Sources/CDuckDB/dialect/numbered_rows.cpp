@@ -11,7 +11,7 @@
 #include "duckdb/optimizer/optimizer_extension.hpp"
 #include "duckdb/planner/binder.hpp"
 #include "duckdb/planner/expression/list.hpp"
-#include "duckdb/planner/operator/logical_window.hpp"
+#include "duckdb/planner/operator/list.hpp"
 
 namespace lbx {
 
@@ -51,6 +51,39 @@ static bool IsSortedInput(const LogicalOperator &plan) {
 	bool passes_on = plan.type == LogicalOperatorType::LOGICAL_PROJECTION || plan.type == LogicalOperatorType::LOGICAL_FILTER ||
 	                 plan.type == LogicalOperatorType::LOGICAL_MATERIALIZED_CTE;
 	return plan.type == LogicalOperatorType::LOGICAL_ORDER_BY || (passes_on && IsSortedInput(*plan.children.back()));
+}
+
+// Null for one that is read again for each outer row, or each round of a recursion.
+static void FindReaders(unique_ptr<LogicalOperator> &plan, idx_t item, bool is_repeated, vector<unique_ptr<LogicalOperator> *> &readers) {
+	if (plan->type == LogicalOperatorType::LOGICAL_CTE_REF && plan->Cast<LogicalCTERef>().cte_index == item) {
+		readers.push_back(is_repeated ? nullptr : &plan);
+	}
+	for (auto &child : plan->children) {
+		FindReaders(child, item, is_repeated, readers);
+		is_repeated |= plan->type == LogicalOperatorType::LOGICAL_DEPENDENT_JOIN || plan->type == LogicalOperatorType::LOGICAL_RECURSIVE_CTE;
+	}
+}
+
+void InlineSortedItems(unique_ptr<LogicalOperator> &plan) {
+	vector<unique_ptr<LogicalOperator> *> readers;
+	auto item = plan->type == LogicalOperatorType::LOGICAL_MATERIALIZED_CTE ? &plan->Cast<LogicalMaterializedCTE>() : nullptr;
+	if (item && item->materialize != CTEMaterialize::CTE_MATERIALIZE_ALWAYS && IsSortedInput(*item->children[0])) {
+		FindReaders(item->children[1], item->table_index, false, readers);
+	}
+	if (readers.size() != 1 || !readers[0]) {
+		std::for_each(plan->children.begin(), plan->children.end(), InlineSortedItems);
+		return;
+	}
+	auto &reference = (*readers[0])->Cast<LogicalCTERef>();
+	auto rows = make_uniq<LogicalProjection>(reference.table_index, vector<Bound>());
+	auto columns = item->children[0]->GetColumnBindings();
+	for (auto &type : reference.chunk_types) {
+		rows->expressions.push_back(make_uniq<BoundColumnRefExpression>(type, columns[rows->expressions.size()]));
+	}
+	rows->AddChild(std::move(item->children[0]));
+	*readers[0] = std::move(rows);
+	plan = std::move(item->children[1]);
+	InlineSortedItems(plan);
 }
 
 // True where the plan reads the values of outer rows.

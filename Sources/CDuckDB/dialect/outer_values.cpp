@@ -150,6 +150,7 @@ void AddOuterValues(ClientContext &context) {
 	PlannerExtension extension;
 	extension.post_bind_function = [](PlannerExtensionInput &input, BoundStatement &statement) {
 		if (statement.plan && DialectState::Of(input.context)->IsPostgres(input.context)) {
+			InlineSortedItems(statement.plan);
 			UseKeys(input.binder, *statement.plan);
 			PrepareSubqueries(input, *statement.plan);
 		}

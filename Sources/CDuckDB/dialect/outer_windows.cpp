@@ -25,7 +25,8 @@ static void AskForOuter(Tree &expression, const SelectNode &node, bool is_in_win
 	auto &names = expression->Cast<ColumnRefExpression>().column_names;
 	if (is_in_window && names.size() > 1 && std::none_of(names.begin(), names.end() - 1, [&](auto &name) { return HasRelation(*node.from_table, name); })) {
 		auto alias = expression->GetAlias();
-		expression = QueryOf(std::move(expression), make_uniq<EmptyTableRef>(), nullptr);
+		// Without a condition it would be made a column again.
+		expression = QueryOf(std::move(expression), make_uniq<EmptyTableRef>(), make_uniq<ConstantExpression>(Value::BOOLEAN(true)));
 		expression->SetAlias(alias);
 	}
 }

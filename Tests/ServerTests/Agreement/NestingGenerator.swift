@@ -28,7 +28,7 @@ struct NestingGenerator {
             "SELECT DISTINCT I1 AS x, @.y FROM (Q) @", "SELECT DISTINCT ON (@.x) * FROM (Q) @ ORDER BY 1, 2 DESC",
             "SELECT @.x, G1 AS y FROM (Q) @ GROUP BY 1", "SELECT G1 AS x, I AS y FROM (Q) @", "SELECT @.x, G1 AS y FROM (Q) @ GROUP BY ROLLUP (@.x)",
             "SELECT max(@.x) AS x, 1 AS y FROM (Q) @ HAVING min(@.y) IS NULL",
-            "SELECT @.x, rank() OVER (PARTITION BY @.x ORDER BY @.y)::int AS y FROM (Q) @", "SELECT @.x, sum(@.y) OVER ()::int AS y FROM (Q) @",
+            "SELECT @.x, rank() OVER (PARTITION BY @.x ORDER BY @.y)::int AS y FROM (Q) @", "SELECT @.x, sum(C1) OVER ()::int AS y FROM (Q) @",
             "SELECT * FROM (Q) @ ORDER BY 1, 2 LIMIT 2", "SELECT * FROM (Q) @ ORDER BY 2 DESC, 1 OFFSET 1", "SELECT * FROM (Q) @ ORDER BY 1, 2 LIMIT (SELECT 2)",
             "(Q) UNION (Q)", "(Q) UNION ALL (Q)", "(Q) EXCEPT (Q)", "(Q) EXCEPT ALL (Q)", "(Q) INTERSECT (Q)", "(Q) INTERSECT ALL (Q)",
             "SELECT @.x, #.y FROM (Q) @ JOIN (Q) # ON B2", "SELECT @.x, #.y FROM (Q) @ LEFT JOIN (Q) # ON B2",
@@ -37,6 +37,7 @@ struct NestingGenerator {
             "SELECT @.x, #.y FROM (Q) @, generate_series(1, least(I1, 2)) #(y)", "SELECT @.x, unnest(ARRAY[I1, 1]) AS y FROM (Q) @",
             "WITH @ AS (Q) SELECT @.x, #.y FROM @ JOIN @ # ON @.y = #.x", "WITH @ AS (Q) SELECT * FROM @ WHERE x IN (SELECT y FROM @)",
             "WITH @ AS (Q) SELECT x, (SELECT count(*)::int FROM @ # WHERE #.y < @.y) AS y FROM @",
+            "WITH @ AS (SELECT * FROM (Q) # ORDER BY 1, 2) SELECT * FROM @ LIMIT 2",
             "WITH RECURSIVE @ AS ((Q) UNION SELECT x + 1, I1 FROM @ WHERE x < 2) SELECT * FROM @",
         ],
     ]
