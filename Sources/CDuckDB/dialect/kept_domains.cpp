@@ -15,16 +15,19 @@ using namespace duckdb;
 
 static bool ComparesEachValue(LogicalOperator &filter, const LogicalDelimGet &domain) {
 	std::set<idx_t> compared;
+	bool has_equality = false;
 	for (auto &condition : filter.expressions) {
 		auto pair = condition->GetExpressionClass() == ExpressionClass::BOUND_COMPARISON ? &condition->Cast<BoundComparisonExpression>() : nullptr;
 		if (pair && pair->left->GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF && pair->right->GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF) {
 			auto left = pair->left->Cast<BoundColumnRefExpression>().binding, right = pair->right->Cast<BoundColumnRefExpression>().binding;
 			if ((left.table_index == domain.table_index) != (right.table_index == domain.table_index)) {
+				has_equality |= pair->GetExpressionType() == ExpressionType::COMPARE_EQUAL;
 				compared.insert((left.table_index == domain.table_index ? left : right).column_index);
 			}
 		}
 	}
-	return compared.size() == domain.chunk_types.size();
+	// With inequalities alone it gets NULL wrong.
+	return has_equality && compared.size() == domain.chunk_types.size();
 }
 
 // `above` are the operators from the root down to the domain's parent.

@@ -105,7 +105,7 @@ enum Keywords {
         let category = String(cells[1].prefix(1))
         let isBare = cells[1].hasSuffix("1")
         return [
-            .string(String(cells[0])), .string(category), .optional(categories[category]), .boolean(isBare),
+            .string(String(cells[0])), .string(category), .boolean(isBare), .optional(categories[category]),
             .string(isBare ? "can be bare label" : "requires AS"),
         ]
     }

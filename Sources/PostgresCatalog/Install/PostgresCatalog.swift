@@ -152,7 +152,7 @@ public final class PostgresCatalog: Sendable {
 
     /// pg_get_keywords() reads it; it has no name of its own for clients.
     private var keywords: RelationChange {
-        let names = ["word", "catcode", "catdesc", "barelabel", "baredesc"]
+        let names = ["word", "catcode", "barelabel", "catdesc", "baredesc"]
         let columns = names.map { name in
             RelationColumn(name, name == "barelabel" ? .boolean : name == "catcode" ? .alias("char", .varchar) : .varchar)
         }

@@ -48,7 +48,7 @@ extension ResultColumn {
     /// A name on another column's values would be a wrong answer.
     private static func isInOtherOrder(_ analyzed: [AnalyzedColumn], _ fields: [DataType.Field]) -> Bool {
         zip(analyzed, fields).contains { column, field in
-            guard let name = column.name, name != "?column?", !field.name.hasPrefix(name) else { return false }
+            guard column.origin != nil, let name = column.name, !field.name.hasPrefix(name) else { return false }
             return fields.contains { $0.name == name } && analyzed.contains { $0.name == field.name }
         }
     }

@@ -85,7 +85,7 @@ import Testing
         let agreement = try servers.connect()
         var tally = Tally()
         for seed in [52, 69, 1_010, 1_075, 1_120, 1_122, 1_129, 2_449, 2_673, 3_015, 3_117] as [UInt64] { try ask(seed, agreement, &tally) }
-        for (seed, statement) in [704: 30, 1_002: 16, 1_015: 155, 1_609: 176, 2_752: 34, 4_538: 37, 4_974: 18] as KeyValuePairs<UInt64, Int> {
+        for (seed, statement) in [704: 30, 1_002: 16, 1_015: 155, 1_609: 176, 2_752: 34, 4_538: 37, 4_832: 138, 4_974: 18] as KeyValuePairs<UInt64, Int> {
             try ask(seed, agreement, &tally, length: statement + 1)
         }
         #expect(tally.differences == [])
