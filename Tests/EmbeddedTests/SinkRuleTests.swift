@@ -23,6 +23,37 @@ internal import Waiting
         await db.shutdown()
     }
 
+    /// Returns when the sink's trigger runs, which goes on for as long as `condition` holds.
+    private func startWriting(_ db: Leibrix, while condition: String) async throws {
+        try await db.execute(
+            """
+            CREATE SOURCE s (n int); CREATE TABLE t (n int); CREATE SEQUENCE turns;
+            CREATE FUNCTION spin() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN WHILE \(condition) LOOP END LOOP; RETURN NEW; END';
+            CREATE TRIGGER spin BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION spin()
+            """)
+        try await db.execute("CREATE SINK k FROM s INTO TABLE t; INSERT INTO s VALUES (1)")
+        try await eventually(awaiting: { try await rows(db, "SELECT is_called FROM turns") == [[true]] })
+    }
+
+    @Test func aStopLetsAWriteFinish() async throws {
+        let folder = NSTemporaryDirectory() + "leibrix-sink-\(UUID().uuidString)"
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        var db = try await Leibrix.open(folder)
+        try await startWriting(db, while: "nextval(''turns'') % 300 > 0")
+        await db.shutdown()
+        db = try await Leibrix.open(folder)
+        #expect(try await rows(db, "SELECT n FROM t") == [[1]])
+        await db.shutdown()
+    }
+
+    @Test func aSinkWhoseTriggerNeverEndsCanBeDropped() async throws {
+        let db = try await Leibrix.open()
+        try await startWriting(db, while: "nextval(''turns'') > 0")
+        try await db.execute("DROP SINK k")
+        #expect(try await rows(db, "SELECT n FROM t").isEmpty)
+        await db.shutdown()
+    }
+
     @Test func eachRowComesOnceOverRestarts() async throws {
         let folder = NSTemporaryDirectory() + "leibrix-sink-\(UUID().uuidString)"
         defer { try? FileManager.default.removeItem(atPath: folder) }

@@ -123,8 +123,8 @@ public final class SQLServer: DoorService {
     public func acceptAgain() { isShutDown.store(false, ordering: .sequentiallyConsistent) }
     var isStopping: Bool { isShutDown.load(ordering: .sequentiallyConsistent) }
 
-    /// Sessions in this server's database.
-    private var own: [SQLSession] { registry.all.filter { $0.server === self } }
+    /// Clients' sessions in this server's database. Those of sinks end when their streams are closed.
+    private var own: [SQLSession] { registry.all.filter { $0.server === self && !$0.isOfSink } }
     public var ownSessionCount: Int { own.count }
     /// Tells each of them to go.
     public func terminateOwnSessions() { for session in own { session.terminate() } }
@@ -137,8 +137,8 @@ public final class SQLServer: DoorService {
         }
     }
 
-    /// Ends every running statement.
-    public func cancelAll() { for session in registry.all { session.cancelRunning() } }
+    /// Ends every running statement of a client. Sinks go on: the last checkpoint needs their rows written.
+    public func cancelAll() { for session in registry.all where !session.isOfSink { session.cancelRunning() } }
 
     /// Sessions there are.
     public var sessionCount: Int { registry.count }

@@ -18,7 +18,7 @@ extension SQLServer: SinkStatements {
     ]
 
     package func commit(_ change: SinkChange, types: [DataType], mark: String, position: UInt64) async throws(LeibrixError) {
-        let session = try sinkSession(of: change.table.owner)
+        let session = try sinkSession(mark, of: change.table.owner)
         do throws(LeibrixError) {
             let text = SinkText(change: change, types: types)
             if !change.removed.isEmpty { try await session.run(text.delete, change.removed, change.key.map(text.parameterType)) }
@@ -32,17 +32,23 @@ extension SQLServer: SinkStatements {
         await session.close()
     }
 
+    package func interrupt(sink mark: String) {
+        for session in registry.all where session.server === self && session.isOfSink && session.peer == mark { session.abandon() }
+    }
+
     /// Also when clients have taken all places, and while the server stops: its last checkpoint waits for the sinks. Clients' numbers count up from 1.
-    private func sinkSession(of owner: String) throws(LeibrixError) -> SQLSession {
+    private func sinkSession(_ mark: String, of owner: String) throws(LeibrixError) -> SQLSession {
         guard let user = principals.user(owner) else { throw Self.unknownUser(owner) }
         let number = Int32.max - Int32(Self.sinkSessions.wrappingAdd(1, ordering: .relaxed).newValue)
         let key = CancelKey(processID: number, secret: Int32(bitPattern: Random.integer(UInt32.self)))
-        let opening = SessionOpening(user: owner, database: configuration.database, settings: Self.sinkSettings, peer: "sink", door: "sink")
+        let opening = SessionOpening(user: owner, database: configuration.database, settings: Self.sinkSettings, peer: mark, door: "sink")
         return try registry.open(key) { (key) throws(LeibrixError) in try SQLSession(server: self, opening: opening, user: user, key: key) }
     }
 }
 
 extension SQLSession {
+    var isOfSink: Bool { door == "sink" }
+
     /// With an array of each column's values as its parameters.
     fileprivate func run(_ sql: String, _ rows: [[Value]], _ types: [DataType]) async throws(LeibrixError) {
         let statement = try await prepare(StatementText(sql: sql), parameterTypes: types)

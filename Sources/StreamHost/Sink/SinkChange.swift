@@ -53,6 +53,8 @@ package struct SinkChange: Sendable {
 package protocol SinkStatements: AnyObject, Sendable {
     /// Commits the change, whose values have `types`, and with it that the sink called `mark` is at `position`.
     func commit(_ change: SinkChange, types: [DataType], mark: String, position: UInt64) async throws(LeibrixError)
+    /// Ends the statements that run for this sink. Any thread.
+    func interrupt(sink mark: String)
 }
 
 /// Who does that for a host. The layer above holds the host, and is made after it.

@@ -17,6 +17,7 @@ final class SinkRunner: Sendable {
     /// Rows written at once.
     private static let rowsMax = 8_192
     private static let retryNanos: UInt64 = 500_000_000
+    private static let interruptMS = 100
 
     let writer: any SinkWriter
     private let buffer: OutputBuffer
@@ -116,7 +117,7 @@ final class SinkRunner: Sendable {
         return isOpen && !isScheduled && buffer.take(cursor, rowsMax: 1).entries.isEmpty
     }
 
-    /// Ends it; waits for what is being written. Blocks.
+    /// Ends it. What is being written is finished or undone. Blocks.
     func stop(isDropped: Bool) {
         state.withLock { $0.isStopped = true }
         let bell = Doorbell()
@@ -125,7 +126,8 @@ final class SinkRunner: Sendable {
             if isDropped { writer.forget() } else { writer.close() }
             bell.ring()
         }
-        bell.wait()
+        // Again and again: the write may not have begun its statement yet.
+        while !bell.wait(milliseconds: Self.interruptMS) { writer.interrupt() }
         buffer.release(hold)
     }
 }

@@ -9,9 +9,16 @@ protocol SinkWriter: AnyObject, Sendable {
     /// Writes rows of whole positions, all or nothing, and with them that the sink is at `position`. Durable when it returns.
     func write(_ entries: [OutputEntry], through position: Int64) throws(LeibrixError)
 
+    /// Ends a write that runs a user's code, which need not end by itself. Any thread.
+    func interrupt()
+
     /// The server stops.
     func close()
 
     /// The sink is dropped: nothing but its rows is left.
     func forget()
+}
+
+extension SinkWriter {
+    func interrupt() {}
 }

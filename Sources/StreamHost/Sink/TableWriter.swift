@@ -196,6 +196,8 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
         if let error = failure.withLock({ $0 }) { throw error }
     }
 
+    func interrupt() { statements.target?.interrupt(sink: mark) }
+
     func close() {}
 
     func forget() {
