@@ -278,7 +278,7 @@ const Overlay *RelationTransaction::CurrentOverlay(ClientContext &context) {
 }
 
 Transaction &RelationTransactionManager::StartTransaction(ClientContext &context) {
-	auto transaction = make_uniq<RelationTransaction>(*this, context, catalog.State());
+	auto transaction = make_uniq<RelationTransaction>(*this, context, ScanContext::Of(context)->Held(&catalog, catalog.State()));
 	auto &result = *transaction;
 	std::lock_guard<std::mutex> guard(lock);
 	transactions[result] = std::move(transaction);

@@ -162,6 +162,10 @@ void lbx_connection_set_token(duckdb_connection connection, uint64_t token) {
 	ScanContext::Of(*ConnectionOf(connection).context)->token = token;
 }
 
+void lbx_connection_hold_snapshot(duckdb_connection connection, bool holds) {
+	ScanContext::Of(*ConnectionOf(connection).context)->Hold(holds);
+}
+
 uint64_t lbx_connection_memory(duckdb_connection connection) {
 	return BufferManager::GetBufferManager(*ConnectionOf(connection).context).GetUsedMemory();
 }

@@ -43,6 +43,18 @@ shared_ptr<Snapshot> ScanContext::Scan(const shared_ptr<LiveRows> &rows) {
 	return slot;
 }
 
+void ScanContext::Hold(bool is_wanted) {
+	decltype(held) released; // outside the lock: it may unmap an epoch
+	std::lock_guard<std::mutex> guard(lock);
+	holds = is_wanted;
+	released.swap(held);
+}
+
+shared_ptr<const CatalogState> ScanContext::Held(const void *catalog, shared_ptr<const CatalogState> published) {
+	std::lock_guard<std::mutex> guard(lock);
+	return holds ? held.emplace(catalog, published).first->second : published;
+}
+
 void ScanContext::QueryEnd() {
 	// Let go of after the lock: the snapshots' callbacks may take any time.
 	std::map<shared_ptr<LiveRows>, shared_ptr<Snapshot>> ended;

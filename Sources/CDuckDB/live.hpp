@@ -11,6 +11,8 @@
 
 namespace lbx {
 
+struct CatalogState;
+
 // Where a live relation's facts and rows come from. `release_context` runs when neither a state nor a scan refers to it.
 struct LiveRows {
 	LiveRows(lbx_live_facts facts, lbx_live_scan scan, void *context, void (*release_context)(void *))
@@ -42,10 +44,16 @@ public:
 	shared_ptr<Snapshot> Scan(const shared_ptr<LiveRows> &rows);
 	void QueryEnd() override;
 
+	// While it holds, the connection's transactions all read a catalog as the first of them found it. A transaction of DuckDB's would end with any error.
+	void Hold(bool is_wanted);
+	shared_ptr<const CatalogState> Held(const void *catalog, shared_ptr<const CatalogState> published);
+
 	std::atomic<uint64_t> token {0};
 
 private:
 	std::mutex lock;
+	bool holds = false;
+	std::map<const void *, shared_ptr<const CatalogState>> held;
 	std::map<shared_ptr<LiveRows>, shared_ptr<Snapshot>> snapshots;
 };
 

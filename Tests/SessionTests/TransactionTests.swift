@@ -35,6 +35,10 @@ internal import Testing
         #expect(try await session.run("SELECT count(*) FROM numbers") == [[10]])
         try fixture.publish(20)
         #expect(try await session.run("SELECT count(*) FROM numbers") == [[10]])
+        try await session.run("SAVEPOINT before")
+        await #expect(throws: LeibrixError.self) { try await session.run("SELECT CAST('x' || n AS integer) FROM numbers") }
+        try await session.run("ROLLBACK TO before")
+        #expect(try await session.run("SELECT count(*) FROM numbers") == [[10]])
         try await session.run("COMMIT")
         #expect(try await session.run("SELECT count(*) FROM numbers") == [[20]])
     }

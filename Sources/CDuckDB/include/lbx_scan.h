@@ -168,6 +168,8 @@ uint64_t lbx_catalog_publish(lbx_catalog *catalog, const lbx_change *changes, si
 void lbx_catalog_facts_changed(lbx_catalog *catalog);
 // What the connection's next statements read live relations at, and whose overlay they see. While none runs.
 void lbx_connection_set_token(duckdb_connection connection, uint64_t token);
+// Whether its statements all read the relations as the next of them finds them. While none runs.
+void lbx_connection_hold_snapshot(duckdb_connection connection, bool holds);
 // Bytes of working memory that the connection's instance holds now. Costs one read.
 uint64_t lbx_connection_memory(duckdb_connection connection);
 // Bytes of large constants that DuckDB has computed for the connection's plans since the last call: those plans are better not kept.

@@ -35,6 +35,9 @@ extension Connection {
     /// While no statement runs.
     public func setScanToken(_ token: UInt64) { unsafe lbx_connection_set_token(handle, token) }
 
+    /// Whether statements all read the relations as the next of them finds them, whatever fails meanwhile. While no statement runs.
+    package func holdSnapshot(_ holds: Bool) { unsafe lbx_connection_hold_snapshot(handle, holds) }
+
     /// Bytes of working memory that the whole instance holds now. One read.
     public var instanceMemoryBytes: Int { unsafe Int(clamping: lbx_connection_memory(handle)) }
 }

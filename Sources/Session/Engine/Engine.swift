@@ -69,7 +69,7 @@ final class Engine: Sendable {
         let executor: Executor
         let giveBack: @Sendable (Executor) -> Void
         if let held {
-            executor = try held.begin(self, request.profile, momentMicros: request.momentMicros)
+            executor = try held.begin(self, request.profile)
             giveBack = { _ in }
         } else {
             let executors = executors

@@ -189,7 +189,6 @@ extension SQLSession {
             if held != nil && !started.isFinished { openOnHeld = execution }
             return execution
         } catch {
-            held?.noteFailure()
             let error = context.planner.explained(error)
             ending(record, deadline, control)(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: true))
             throw error
@@ -223,8 +222,7 @@ extension SQLSession {
         request.momentMicros = transaction.moment(server.clock.wallMicros())
         (request.session, request.replay) = (cancelKey.processID, calls.withLock { $0.replay })
         do throws(LeibrixError) { return try await begun(request, control) } catch let first {
-            // An error ends the engine's transaction, which a block with a snapshot cannot do without.
-            guard !transaction.holdsSnapshot, let caution = Caution(against: first, in: request.text.sql) else { throw first }
+            guard let caution = Caution(against: first, in: request.text.sql) else { throw first }
             request.caution = caution
             _ = request.replay?.rewind()
             calls.withLock { $0.begin() }

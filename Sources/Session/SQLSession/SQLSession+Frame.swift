@@ -116,7 +116,6 @@ extension SQLSession {
         do throws(LeibrixError) {
             started = try await takingLocks(control) { () async throws(LeibrixError) in try await start(request, control) }
         } catch {
-            held?.noteFailure()
             throw error.inAssignment()
         }
         lastExecutor = started.stream.executorNumber

@@ -50,7 +50,6 @@ extension SQLSession {
             }
             if let error = end.error {
                 transaction.fail()
-                if control != nil { held?.noteFailure() }
                 record?.update { $0.error = error.description }
             }
             guard let record else { return }
