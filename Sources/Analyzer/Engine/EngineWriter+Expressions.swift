@@ -53,6 +53,8 @@ extension EngineWriter {
         return switch text.notes.meanings[position] {
         case .cast(let type)?: "CAST(\(path(names)) AS \(sql: type))"
         case .column(let relation)?: path([relation] + names)
+        case .twin(let names)?: path(names)
+        case .item(let place)?: "\(place)"
         case .row(let columns?)?: "struct_pack(\(columns.map { column -> Phrase in "\(name(column)) := \(path(names + [column]))" }))"
         default: systemColumn(names) ?? path(names.dropFirst(names.count > 3 && names[0] == database || names.count > 2 && names[0] == "pg_temp" ? 1 : 0))
         }

@@ -34,7 +34,8 @@ extension EngineWriter {
         }
         if relation.schema == nil { named.append(relation.name) }
         // A session's temporary schema comes first in its search_path.
-        let names = [relation.schema == "pg_temp" ? nil : relation.schema, relation.name].compactMap(\.self)
+        var names = [relation.schema == "pg_temp" ? nil : relation.schema, relation.name].compactMap(\.self)
+        if case .twin(let whole)? = text.notes.meanings[relation.position] { names = whole }
         var phrase: Phrase = "\(at: relation.position)\(path(names))\(called(alias))"
         if let (method, arguments, seed) = relation.sample {
             phrase += " TABLESAMPLE \(name(method))(\(arguments.map(expression))\(" PERCENT", if: method != "reservoir"))\(" REPEATABLE (", expressions(seed), ")")"

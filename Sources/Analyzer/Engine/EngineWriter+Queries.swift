@@ -122,6 +122,10 @@ extension EngineWriter {
 
     /// WITH TIES: the rows up to the rank of the last one. Where DISTINCT or a set operation makes them, they are ranked by a query around it.
     private func ranked(_ query: QuerySyntax, _ select: SelectSyntax?) -> Phrase {
+        var query = query
+        for index in query.order.indices {
+            if case .item(let place)? = text.notes.meanings[query.order[index].value.position] { query.order[index].value.kind = .integer(Int64(place)) }
+        }
         func isPlace(_ key: ExpressionSyntax) -> Bool { if case .integer = key.kind { true } else { false } }
         let last: Phrase = "\(expressions(query.limit) + expressions(query.offset), between: " + ")"
         if let select, select.distinct == nil, case let values = query.order.map({ selected($0.value, in: select) ?? $0.value }), !values.contains(where: isPlace) {

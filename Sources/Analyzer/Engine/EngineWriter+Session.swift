@@ -9,7 +9,9 @@ extension EngineWriter {
     func lostName(of value: ExpressionSyntax) -> String? {
         switch value.kind {
         case .session(let kind): return EngineWords.sessionValues[kind.names.column] == nil ? nil : kind.names.column
-        case .column(let names): return systemColumn(names) == nil ? nil : names.last
+        case .column(let names):
+            if case .twin(let path)? = text.notes.meanings[value.position], path.last != names.last { return names.last }
+            return systemColumn(names) == nil ? nil : names.last
         case .call(let names, _, let clauses):
             guard let name = names.last else { return nil }
             let isSet = name == "generate_series" || EngineWords.sets[name] != nil
@@ -21,7 +23,7 @@ extension EngineWriter {
     func session(_ kind: SessionValue, _ position: Int) -> Phrase {
         let word = kind.names.column
         // Relations may have a column of this name.
-        if kind == .user, !text.readsNothing { return name(word) }
+        if kind == .user, !text.readsNothing, text.notes.meanings[position] != .user { return name(word) }
         if let reference = EngineWords.sessionValues[word] { return "\(session: reference)" }
         return Phrase(token(at: position, skipping: 1).kind == .leftParen ? "\(word)(\(text.string(token(at: position, skipping: 2))))" : word)
     }

@@ -34,6 +34,8 @@ package struct AnalyzedColumn: Sendable, Equatable {
     var owner: String?
     /// Of one that USING makes of two types: the common one. The engine would take that of one side.
     var cast: String?
+    /// Of one whose relation has another before it that differs in capitals alone.
+    var engineName: String?
 
     package init(name: String?, type: SQLType? = nil) { (self.name, self.type) = (name, type) }
 

@@ -31,6 +31,9 @@ package struct Namespace: Sendable {
         return nil
     }
 
+    /// Whether the engine has other names for the spellings of this one, since a table has several of them.
+    func keepsApart(_ name: String) -> Bool { catalog.twins.engineNames.keys.contains { $0 == name || $0.isTwin(of: name) } }
+
     package func keyedColumns(schema: String?, name: String) -> TextNotes.KeyedColumns? {
         let table = relation(schema: schema, name: name).flatMap { catalog.lookup(schema: $0.schema, name: name) }.flatMap { catalog.table($0.id) }
         return table.map { ($0.columnNames($0.primaryKey?.columns ?? []), $0.columns.map(\.name)) }

@@ -19,7 +19,9 @@ extension QueryAnalyzer {
             value.constant = expression.position
             return value
         case .decimal(let text): return Typed(oid: Int32(text) != nil ? PostgresOID.int4 : Int64(text) != nil ? PostgresOID.int8 : PostgresOID.numeric)
-        case .session(let value): return Typed(oid: PostgresType[value.names.type]?.oid, .own(value.names.column))
+        case .session(let value):
+            if value == .user, affords(scope.size), scope.lacks("user") { require(.user, at: expression.position) }
+            return Typed(oid: PostgresType[value.names.type]?.oid, .own(value.names.column))
         case .column(let names):
             guard affords(scope.size) else { return Typed(nil, .own(nil)) }
             if names.count == 1, expression.position >= 0, let owner = scope.owner(ofLured: names[0]) { analysis.meanings[expression.position] = .column(of: owner) }
@@ -28,6 +30,7 @@ extension QueryAnalyzer {
                 wholeRow(names, at: expression.position, scope)
                 return Typed(nil, .own(names[0]))
             }
+            if let name = names.last, scope.hasTwin(of: name) { separateTwin(names, at: expression.position, scope) }
             let found = scope.column(names)
             if let cast = found?.cast, expression.position >= 0 { analysis.meanings[expression.position] = .cast(cast) }
             return found.map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))

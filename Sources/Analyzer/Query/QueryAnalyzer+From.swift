@@ -15,12 +15,14 @@ extension QueryAnalyzer {
         switch item.kind {
         case .relation(let syntax):
             let common = syntax.schema == nil ? outer.common[syntax.name.lowercased()] : nil
-            let found = common == nil ? namespace.relation(schema: syntax.schema, name: syntax.name) : nil
-            columns = common ?? found?.columns
+            let isTwin = syntax.position >= 0 && !outer.commonNames.contains(syntax.name)
+            let found = common == nil || isTwin ? namespace.relation(schema: syntax.schema, name: syntax.name) : nil
+            if common != nil, let found { require(.twin([found.schema, syntax.name]), at: syntax.position) }
+            columns = found?.columns ?? common ?? nil
             if item.alias == nil { return Sources(schema: found?.schema, name: syntax.name, columns: columns) }
         case .query(let syntax, let isLateral):
             var hidden = Sources()
-            hidden.lures = Set(left.columns.compactMap(\.name))
+            hidden.lures = Set(left.columns.compactMap { $0.name?.lowercased() })
             columns = self.columns(of: query(syntax, outer.adding(isLateral ? left : hidden)))
         case .functions(let calls, let defined, let hasOrdinality):
             let scope = outer.adding(left)

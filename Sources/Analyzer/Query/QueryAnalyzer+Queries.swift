@@ -7,7 +7,9 @@ extension QueryAnalyzer {
         switch query.body {
         case .select(let select): values = self.select(select, order: query.order.map(\.value), scope)
         case .values(let rows): values = merged(rows.map { items($0, scope) })?.enumerated().map { Typed($1, .own("column\($0 + 1)")) }
-        case .combination(let branches, _): values = combination(branches, scope, recursing)
+        case .combination(let branches, _):
+            values = combination(branches, scope, recursing)
+            separateTwins(keys: query.order.map(\.value), groups: [], among: values ?? [], Scope())
         case .other:
             uses?.isWhole = false
             values = nil
@@ -27,6 +29,7 @@ extension QueryAnalyzer {
 
     mutating func with(_ with: WithSyntax, _ outer: Scope) -> Scope {
         var scope = outer
+        scope.commonNames.formUnion(with.items.map(\.alias.name))
         // They may read each other in any order.
         if with.isRecursive { for item in with.items { scope.common[item.alias.name.lowercased()] = .some(nil) } }
         for (alias, statement) in with.items.map({ ($0.alias, $0.statement) }) {
@@ -60,14 +63,17 @@ extension QueryAnalyzer {
 
     private mutating func select(_ select: SelectSyntax, order: [ExpressionSyntax], _ outer: Scope) -> [Typed]? {
         var sources = from(select.from, outer)
-        sources.lures = Set(select.targets.compactMap(\.computedName))
+        sources.lures = Set(select.targets.compactMap { $0.computedName?.lowercased() })
         let scope = outer.adding(sources)
         let values = targets(select.targets, scope)
-        conditions([select.filter, select.having].compactMap(\.self), scope)
+        if let filter = select.filter { conditions([filter], scope) }
+        sources.isOfHaving = !select.groups.isEmpty
+        if let having = select.having { conditions([having], outer.adding(sources)) }
         for key in order + select.groups + (select.distinct ?? []) {
             // A name by itself may be a label.
             if case .column(let names) = key.kind { uses?.note(key: names, at: key.position, among: values, scope) } else { _ = expression(key, scope) }
         }
+        separateTwins(keys: order + (select.distinct ?? []), groups: select.groups, among: values ?? [], scope)
         for window in select.windows { self.window(window, scope.namingOwners) }
         return values
     }

@@ -20,14 +20,17 @@ struct Sources {
     /// The columns that USING has put first, which the engine leaves in their places.
     var moved: Set<String> = []
     /// Names that mean nothing here to PostgreSQL, and that the engine would find: the labels of the select list, and columns to the left of a subquery
-    /// without LATERAL.
+    /// without LATERAL. In lower case.
     var lures: Set<String> = []
+    /// In HAVING the engine takes a label before its own query's column, too.
+    var isOfHaving = false
 
     init() {}
 
     init(schema: String? = nil, name: String?, columns: [AnalyzedColumn]?) {
         var columns = columns
         for place in columns?.indices ?? 0..<0 { columns?[place].owner = name }
+        columns?.numberTwins()
         relations = name.map { [Relation(schema: schema, name: $0, columns: columns)] } ?? []
         self.columns = columns ?? []
         isOpen = columns == nil
@@ -52,6 +55,8 @@ struct Scope {
     private var levels: [Sources] = []
     /// The items of WITH by their names in lower case, each with its columns where they are known.
     var common: [String: [AnalyzedColumn]?] = [:]
+    /// Their names as they are.
+    var commonNames: Set<String> = []
     private var namesOwners = false
 
     /// For windows and conditions of outer joins: CDuckDB has to know outer columns there, and knows them by their relation.
@@ -84,15 +89,20 @@ struct Scope {
     func column(_ names: [String]) -> AnalyzedColumn? {
         guard let name = names.last else { return nil }
         guard names.count == 1 else { return relation(names.dropLast())?.columns?.column(named: name) }
-        return levels.last { $0.isOpen || !$0.columns.places(of: name, \.name).isEmpty }?.columns.column(named: name)
+        let level = levels.last { $0.isOpen || $0.columns.contains { $0.name == name } } ?? levels.last { !$0.columns.places(of: name, \.name).isEmpty }
+        return level?.columns.column(named: name)
     }
 
-    /// The relation to write before the name of an outer query's column, where the engine would find something nearer by that name.
+    func hasTwin(of name: String) -> Bool { levels.contains { $0.columns.contains { $0.name?.isTwin(of: name) == true || $0.engineName != nil && $0.name == name } } }
+
+    /// The relation to write before a column's name, where the engine would find something nearer by that name.
     func owner(ofLured name: String) -> String? {
-        func lures(_ level: Sources) -> Bool { namesOwners || level.lures.contains(name) }
+        let folded = name.lowercased()
+        func lures(_ level: Sources) -> Bool { namesOwners || level.lures.contains(folded) || level.relations.contains { $0.name == name } }
         guard levels.contains(where: lures), let depth = levels.lastIndex(where: { $0.isOpen || !$0.columns.places(of: name, \.name).isEmpty }) else { return nil }
-        let (nearer, owners) = (levels[(depth + 1)...], levels[depth].relations.filter { $0.columns?.column(named: name) != nil })
-        let isLured = !nearer.isEmpty && levels[depth...].contains(where: lures)
+        let (nearer, merged) = (levels[(depth + 1)...], levels[depth].moved.contains(name) ? levels[depth].columns.column(named: name)?.owner : nil)
+        let owners = levels[depth].relations.filter { $0.columns?.column(named: name) != nil && $0.name == merged ?? $0.name }
+        let isLured = !nearer.isEmpty && levels[depth...].contains(where: lures) || levels[depth].isOfHaving && lures(levels[depth])
         guard owners.count == 1, isLured, !nearer.contains(where: { $0.relations.contains { $0.name == owners[0].name } }) else { return nil }
         return owners[0].name
     }
@@ -134,8 +144,7 @@ extension Array {
     /// Of those that have the name. Datasets keep their sources' spelling and the engine finds it in any case, so that counts where none has it exactly.
     func places(of name: String, _ own: (Element) -> String?) -> [Int] {
         let exact = indices.filter { own(self[$0]) == name }
-        return exact.isEmpty
-            ? indices.filter { own(self[$0])?.utf8.elementsEqual(name.utf8) { $0 == $1 || $0 ^ $1 == 0x20 && (0x61...0x7A).contains($0 | 0x20) } ?? false } : exact
+        return exact.isEmpty ? indices.filter { own(self[$0])?.isTwin(of: name) == true } : exact
     }
 }
 

@@ -38,7 +38,13 @@ struct RowTree {
     }
 
     private func key(_ order: OrderSyntax) -> OrderKey? {
-        guard order.direction != .byOperator, let value = expression(order.value) else { return nil }
+        var key = order.value
+        switch meanings[key.position] {
+        case .item(let place)?: key.kind = .integer(Int64(place))
+        case .twin(let path)?: key.kind = .column(path)
+        default: break
+        }
+        guard order.direction != .byOperator, let value = expression(key) else { return nil }
         let nulls: OrderKey.Nulls = order.nulls == .first ? .first : order.nulls == .last ? .last : .unspecified
         return OrderKey(value, direction: order.direction == .descending ? .descending : .ascending, nulls: nulls)
     }

@@ -4,6 +4,12 @@ package enum TokenMeaning: Sendable, Hashable {
     case cast(String)
     /// A column is one of this relation.
     case column(of: String)
+    /// A column or a table has this path to the engine, which would take it for one that differs in capitals alone.
+    case twin([String])
+    /// A key of ORDER BY, GROUP BY or DISTINCT ON is this item of the select list, counted from 1.
+    case item(Int)
+    /// USER is the session's, since no column has that name.
+    case user
     /// A call in FROM unnests rows, each field of which is a column.
     case fields
     /// A relation's name, with or without a star, is its whole row: these columns, or nil for all that the engine sees.
