@@ -5,11 +5,21 @@ package struct ValueNames {
     package private(set) var values: Set<Int> = []
     /// Those that are an item of a select list by themselves, and give their column its name.
     package private(set) var items: Set<Int> = []
+    /// Those that find a column by its name alone, where a namespace is given.
+    package private(set) var columns: Set<Int> = []
 
     /// Of a statement, or of what follows a SELECT. nil where the tree does not show all of it. Positions count from `origin`.
-    package static func of(_ sql: String, isStatement: Bool, origin: Int) -> ValueNames? {
+    package static func of(_ sql: String, isStatement: Bool, origin: Int, in namespace: Namespace?) -> ValueNames? {
         let head = isStatement ? "" : "SELECT "
-        return GrammarNode.reading(head + sql, origin: origin - head.utf8.count) { root in
+        guard var names = read(head + sql, isStatement: isStatement, origin: origin - head.utf8.count) else { return nil }
+        for (position, (written, column)) in namespace.flatMap({ ColumnUses.of(head + sql, in: $0) })?.references ?? [:] where written == [column.path?.last] {
+            names.columns.insert(position + origin - head.utf8.count)
+        }
+        return names
+    }
+
+    private static func read(_ sql: String, isStatement: Bool, origin: Int) -> ValueNames? {
+        GrammarNode.reading(sql, origin: origin) { root in
             var names = ValueNames()
             var labels: Set<Int> = []
             for (place, node) in root.all.enumerated() {

@@ -11,9 +11,9 @@ extension ProcedureBlock {
     /// The text of a block of PL/pgSQL, as it stands in the quotes of DO and CREATE FUNCTION.
     public init(_ body: String) throws(LeibrixError) {
         var parser = Parser(try SQLText(body))
-        let prefersColumns = try parser.procedureOptions()
+        let conflictRule = try parser.procedureOptions()
         self = try parser.procedure()
-        self.prefersColumns = prefersColumns
+        self.conflictRule = conflictRule
         _ = parser.accept(.semicolon)
         guard parser.isAtEnd else { throw parser.unexpected(wanted: "the end of the block") }
     }
@@ -58,10 +58,10 @@ extension Parser {
     }
 
     /// #variable_conflict, before the first block. Whether columns come before variables.
-    fileprivate mutating func procedureOptions() throws(LeibrixError) -> Bool {
-        guard acceptSymbol("#") else { return false }
+    fileprivate mutating func procedureOptions() throws(LeibrixError) -> ProcedureBlock.ConflictRule? {
+        guard acceptSymbol("#") else { return nil }
         try expect("variable_conflict")
-        return try expectOne(of: ["error", "use_variable", "use_column"]) == "use_column"
+        return ProcedureBlock.ConflictRule(rawValue: try expectOne(of: ProcedureBlock.ConflictRule.allCases.map(\.rawValue)))
     }
 
     /// [<<label>>] [DECLARE …] BEGIN … [EXCEPTION …] END [label]

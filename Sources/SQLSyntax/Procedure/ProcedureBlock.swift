@@ -26,8 +26,14 @@ public struct ProcedureBlock: Sendable, Hashable {
     public var variables: [Variable]
     public var steps: [ProcedureStep]
     public var handlers: [Handler]
-    /// #variable_conflict use_column
-    public var prefersColumns = false
+    public var conflictRule: ConflictRule?
+
+    /// #variable_conflict: what a name means that a variable and a column have.
+    public enum ConflictRule: String, Sendable, CaseIterable {
+        case error
+        case variable = "use_variable"
+        case column = "use_column"
+    }
 }
 
 /// What is assigned to: a variable, perhaps behind its block's label, then fields, then subscripts.

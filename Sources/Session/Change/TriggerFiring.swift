@@ -290,7 +290,7 @@ struct TriggerFiring: StatementWork {
             "tg_relname": home.name, "tg_table_schema": home.schema,
         ]
         return try await context.run(function, control) { run in
-            for (side, values) in [("old", row.old), ("new", row.new)] { run.variables.declare(side, .row(table.fields, values)) }
+            for (side, values) in [("old", row.old), ("new", row.new)] { run.variables.declare(side, .row(of: table.columns, values)) }
             for (side, name) in trigger.transitions {
                 run.variables.declare(name, .relation(table.fields, all.filter { $0.event == event }.compactMap { side == "old" ? $0.old : $0.new }))
             }

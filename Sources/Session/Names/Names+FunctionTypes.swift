@@ -14,7 +14,7 @@ extension Names {
 
     /// What the engine calls a type, and the fields of one that is a table's row or composite. Parameters have no lengths and precisions.
     /// `schema` is that of a function that is there already, whose types are looked for there first.
-    func functionType(_ written: String, keepsModifiers: Bool = true, schema: String? = nil) throws(LeibrixError) -> (sql: String, fields: [DataType.Field]) {
+    func functionType(_ written: String, keepsModifiers: Bool = true, schema: String? = nil) throws(LeibrixError) -> (sql: String, fields: [TableColumn]) {
         if let names = Self.columnNames(ofType: written) {
             guard let column = try fields(of: names.dropLast())?.first(where: { $0.name == names.last }) else {
                 throw LeibrixError(.undefinedRelation, "column \"\(written)\" does not exist", hint: "%TYPE stands behind table.column, or behind a variable.")
@@ -31,11 +31,20 @@ extension Names {
         let text = try SQLText(bare)
         let own = userType(name, in: (schema.map { [$0] } ?? []) + context.searchSchemas)
         let ofRelation = try? fields(of: text.tokens.compactMap { text.name($0) })
-        if let fields = own.map({ $0.fields.map { DataType.Field($0.name, $0.type) } }) ?? ofRelation, !fields.isEmpty {
-            return ("\(DataType.structure(fields))" + dimensions, name.dimensions == 0 ? fields : [])
+        if let fields = own?.fields ?? ofRelation, !fields.isEmpty {
+            return ("\(DataType.structure(fields.map { DataType.Field($0.name, $0.type) }))" + dimensions, name.dimensions == 0 ? fields : [])
         }
         if let own { return (sqlIdentifier(own.isNamesake ? own.qualifiedName : own.name) + dimensions, []) }
         return (text.tokens.contains { $0.kind == .leftParen } ? written : name.name + dimensions, [])
+    }
+
+    /// A column of this type, where it has a length or a precision.
+    func limits(ofType written: String, name: String) throws(LeibrixError) -> TableColumn? {
+        if let names = Self.columnNames(ofType: written) { return try fields(of: names.dropLast())?.first { $0.name == names.last }?.ifLimited }
+        guard let type = TypeName(parsing: written), let known = try ColumnType(type) else { return nil }
+        var column = TableColumn(attributeNumber: 0, name: name, type: known.type)
+        column.modifier = known.modifier
+        return column.ifLimited
     }
 
     func userTypeOID(_ type: DataType) -> UInt32? {
@@ -43,9 +52,9 @@ extension Names {
         return types.first { $0.storedType == type }?.id.rawValue ?? types.first { .list($0.storedType) == type }?.arrayOID
     }
 
-    private func fields(of names: some Collection<String>) throws(LeibrixError) -> [DataType.Field]? {
+    private func fields(of names: some Collection<String>) throws(LeibrixError) -> [TableColumn]? {
         guard (1...3).contains(names.count), let id = try lookup(SQLSyntax.ObjectName(names.map { Identifier($0, position: 1) }))?.id else { return nil }
-        return context.tableCatalog.table(id)?.fields ?? context.tableCatalog.view(id)?.columns.map { DataType.Field($0.name, $0.type) }
+        return (context.tableCatalog.table(id) ?? context.tableCatalog.view(id).map { TriggerOwner($0).table })?.columns
     }
 
     /// The rows of a table or view as a type.

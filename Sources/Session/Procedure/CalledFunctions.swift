@@ -151,7 +151,7 @@ extension SQLSession {
                 let value = (isGiven ? values.popFirst() ?? nil : nil).flatMap { parameter.mode == .output ? nil : $0 }
                 var variable = try run.blank(parameter.type)
                 if !variable.isRow { variable.fields[0].value = .optional(value) }
-                let row = value.map { "CAST(\(sqlString($0)) AS \(run.result.polymorphic[parameter.engineType] ?? parameter.engineType))" }
+                let row = value.map { ProcedureText.cast(sqlString($0), to: run.result.polymorphic[parameter.engineType] ?? parameter.engineType) }
                 try await run.declare(name, variable, as: variable.isRow ? row : nil)
                 if let own = parameter.name, let found = run.variables.find([name]) { run.variables.declare(own, at: found.place) }
             }

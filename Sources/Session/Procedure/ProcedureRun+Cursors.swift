@@ -32,8 +32,8 @@ extension ProcedureRun {
     func fetch(_ name: Identifier, _ direction: String, _ count: Range<Int>?, into targets: [ProcedureTarget]?) async throws(LeibrixError) -> Bool {
         let number = if let count { String(try await number(count)) } else { "" }
         let answer = try await session.answer(to: "\(targets == nil ? "MOVE" : "FETCH") \(direction) \(number) FROM \(try portal(name))")
-        try take(answer, nil)
-        if let targets { try put(answer.rows.first, answer.fields, in: targets) }
+        try await take(answer, nil)
+        if let targets { try await put(answer.rows.first, answer.fields, in: targets) }
         return answer.count > 0
     }
 

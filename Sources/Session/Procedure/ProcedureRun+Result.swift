@@ -46,7 +46,7 @@ extension ProcedureRun {
 
     func returnRows(_ query: String) async throws(LeibrixError) {
         guard case .rows(let columns) = try await session.prepare(StatementText(sql: query), parameterTypes: []).outcome, function?.returnsVoid == false else {
-            return try take(try await session.answer(to: query), nil)
+            return try await take(try await session.answer(to: query), nil)
         }
         let names = columns.indices.map { "c\($0)" }
         var values = names
@@ -56,7 +56,7 @@ extension ProcedureRun {
         }
         let answer = try await session.answer(to: "WITH lbx_rows (\(names.joined(separator: ", "))) AS (\(query)\n) SELECT \(try texts(values)) FROM lbx_rows")
         guard result.rows.count + answer.rows.count <= ProcedureAnswer.rowsMax else { throw ProcedureAnswer.tooMany }
-        try take(answer, nil)
+        try await take(answer, nil)
         result.rows += answer.rows
     }
 
@@ -77,6 +77,6 @@ extension ProcedureRun {
                 .typeMismatch, "structure of query does not match function result type",
                 detail: "Number of returned columns (\(values.count)) does not match expected column count (\(types.count)).", hint: "Give one value a column.")
         }
-        return zip(values, types).map { "CAST(CAST(\($0) AS \($1)) AS VARCHAR)" }.joined(separator: ", ")
+        return zip(values, types).map { "CAST(\(ProcedureText.cast($0, to: $1)) AS VARCHAR)" }.joined(separator: ", ")
     }
 }

@@ -1,7 +1,8 @@
-// Expressions of a block, and what is assigned.
+// Expressions, variables and statements of a block.
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import SQLSyntax
 
 extension ProcedureRun {
@@ -10,7 +11,7 @@ extension ProcedureRun {
         var value: Value
         var type: DataType
 
-        var sql: String { type == .null ? "NULL" : ProcedureVariable.plain("\(type)", value).sql }
+        var sql: String { type == .null ? "NULL" : type.hasUnnamedFields ? value.duckDBLiteral : ProcedureVariable.plain("\(type)", value).sql }
 
         /// Of a row; nil of any other value.
         var row: (fields: [DataType.Field], values: [Value]?)? {
@@ -24,13 +25,7 @@ extension ProcedureRun {
 
     func filled(_ range: Range<Int>, without left: Range<Int>? = nil) throws(LeibrixError) -> String {
         var part = ProcedureText(text, range, variables)
-        if prefersColumns || function?.language == "sql" {
-            let names = Set(text.tokens(in: range).compactMap { text.name($0) })
-            let catalog = session.tableCatalog
-            let ofTables = catalog.tables.filter { names.contains($0.name) }.flatMap { $0.columns.map(\.name) }
-            // The values of an INSERT see no columns.
-            if !names.contains("values") { part.columns = Set(ofTables + catalog.views.filter { names.contains($0.name) }.flatMap { $0.columns.map(\.name) }) }
-        }
+        if conflictRule != .variable { part.conflicts = (conflictRule, session.context.planner.namespace) }
         return try part.filled(without: left)
     }
 
@@ -95,7 +90,7 @@ extension ProcedureRun {
             variables.declare(name, made)
         case .value(let type, let initial):
             let given = try initial.map { range throws(LeibrixError) in try expression(range) }
-            try await declare(name, try blank(type), as: given)
+            try await declare(name, try blank(type, name: name), as: given)
             let place = try found(ProcedureTarget([name])).place
             variables[place].isConstant = variable.isConstant
             variables[place].isNotNull = variable.isNotNull
@@ -108,22 +103,25 @@ extension ProcedureRun {
         if let expression { try await assign(ProcedureTarget([name]), expression) }
     }
 
-    /// A variable of a type as it was written, which is NULL.
-    func blank(_ type: String) throws(LeibrixError) -> ProcedureVariable {
+    /// A variable of a type as it was written, which is NULL. Without a name it is a parameter, whose type has no length or precision.
+    func blank(_ type: String, name: String? = nil) throws(LeibrixError) -> ProcedureVariable {
         if type.lowercased() == "record" { return ProcedureVariable(shape: .record, fields: []) }
         if let names = Names.columnNames(ofType: type), let (place, count) = variables.find(names) {
             let other = variables[place]
             let fields = other.fields.filter { names.count == count || $0.name == names[count] }.map {
-                ProcedureVariable.Field(name: $0.name, type: $0.type, value: .null)
+                ProcedureVariable.Field(name: $0.name, type: $0.type, value: .null, limits: $0.limits)
             }
             if !fields.isEmpty { return ProcedureVariable(shape: names.count == count ? other.shape : .plain, fields: fields) }
         }
-        let resolved = try session.context.names.functionType(result.polymorphic[type.lowercased()] ?? type)
-        return resolved.fields.isEmpty ? .plain(resolved.sql, .null) : .row(resolved.fields, nil)
+        let resolved = try session.context.names.functionType(result.polymorphic[type.lowercased()] ?? type, keepsModifiers: name != nil)
+        guard resolved.fields.isEmpty else { return .row(of: resolved.fields, nil) }
+        var made = ProcedureVariable.plain(resolved.sql, .null)
+        if let name { made.fields[0].limits = try session.context.names.limits(ofType: type, name: name) }
+        return made
     }
 
     /// The variable, and its field that is meant; nil is all of it.
-    private func found(_ target: ProcedureTarget) throws(LeibrixError) -> (place: Int, field: Int?) {
+    func found(_ target: ProcedureTarget) throws(LeibrixError) -> (place: Int, field: Int?) {
         guard let (place, count) = variables.find(target.names), target.names.count <= count + 1 else {
             throw LeibrixError(.syntax, "\"\(target.names.joined(separator: "."))\" is not a known variable", hint: "DECLARE it.")
         }
@@ -136,86 +134,17 @@ extension ProcedureRun {
         return (place, field)
     }
 
-    func assign(_ target: ProcedureTarget, _ expression: String) async throws(LeibrixError) {
-        let (place, part) = try found(target)
-        guard let part else { return try put(try await field(expression), in: [target]) }
-        let old = variables[place].fields[part]
-        guard !target.subscripts.isEmpty else { return try put(try await field("CAST(\(expression) AS \(old.type))").value, in: target) }
-        if old.type.lowercased() == "jsonb" {
-            let keys = try target.subscripts.map { range throws(LeibrixError) in ", CAST(\(try self.expression(range)) AS VARCHAR)" }
-            return try put(try await field("lbx_jsonb_assigned(\(old.sql), CAST(\(expression) AS jsonb)\(keys.joined()))").value, in: target)
-        }
-        let index = try await number(target.subscripts[0])
-        guard target.subscripts.count == 1, (1...ProcedureAnswer.rowsMax).contains(index),
-            case .list(let new) = try await field("CAST(ARRAY[\(expression)] AS \(old.type))").value
-        else {
-            throw LeibrixError(.notSupported, "this element of \"\(target.names[0])\" cannot be assigned", hint: "Arrays have one dimension here, and begin at 1.")
-        }
-        var items = old.value.asList ?? []
-        items += repeatElement(.null, count: max(index - items.count, 0))
-        items[index - 1] = new[0]
-        try put(.list(items), in: target)
-    }
-
-    private func change(_ target: ProcedureTarget, _ body: (inout ProcedureVariable, _ field: Int?) -> Void) throws(LeibrixError) {
-        let (place, field) = try found(target)
-        var variable = variables[place]
-        guard !variable.isConstant else {
-            throw LeibrixError(.syntax, "variable \"\(target.names[0])\" is declared CONSTANT", hint: "Leave CONSTANT out.", sqlState: "22005")
-        }
-        body(&variable, field)
-        try requireValue(variable, target.names[0])
-        variables[place] = variable
-    }
-
-    private func requireValue(_ variable: ProcedureVariable, _ name: String) throws(LeibrixError) {
-        guard variable.isNotNull, variable.isRow ? variable.isAbsent : variable.fields[0].value == .null else { return }
-        throw LeibrixError(.invalidValue, "null value cannot be assigned to variable \"\(name)\" declared NOT NULL", hint: "Give it a value.", sqlState: "22004")
-    }
-
-    /// One value, which becomes one of the variable's type when it is read.
-    func put(_ value: Value, in target: ProcedureTarget) throws(LeibrixError) {
-        guard try found(target).field != nil else { throw LeibrixError(.typeMismatch, "\"\(target.names[0])\" takes rows", hint: "Name a field of it.") }
-        try change(target) { variable, field in
-            variable.fields[field ?? 0].value = value
-            variable.isAbsent = false
-        }
-    }
-
-    /// One value to a plain variable; a row to a record, or to a variable a field.
-    func put(_ computed: Computed, in targets: [ProcedureTarget]) throws(LeibrixError) {
-        if targets.count == 1, try found(targets[0]).field != nil { return try put(computed.value, in: targets[0]) }
-        guard let (fields, values) = computed.row else {
-            throw LeibrixError(.typeMismatch, "cannot assign non-composite value to a record variable", hint: "Write ROW(…).")
-        }
-        try put(values, fields, in: targets)
-    }
-
-    /// A row to one record, or to a variable a column; nil is no row.
-    func put(_ row: [Value]?, _ fields: [DataType.Field], in targets: [ProcedureTarget]) throws(LeibrixError) {
-        func value(_ place: Int) -> Value { row.flatMap { $0.indices.contains(place) ? $0[place] : nil } ?? .null }
-        guard targets.count == 1, try found(targets[0]).field == nil else {
-            for (place, target) in targets.enumerated() { try put(value(place), in: target) }
-            return
-        }
-        try change(targets[0]) { record, _ in
-            if case .record = record.shape { record.fields = ProcedureVariable.row(fields, row).fields }
-            for place in record.fields.indices { record.fields[place].value = value(place) }
-            record.isAbsent = row == nil
-        }
-    }
-
     // MARK: Statements
 
     func perform(_ range: Range<Int>, _ into: ProcedureStep.Into?) async throws(LeibrixError) {
         let answer = try await session.answer(to: try filled(range, without: into?.range))
-        if answer.command == "CALL", let row = answer.rows.first { return try takeResults(row, answer.fields, of: range) }
+        if answer.command == "CALL", let row = answer.rows.first { return try await takeResults(row, answer.fields, of: range) }
         if into != nil, answer.command != "SELECT", answer.rows.count > 1 { throw Self.notOneRow(answer) }
-        try take(answer, into, setsFound: ["SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"].contains(answer.command))
+        try await take(answer, into, setsFound: ["SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"].contains(answer.command))
     }
 
     /// What a procedure gives back goes to the variables that stand in the places of its OUT and INOUT parameters.
-    private func takeResults(_ row: [Value], _ fields: [DataType.Field], of call: Range<Int>) throws(LeibrixError) {
+    private func takeResults(_ row: [Value], _ fields: [DataType.Field], of call: Range<Int>) async throws(LeibrixError) {
         guard case .call(let name, let range) = try ParsedStatement(text.string(call)).statement,
             let procedure = try session.context.names.functions(named: name).first(where: { $0.columns.map(\.name) == fields.map(\.name) })
         else { return }
@@ -225,28 +154,39 @@ extension ProcedureRun {
             depth += [.leftParen, .leftBracket].contains(token.kind) ? 1 : [.rightParen, .rightBracket].contains(token.kind) ? -1 : 0
             return depth == 0 && token.kind == .comma
         }
-        for (value, (place, parameter)) in zip(row, procedure.arguments.enumerated().filter(\.element.isResult)) {
+        for (value, (place, parameter)) in zip(zip(row, fields.map(\.type)).map(Computed.init), procedure.arguments.enumerated().filter(\.element.isResult)) {
             let named = arguments.first { $0.count == 3 && list.name($0[$0.startIndex]) == parameter.name && $0[$0.startIndex + 1].kind != .dot }?.suffix(1)
             let tokens = named ?? (place < arguments.count ? arguments[place] : [])
             guard !tokens.isEmpty, tokens.allSatisfy({ $0.isName || $0.kind == .dot }) else {
                 throw LeibrixError(
                     .syntax, "procedure parameter \(place + 1) is an output parameter but corresponding argument is not writable", hint: "Give a variable.")
             }
-            try put(value, in: ProcedureTarget(tokens.compactMap { list.name($0) }))
+            try await put(value, in: [ProcedureTarget(tokens.compactMap { list.name($0) })])
         }
     }
 
     /// What a statement leaves: FOUND, ROW_COUNT and the variables behind INTO.
-    func take(_ answer: ProcedureAnswer, _ into: ProcedureStep.Into?, setsFound: Bool = true) throws(LeibrixError) {
+    func take(_ answer: ProcedureAnswer, _ into: ProcedureStep.Into?, setsFound: Bool = true) async throws(LeibrixError) {
         rowCount = answer.count
         if setsFound { setFound(answer.count > 0) }
         guard let into else { return }
         if into.isStrict, answer.rows.count != 1 { throw Self.notOneRow(answer) }
-        try put(answer.rows.first, answer.fields, in: into.targets)
+        try await put(answer.rows.first, answer.fields, in: into.targets)
     }
 
     private static func notOneRow(_ answer: ProcedureAnswer) -> LeibrixError {
         let (message, state) = answer.rows.isEmpty ? ("query returned no rows", "P0002") : ("query returned more than one row", "P0003")
         return LeibrixError(.invalidValue, message, hint: "Make sure that one row is found.", sqlState: state)
+    }
+}
+
+extension DataType {
+    /// The type of ROW(…) cannot be written.
+    fileprivate var hasUnnamedFields: Bool {
+        switch base {
+        case .list(let element): element.hasUnnamedFields
+        case .structure(let fields): fields.contains { $0.name.isEmpty || $0.type.hasUnnamedFields }
+        default: false
+        }
     }
 }

@@ -25,11 +25,12 @@ final class ProcedureRun: @unchecked Sendable {
     var rowCount = 0
     /// What the handler that runs has caught.
     var handled: LeibrixError?
-    /// #variable_conflict use_column
-    private(set) var prefersColumns = false
+    private(set) var conflictRule: ProcedureBlock.ConflictRule
 
     init(session: SQLSession, text: SQLText, control: StatementControl, function: FunctionDefinition? = nil) {
         (self.session, self.text, self.control, self.function) = (session, text, control, function)
+        // In DO the variable has always counted, and programs rely on that.
+        conflictRule = function == nil ? .variable : function?.language == "sql" ? .column : .error
         variables.open(label: function?.name)
         if function?.language != "sql" { variables.declare("found", .plain("boolean", false)) }
     }
@@ -41,7 +42,7 @@ final class ProcedureRun: @unchecked Sendable {
     // MARK: Blocks
 
     func run(_ block: ProcedureBlock) async throws(LeibrixError) -> Flow {
-        prefersColumns = prefersColumns || block.prefersColumns
+        conflictRule = block.conflictRule ?? conflictRule
         variables.open(label: block.label)
         defer { variables.close() }
         for variable in block.variables { try await declare(variable) }
@@ -95,8 +96,8 @@ final class ProcedureRun: @unchecked Sendable {
         case .sql(let range, let into): try await perform(range, into)
         case .perform(let range):
             let hasNoList = text.tokens(in: range).first.map { text.isWord($0, "from") } ?? false
-            try take(try await session.answer(to: (hasNoList ? "SELECT 1 " : "SELECT ") + filled(range)), nil)
-        case .execute(let rows, let into): try take(try await session.answer(to: sql(rows)), into, setsFound: false)
+            try await take(try await session.answer(to: (hasNoList ? "SELECT 1 " : "SELECT ") + filled(range)), nil)
+        case .execute(let rows, let into): try await take(try await session.answer(to: sql(rows)), into, setsFound: false)
         case .assign(let target, let range): try await assign(target, try expression(range))
         case .diagnostics(let items, let isStacked): try diagnose(items, isStacked: isStacked)
         case .open(let name, let rows, let isScroll): try await open(name, try await sql(rows), isScroll: isScroll)
@@ -163,10 +164,11 @@ final class ProcedureRun: @unchecked Sendable {
             let answer = try await session.answer(to: sql(source))
             // A loop's record needs no declaration.
             if targets.count == 1, variables.find(targets[0].names) == nil { variables.declare(targets[0].names[0], ProcedureVariable(shape: .record, fields: [])) }
+            if answer.rows.isEmpty { try await put(nil, answer.fields, in: targets) }
             var rows = answer.rows[...]
-            return try await turns(label, body) { () throws(LeibrixError) in
+            return try await turns(label, body) { () async throws(LeibrixError) in
                 guard let row = rows.popFirst() else { return false }
-                try put(row, answer.fields, in: targets)
+                try await put(row, answer.fields, in: targets)
                 return true
             }
         case .cursor(let name, let cursor, let arguments):
@@ -188,9 +190,9 @@ final class ProcedureRun: @unchecked Sendable {
             throw LeibrixError(.invalidValue, "slice dimension (\(slice)) is out of the valid range 0..\(types.count - 1)", hint: "Name fewer.", sqlState: "2202E")
         }
         var items = types.dropFirst(slice + 1).reduce([array.value]) { items, _ in items.flatMap { $0.asList ?? [] } }[...]
-        return try await turns(label, body) { () throws(LeibrixError) in
+        return try await turns(label, body) { () async throws(LeibrixError) in
             guard let item = items.popFirst() else { return false }
-            try put(Computed(value: item, type: types[types.count - 1 - slice]), in: targets)
+            try await put(Computed(value: item, type: types[types.count - 1 - slice]), in: targets)
             return true
         }
     }

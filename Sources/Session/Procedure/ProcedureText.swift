@@ -15,8 +15,8 @@ struct ProcedureText {
     /// The columns of ON CONFLICT (…).
     private let conflict: Range<Int>?
     private let isUpdate: Bool
-    /// Names that are no variables here, since columns have them.
-    var columns: Set<String> = []
+    /// What becomes of a name that a variable and a column have, and where columns are found. Without it the variable counts.
+    var conflicts: (rule: ProcedureBlock.ConflictRule, namespace: Namespace)?
 
     init(_ text: SQLText, _ range: Range<Int>, _ variables: ProcedureVariables) {
         let first = text.tokens.firstIndex { $0.start >= range.lowerBound } ?? text.tokens.count - 1
@@ -28,6 +28,15 @@ struct ProcedureText {
             text.token(at: word + 1).kind == .leftParen ? word..<(text.tokens[word...].firstIndex { $0.kind == .rightParen } ?? word) : nil
         }
         isUpdate = place(of: "update") != nil
+    }
+
+    /// To a type as the engine spells it, whose FLOAT is a double precision in a statement.
+    static func cast(_ sql: String, to type: String) -> String {
+        guard type.contains("FLOAT"), let text = try? SQLText(type) else { return "CAST(\(sql) AS \(type))" }
+        let words = text.tokens.indices.map {
+            text.string(text.tokens[$0]) == "FLOAT" && text.token(at: $0 + 1).kind != .leftParen ? "REAL" : text.string(text.tokens[$0])
+        }
+        return "CAST(\(sql) AS \(words.joined(separator: " ")))"
     }
 
     /// Whether a FROM stands outside all brackets: an expression may be a query without its SELECT.
@@ -58,7 +67,8 @@ struct ProcedureText {
         guard places.count > 1 else { return nil }
         let sql = String(decoding: range.map { left?.contains($0) == true ? UInt8(ascii: " ") : text.bytes[$0] }, as: UTF8.self)
         let isStatement = ["select", "with", "values", "insert", "update", "delete", "merge"].contains { isWord(places.lowerBound, $0) }
-        return ValueNames.of(sql, isStatement: isStatement, origin: range.lowerBound)
+        let hasColumns = places.contains { isWord($0, "from") || isWord($0, "update") || isWord($0, "returning") || isWord($0, "merge") }
+        return ValueNames.of(sql, isStatement: isStatement, origin: range.lowerBound, in: hasColumns ? conflicts?.namespace : nil)
     }
 
     /// What stands for the tokens from one on, and the last of them.
@@ -66,12 +76,18 @@ struct ProcedureText {
         guard let first = kind(index) == .parameter ? text.string(text.tokens[index]) : text.name(text.tokens[index]), kind(index - 1) != .dot else { return nil }
         var names = [first]
         while kind(index + 2 * names.count - 1) == .dot, let name = text.name(text.tokens[index + 2 * names.count]) { names.append(name) }
-        guard let (place, count) = variables.find(names), names.count > 1 || !columns.contains(first) else { return nil }
+        guard let (place, count) = variables.find(names) else { return nil }
         let variable = variables[place]
         let last = index + 2 * count - 2
         if case .relation(let query) = variable.shape { return relation(query, at: index) }
         if isWord(index - 1, "of"), isWord(index - 2, "current") { return (sqlIdentifier(variable.fields[0].value.asText ?? ""), last) }
         guard kind(index) == .parameter || known?.values.contains(text.tokens[index].start) ?? isValue(index) else { return nil }
+        if names.count == 1, known?.columns.contains(text.tokens[index].start) ?? isNamedColumn(first) {
+            guard conflicts?.rule == .error else { return nil }
+            throw LeibrixError(
+                .undefinedColumn, "column reference \"\(first)\" is ambiguous", detail: "A variable has this name, too.",
+                hint: "Write the table's name before the column, or the function's before the variable.", sqlState: "42702")
+        }
         guard variable.isRow else {
             // TG_ARGV counts from 0.
             return first == "tg_argv" && kind(last + 1) == .leftBracket ? ("(\(variable.sql))[1 + ", last + 1) : bracketed(variable.sql, last)
@@ -83,6 +99,15 @@ struct ProcedureText {
                 hint: "Its fields are those of the query behind it.", sqlState: variable.fields.isEmpty ? "55000" : nil)
         }
         return bracketed(field.sql, last + 2)
+    }
+
+    /// For statements without a tree: whether a relation that the text names has such a column. The values of an INSERT see none.
+    private func isNamedColumn(_ name: String) -> Bool {
+        guard let conflicts, conflicts.rule == .column, places.count > 1, !places.contains(where: { isWord($0, "values") }) else { return false }
+        return places.contains { place in
+            let schema = kind(place - 1) == .dot ? text.name(text.token(at: place - 2)) : nil
+            return text.name(text.tokens[place]).flatMap { conflicts.namespace.relation(schema: schema, name: $0) }?.columns.contains { $0.name == name } ?? false
+        }
     }
 
     private func bracketed(_ sql: String, _ last: Int) -> (sql: String, last: Int) { ([.dot, .leftBracket].contains(kind(last + 1)) ? "(\(sql))" : sql, last) }

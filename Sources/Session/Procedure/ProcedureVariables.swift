@@ -12,8 +12,13 @@ struct ProcedureVariable {
         let name: String
         var type: String
         var value: Value
+        /// Where its type has a length or a precision that an assignment must keep to.
+        var limits: TableColumn? {
+            // A char(n) is read with its blanks.
+            didSet { if let limits, case .fixedLength? = limits.modifier { type = limits.declaredType } }
+        }
 
-        var sql: String { value == .null ? "CAST(NULL AS \(type))" : "CAST(\(value.duckDBLiteral) AS \(type))" }
+        var sql: String { ProcedureText.cast(value.duckDBLiteral, to: type) }
     }
 
     enum Shape {
@@ -50,12 +55,22 @@ struct ProcedureVariable {
         ProcedureVariable(shape: .row, fields: fields.enumerated().map { Field(name: $1.name, type: "\($1.type)", value: values?[$0] ?? .null) }, isAbsent: values == nil)
     }
 
+    static func row(of columns: [TableColumn], _ values: [Value]?) -> ProcedureVariable {
+        var made = row(columns.map { DataType.Field($0.name, $0.type) }, values)
+        for (place, column) in columns.enumerated() { made.fields[place].limits = column.ifLimited }
+        return made
+    }
+
     /// Rows that a statement reads by a name.
     static func relation(_ fields: [DataType.Field], _ rows: [[Value]]) -> ProcedureVariable {
         let lists = (rows.isEmpty ? [fields.map { _ in .null }] : rows).map { "(" + row(fields, $0).fields.map(\.sql).joined(separator: ", ") + ")" }
         let names = fields.map { sqlIdentifier($0.name) }.joined(separator: ", ")
         return ProcedureVariable(shape: .relation("SELECT * FROM (VALUES \(lists.joined(separator: ", "))) AS lbx_rows (\(names)) WHERE \(!rows.isEmpty)"), fields: [])
     }
+}
+
+extension TableColumn {
+    var ifLimited: TableColumn? { modifier == nil || modifier == .anyLength ? nil : self }
 }
 
 struct ProcedureVariables {
