@@ -100,9 +100,28 @@ struct CatalogFunctions: Sendable {
         functions += alongPath("to_regtype", [.varchar], SystemType.number("regtype")) { model, schemas, values in
             TypeNames.oid(values[0].text, model, schemas: schemas).map { .integer(Int64($0)) } ?? .null
         }
-        functions += constant("pg_encoding_to_char", [[.bigInt]], SystemType.name, "UTF8")
-        functions += constant("pg_char_to_encoding", [[.varchar]], .integer, 6)
-        return functions
+        return functions + encodings
+    }
+
+    /// By their numbers.
+    private static let encodingNames = """
+        SQL_ASCII EUC_JP EUC_CN EUC_KR EUC_TW EUC_JIS_2004 UTF8 MULE_INTERNAL LATIN1 LATIN2 LATIN3 LATIN4 LATIN5 LATIN6 LATIN7 LATIN8 LATIN9
+        LATIN10 WIN1256 WIN1258 WIN866 WIN874 KOI8R WIN1251 WIN1252 ISO_8859_5 ISO_8859_6 ISO_8859_7 ISO_8859_8 WIN1250 WIN1253 WIN1254
+        WIN1255 WIN1257 KOI8U SJIS BIG5 GBK UHC GB18030 JOHAB SHIFT_JIS_2004
+        """.split(whereSeparator: \.isWhitespace).map(String.init)
+
+    private var encodings: [ScalarFunction] {
+        @Sendable func bare(_ name: String) -> String { name.uppercased().filter { $0.isLetter || $0.isNumber } }
+        let names = Self.encodingNames
+        return [
+            strict("pg_encoding_to_char", [.bigInt], SystemType.name) { _, values in
+                .string(names.indices.contains(Int(values[0].signed)) ? names[Int(values[0].signed)] : "")
+            },
+            strict("pg_char_to_encoding", [.varchar], .integer) { _, values in
+                let wanted = bare(values[0].text).replacing("UNICODE", with: "UTF8")
+                return .integer(Int64(names.firstIndex { bare($0) == wanted } ?? -1))
+            },
+        ]
     }
 
     // MARK: Definitions

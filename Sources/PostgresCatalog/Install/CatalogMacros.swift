@@ -36,6 +36,8 @@ enum CatalogMacros {
         "pg_client_encoding() AS 'UTF8'",
         "pg_is_other_temp_schema(schema_id) AS false",
         "pg_export_snapshot() AS NULL::VARCHAR",
+        // The SQL layer replaces it: who may see a value is a session's to say.
+        "pg_sequence_last_value(which) AS NULL::BIGINT",
         "pg_current_logfile() AS NULL::VARCHAR",
         "txid_current_if_assigned() AS NULL::BIGINT",
         "pg_jit_available() AS false",
@@ -89,9 +91,15 @@ enum CatalogMacros {
         "uuid_generate_v1() AS uuid_at(printf('%016x', epoch_us(now()) * 10 + 122192928000000000), replace(uuid()::VARCHAR, '-', ''))",
     ]
 
-    /// Views that do not read a relation of the same name.
-    static let views = [
-        "pg_catalog.pg_timezone_names": "SELECT name, abbrev, utc_offset, is_dst FROM pg_timezone_names()"
+    /// Relations of pg_catalog that have more than the model knows.
+    static let views: [String: @Sendable (_ catalog: String) -> String] = [
+        "pg_timezone_names": { _ in "SELECT name, abbrev, utc_offset, is_dst FROM pg_timezone_names()" },
+        "pg_sequences": { catalog in
+            """
+            SELECT s.* REPLACE (pg_sequence_last_value(c.oid) AS last_value) FROM \(catalog).pg_catalog.pg_sequences_rows s
+            JOIN pg_catalog.pg_namespace n ON n.nspname = s.schemaname JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = s.sequencename
+            """
+        },
     ]
 }
 

@@ -94,9 +94,11 @@ public final class PostgresCatalog: Sendable {
             })
         for function in functions.all { try connection.register(function) }
         for macro in CatalogMacros.statements(relations.name) { try connection.makeSystemMacro(macro) }
+        // A name with its schema is looked for in the system catalog, and one without among the relations.
+        let views = CatalogMacros.views.mapValues { $0(relations.name) }
+        try relations.publish(views.map { .view(schema: "pg_catalog", name: $0, query: $1) })
         for shape in TableShape.all {
-            let path = "\(shape.schema).\(shape.name)"
-            let query = CatalogMacros.views[path] ?? "SELECT * FROM \(relations.name).\(path)"
+            let query = views[shape.name] ?? "SELECT * FROM \(relations.name).\(shape.schema).\(shape.name)"
             try connection.makeSystemView(schema: shape.schema, name: shape.name, query: query)
         }
         current.withLock { state in
@@ -117,7 +119,8 @@ public final class PostgresCatalog: Sendable {
         }
         return TableShape.all.filter { !Self.liveRelations.contains($0.name) }.map { shape in
             let columns = shape.columns.map { RelationColumn($0.name, $0.type, notNull: $0.isNotNull) }
-            return .virtual(schema: shape.schema, name: shape.name, columns: columns, fixed: fixed(shape)) { () throws(LeibrixError) in model().changingRows(shape) }
+            return .virtual(schema: shape.schema, name: shape.nameOfRows, columns: columns, fixed: fixed(shape)) { () throws(LeibrixError) in model().changingRows(shape)
+            }
         }
     }
 
@@ -143,7 +146,7 @@ public final class PostgresCatalog: Sendable {
         TableShape.all.map { shape in
             let columns = shape.columns.map { RelationColumn($0.name, $0.type, notNull: $0.isNotNull) }
             let version = Self.liveRelations.contains(shape.name) ? nil : generation
-            return .virtual(schema: shape.schema, name: shape.name, columns: columns, version: version, fixed: fixed(shape)) { [self] () throws(LeibrixError) in
+            return .virtual(schema: shape.schema, name: shape.nameOfRows, columns: columns, version: version, fixed: fixed(shape)) { [self] () throws(LeibrixError) in
                 let model = model
                 return liveRows(shape, live, model) ?? model.changingRows(shape)
             }
@@ -210,4 +213,9 @@ extension CatalogSnapshot {
             relation.oid == oid || relation.indexes.contains { $0.oid == oid } || relation.constraints.contains { $0.oid == oid }
         }
     }
+}
+
+extension TableShape {
+    /// Where a view has its name, the model's rows have another.
+    fileprivate var nameOfRows: String { CatalogMacros.views[name] == nil ? name : name + "_rows" }
 }

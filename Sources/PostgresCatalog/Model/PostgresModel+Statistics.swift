@@ -20,7 +20,7 @@ extension PostgresModel {
         case "pg_stat_database", "pg_stat_database_conflicts": [databaseStatistics(shape)]
         case "pg_available_extensions": []
         case "pg_extension": extensionRows(shape)
-        case "pg_timezone_abbrevs", "pg_timezone_names": zoneRows(shape)
+        case "pg_timezone_abbrevs": [shape.row(["abbrev": "UTC", "utc_offset": .interval(months: 0, days: 0, micros: 0), "is_dst": false])]
         default: nil
         }
     }
@@ -66,12 +66,5 @@ extension PostgresModel {
 
     private func databaseStatistics(_ shape: TableShape) -> [Value] {
         shape.row(["datid": oid(databaseOID), "datname": .string(snapshot.database)])
-    }
-
-    /// UTC is the one that is always there; others are in DuckDB's pg_timezone_names().
-    private func zoneRows(_ shape: TableShape) -> [[Value]] {
-        let zero = Value.interval(months: 0, days: 0, micros: 0)
-        if shape.name == "pg_timezone_abbrevs" { return [shape.row(["abbrev": "UTC", "utc_offset": zero, "is_dst": false])] }
-        return [shape.row(["name": "UTC", "abbrev": "UTC", "utc_offset": zero, "is_dst": false])]
     }
 }

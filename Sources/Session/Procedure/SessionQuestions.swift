@@ -5,6 +5,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import SQLSyntax
+internal import TableEngine
 
 extension SessionReference {
     /// No function has this number.
@@ -31,6 +32,7 @@ extension SessionReference {
         return [
             "lbx_current_setting(which) AS \(asking(["'setting'", name])), (which, lenient) AS \(asking([isLenient, name]))",
             "lbx_set_config(which, what, is_local) AS \(asking(["'set'", name, "CAST(what AS VARCHAR)", "CAST(CAST(is_local AS BOOLEAN) AS VARCHAR)"]))",
+            "pg_sequence_last_value(which) AS CAST(\(asking(["'last value'", "CAST(CAST(CAST(which AS regclass) AS BIGINT) AS VARCHAR)"])) AS BIGINT)",
         ].map { "CREATE OR REPLACE MACRO " + $0 }
     }
 }
@@ -43,8 +45,16 @@ extension SQLSession {
         case ("login", _): return .string(login.name)
         case ("schema", _): return .optional(searchSchemas.first { !$0.hasPrefix(Names.temporaryPrefix) })
         case ("set", _) where words.count == 4: return .string(try setConfig(name, words[2], isLocal: words[3] == "true"))
+        case ("last value", _): return .optional(try name.flatMap { UInt32($0) }.flatMap(lastValue))
         case ("setting", let name?): return .string(try settings.required(name))
         default: return .optional(name.flatMap(settings.value))
         }
+    }
+
+    /// nil before its first value, and for who may not read it.
+    private func lastValue(ofSequence oid: UInt32) throws(LeibrixError) -> String? {
+        guard let sequence = tableCatalog.sequence(TableID(oid)), (try? context.privileges.require(oneOf: [.usage, .select], on: sequence)) != nil else { return nil }
+        let position = try tableTransaction().position(sequence.id)
+        return position.isCalled ? String(position.last) : nil
     }
 }
