@@ -11,10 +11,12 @@ package struct ValueNames {
     /// Of a statement, or of what follows a SELECT. nil where the tree does not show all of it. Positions count from `origin`.
     package static func of(_ sql: String, isStatement: Bool, origin: Int, in namespace: Namespace?) -> ValueNames? {
         let head = isStatement ? "" : "SELECT "
-        guard var names = read(head + sql, isStatement: isStatement, origin: origin - head.utf8.count) else { return nil }
-        for (position, (written, column)) in namespace.flatMap({ ColumnUses.of(head + sql, in: $0) })?.references ?? [:] where written == [column.path?.last] {
-            names.columns.insert(position + origin - head.utf8.count)
-        }
+        let start = origin - head.utf8.count
+        guard var names = read(head + sql, isStatement: isStatement, origin: start) else { return nil }
+        guard let uses = namespace.flatMap({ ColumnUses.of(head + sql, in: $0) }) else { return names }
+        for (position, (written, column)) in uses.references where written == [column.path?.last] { names.columns.insert(start + position) }
+        // The grammar does not know the items that a star stands for.
+        names.values.subtract(uses.itemKeys.map { start + $0 })
         return names
     }
 

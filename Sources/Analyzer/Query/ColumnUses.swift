@@ -13,6 +13,8 @@ package struct ColumnUses: Sendable {
     package var stars: [Int: (names: [String], columns: [Column]?)] = [:]
     /// Labels in GROUP BY and ORDER BY, and the item that each stands for, from 1.
     package var labels: [Int: (name: String, item: Int)] = [:]
+    /// Keys of these clauses that name an item and a column.
+    var itemKeys: Set<Int> = []
     /// False where the text has a part that the analyzer does not look into.
     package var isWhole = true
 
@@ -39,6 +41,7 @@ package struct ColumnUses: Sendable {
         guard names.count == 1 else { return note(names, at: position, scope) }
         guard let items else { return }
         guard let place = items.firstIndex(where: { $0.column.name == names[0] }) else { return note(names, at: position, scope) }
+        if scope.column(names) != nil { itemKeys.insert(position) }
         if scope.lacks(names[0]) {
             labels[position] = (names[0], place + 1)
         } else if items[place].origin != nil, scope.column(names)?.origin == items[place].origin {
