@@ -1,6 +1,6 @@
 // swift-tools-version: 6.2
 // The package as data: one row a target, with its floor. A target depends only on lower floors, or on targets to
-// its left on its own floor; Tests/TidyTests holds that. Settings are applied once, in the loop below.
+// its left on its own floor; Tests/Core/TidyTests holds that. Settings are applied once, in the loop below.
 import Glibc
 import PackageDescription
 
@@ -14,9 +14,13 @@ let headers = deps.map { "-I\($0)/duckdb/include" }
 
 enum Kind { case swift, c, system, executable }
 
+func targetName(_ path: String) -> String { String(path.split(separator: "/")[1]) }
+
 struct Room {
     let floor: Int
-    let name: String
+    /// Below Sources: the subsystem, then the target.
+    let path: String
+    var name: String { targetName(path) }
     let kind: Kind
     let uses: [String]
     let links: [String]
@@ -25,9 +29,9 @@ struct Room {
     /// Folders of .deps with headers.
     let headers: [String]
 
-    init(_ floor: Int, _ name: String, _ kind: Kind = .swift, uses: [String] = [], links: [String] = [], units: [String]? = nil, headers: [String] = []) {
+    init(_ floor: Int, _ path: String, _ kind: Kind = .swift, uses: [String] = [], links: [String] = [], units: [String]? = nil, headers: [String] = []) {
         self.floor = floor
-        self.name = name
+        self.path = path
         self.kind = kind
         self.uses = uses
         self.links = links
@@ -40,127 +44,127 @@ struct Room {
 // swift-format-ignore
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
-    Room(0, "CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "crypto"], units: ["CDuckDB.c", "units"]),
-    Room(0, "CLinux", .c),
-    Room(0, "COpenSSL", .c, links: ["ssl", "crypto"]),
-    Room(0, "CEdit", .c, links: ["edit"]),
-    Room(0, "CYAML", .c, links: ["yaml"]),
-    Room(0, "CSQLite", .c, links: ["sqlite3"]),
-    Room(0, "CXXHash", .c),
-    Room(0, "CAllocations", .c),
-    Room(0, "CBTree", .c, links: ["stdc++"]),
-    Room(0, "CCompress", .c, links: ["z", "zstd"]),
-    Room(0, "CHTTP2", .c, links: ["nghttp2"]),
-    Room(0, "CPostgresGrammar", .c, links: ["pg_query"], headers: ["postgres/include"]),
+    Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "crypto"], units: ["CDuckDB.c", "units"]),
+    Room(0, "Native/CLinux", .c),
+    Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
+    Room(0, "Native/CEdit", .c, links: ["edit"]),
+    Room(0, "Native/CYAML", .c, links: ["yaml"]),
+    Room(0, "Native/CSQLite", .c, links: ["sqlite3"]),
+    Room(0, "Native/CXXHash", .c),
+    Room(0, "Native/CAllocations", .c),
+    Room(0, "Native/CBTree", .c, links: ["stdc++"]),
+    Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
+    Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
+    Room(0, "Native/CPostgresGrammar", .c, links: ["pg_query"], headers: ["postgres/include"]),
     // Floor 1: no engine yet.
-    Room(1, "Base"),
-    Room(1, "Platform", uses: ["CLinux", "Base"]),
-    Room(1, "Columnar", uses: ["Base"]),
-    Room(1, "ProcessLink", uses: ["Base", "Platform"]),
-    Room(1, "Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
-    Room(1, "HTTPClient", uses: ["Base", "Reactor"]),
-    Room(1, "SQLSyntax", uses: ["Base"]),
-    Room(1, "PostgresInput", uses: ["Base", "Platform", "Columnar"]),
-    Room(1, "Doorway", uses: ["Base", "Columnar", "Reactor"]),
+    Room(1, "Core/Base"),
+    Room(1, "Core/Platform", uses: ["CLinux", "Base"]),
+    Room(1, "Core/Columnar", uses: ["Base"]),
+    Room(1, "Core/ProcessLink", uses: ["Base", "Platform"]),
+    Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
+    Room(1, "Core/HTTPClient", uses: ["Base", "Reactor"]),
+    Room(1, "SQL/SQLSyntax", uses: ["Base"]),
+    Room(1, "SQL/PostgresInput", uses: ["Base", "Platform", "Columnar"]),
+    Room(1, "Protocols/Doorway", uses: ["Base", "Columnar", "Reactor"]),
     // Floor 2: what the engines are made of.
-    Room(2, "DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
-    Room(2, "LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
-    Room(2, "Catalog", uses: ["Base", "Columnar", "Platform"]),
-    Room(2, "SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
-    Room(2, "Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
-    Room(2, "EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
-    Room(2, "Coordination", uses: ["Base"]),
-    Room(2, "WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
-    Room(2, "ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
+    Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
+    Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
+    Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
+    Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
+    Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
+    Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
+    Room(2, "Cluster/Coordination", uses: ["Base"]),
+    Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
+    Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     // Floor 3: engines.
-    Room(3, "ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
-    Room(3, "DatasetEngine", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
-    Room(3, "TableEngine", uses: [
+    Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
+    Room(3, "Datasets/DatasetEngine", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
+    Room(3, "Tables/TableEngine", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
     ]),
-    Room(3, "IcebergWriter", uses: ["Base", "Platform", "Columnar", "DuckDBKit"]),
-    Room(3, "PostgresCatalog", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Analyzer"]),
-    Room(3, "Nexmark", uses: ["Base", "Columnar", "DuckDBKit"]),
-    Room(3, "StreamEngine", uses: ["CLinux", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning"]),
-    Room(3, "Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
+    Room(3, "Datasets/IcebergWriter", uses: ["Base", "Platform", "Columnar", "DuckDBKit"]),
+    Room(3, "SQL/PostgresCatalog", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Analyzer"]),
+    Room(3, "Streams/Nexmark", uses: ["Base", "Columnar", "DuckDBKit"]),
+    Room(3, "Streams/StreamEngine", uses: ["CLinux", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning"]),
+    Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
     // Floor 4: a statement's way.
-    Room(4, "StreamHost", uses: [
+    Room(4, "Streams/StreamHost", uses: [
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
-    Room(4, "Session", uses: [
+    Room(4, "SQL/Session", uses: [
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
-    Room(4, "ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
-    Room(4, "Shards", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
+    Room(4, "Cluster/ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
+    Room(4, "Cluster/Shards", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
     // Floor 5: doors.
-    Room(5, "PostgresDoor", uses: ["Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog"]),
-    Room(5, "HTTPDoor", uses: [
+    Room(5, "Protocols/PostgresDoor", uses: ["Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog"]),
+    Room(5, "Protocols/HTTPDoor", uses: [
         "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "PostgresDoor",
     ]),
-    Room(5, "PostgresClient", uses: ["Base", "Platform", "Reactor"]),
-    Room(5, "RPCDoor", uses: ["CHTTP2", "Base", "Platform", "Reactor"]),
-    Room(5, "Gateway", uses: [
+    Room(5, "Protocols/PostgresClient", uses: ["Base", "Platform", "Reactor"]),
+    Room(5, "Protocols/RPCDoor", uses: ["CHTTP2", "Base", "Platform", "Reactor"]),
+    Room(5, "Cluster/Gateway", uses: [
         "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Session", "PostgresDoor", "HTTPDoor", "PostgresClient",
     ]),
     // Floor 6: what a user holds.
-    Room(6, "Leibrix", uses: [
+    Room(6, "App/Leibrix", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
     ]),
-    Room(6, "Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),
-    Room(6, "leibrix-cli", .executable, uses: [
+    Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),
+    Room(6, "App/leibrix-cli", .executable, uses: [
         "Leibrix", "Benchmarks", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
 ]
 
-/// Tests: name, what it tests.
-let tests: [(name: String, uses: [String])] = [
-    ("TidyTests", ["Base"]),
-    ("BaseTests", ["Base", "Platform", "Columnar"]),
-    ("ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),
-    ("WriteAheadLogTests", ["WriteAheadLog", "Base", "Platform"]),
-    ("ReactorTests", ["Reactor", "Base", "Platform"]),
-    ("SQLSyntaxTests", ["SQLSyntax", "Base"]),
-    ("LearnedIndexTests", ["LearnedIndex", "Columnar", "Base", "Platform"]),
-    ("DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
-    ("AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
-    ("SQLPlanningTests", ["SQLPlanning", "Analyzer", "Catalog", "Columnar", "Base", "Platform"]),
-    ("SQLPlanningOracleTests", ["SQLPlanning", "Analyzer", "DuckDBKit", "Columnar", "Base", "Platform"]),
-    ("ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),
-    ("CatalogTests", ["Catalog", "ControlStore", "ProcessLink", "Base", "Columnar", "Platform"]),
-    ("CoordinationTests", ["Coordination", "Base", "Platform"]),
-    ("ClusterStoreTests", ["ClusterStore", "EtcdClient", "Coordination", "ControlStore", "Catalog", "Columnar", "Base", "Platform"]),
-    ("DatasetEngineTests", [
+/// Tests: the path below Tests, what it tests.
+let tests: [(path: String, uses: [String])] = [
+    ("Core/TidyTests", ["Base"]),
+    ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
+    ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),
+    ("Storage/WriteAheadLogTests", ["WriteAheadLog", "Base", "Platform"]),
+    ("Core/ReactorTests", ["Reactor", "Base", "Platform"]),
+    ("SQL/SQLSyntaxTests", ["SQLSyntax", "Base"]),
+    ("Tables/LearnedIndexTests", ["LearnedIndex", "Columnar", "Base", "Platform"]),
+    ("Query/DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("SQL/AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
+    ("SQL/SQLPlanningTests", ["SQLPlanning", "Analyzer", "Catalog", "Columnar", "Base", "Platform"]),
+    ("SQL/SQLPlanningOracleTests", ["SQLPlanning", "Analyzer", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Storage/ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Storage/CatalogTests", ["Catalog", "ControlStore", "ProcessLink", "Base", "Columnar", "Platform"]),
+    ("Cluster/CoordinationTests", ["Coordination", "Base", "Platform"]),
+    ("Cluster/ClusterStoreTests", ["ClusterStore", "EtcdClient", "Coordination", "ControlStore", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Datasets/DatasetEngineTests", [
         "DatasetEngine", "ColumnStore", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform",
     ]),
-    ("TableEngineTests", [
+    ("Tables/TableEngineTests", [
         "TableEngine", "LearnedIndex", "WriteAheadLog", "ColumnStore", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform",
     ]),
-    ("IcebergWriterTests", ["IcebergWriter", "DuckDBKit", "Columnar", "Base", "Platform"]),
-    ("PostgresCatalogTests", ["PostgresCatalog", "SQLSyntax", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform"]),
-    ("StreamEngineTests", ["CAllocations", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
-    ("ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
-    ("StreamOracleTests", ["Nexmark", "StreamEngine", "DuckDBKit", "SQLPlanning", "Columnar", "Base", "Platform"]),
-    ("StreamHostTests", [
+    ("Datasets/IcebergWriterTests", ["IcebergWriter", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("SQL/PostgresCatalogTests", ["PostgresCatalog", "SQLSyntax", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Streams/StreamEngineTests", ["CAllocations", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Streams/StreamOracleTests", ["Nexmark", "StreamEngine", "DuckDBKit", "SQLPlanning", "Columnar", "Base", "Platform"]),
+    ("Streams/StreamHostTests", [
         "CAllocations", "StreamHost", "StreamEngine", "TableEngine", "WriteAheadLog", "DuckDBKit", "ControlStore", "Catalog", "Columnar", "Base", "Platform",
     ]),
-    ("SessionTests", ["Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
-    ("PostgresDoorTests", [
+    ("SQL/SessionTests", ["Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
+    ("Protocols/PostgresDoorTests", [
         "PostgresDoor", "Session", "SQLSyntax", "Reactor", "PostgresInput", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
     ]),
-    ("DoorwayTests", ["Doorway", "Reactor", "Base", "Platform"]),
-    ("HTTPDoorTests", ["HTTPDoor", "Session", "Reactor", "Columnar", "Base", "Platform"]),
-    ("GatewayTests", ["Gateway", "Base"]),
-    ("RPCDoorTests", ["RPCDoor", "Base"]),
-    ("EmbeddedTests", ["Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform"]),
-    ("ServerTests", ["leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Protocols/DoorwayTests", ["Doorway", "Reactor", "Base", "Platform"]),
+    ("Protocols/HTTPDoorTests", ["HTTPDoor", "Session", "Reactor", "Columnar", "Base", "Platform"]),
+    ("Cluster/GatewayTests", ["Gateway", "Base"]),
+    ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
+    ("App/EmbeddedTests", ["Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform"]),
+    ("App/ServerTests", ["leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform"]),
 ]
 
 /// `LEIBRIX_ONLY=SQLSyntaxTests swift test` builds that test target and what it needs, nothing else.
 let only = Context.environment["LEIBRIX_ONLY"].map { $0.split(separator: ",").map(String.init) }
-let wantedTests = tests.filter { only?.contains($0.name) ?? true }
+let wantedTests = tests.filter { only?.contains(targetName($0.path)) ?? true }
 
 func wantedRooms() -> [Room] {
     guard let only else { return rooms }
@@ -209,16 +213,16 @@ func target(_ room: Room) -> Target {
     switch room.kind {
     case .c, .system:
         return .target(
-            name: room.name, dependencies: dependencies, path: "Sources/\(room.name)", sources: room.units,
+            name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", sources: room.units,
             cSettings: cSettings + room.headers.map { folder in .unsafeFlags(["-w"] + deps.map { "-I\($0)/\(folder)" }) },
             cxxSettings: cxxSettings + (room.name == "CDuckDB" ? unoptimized : []), linkerSettings: linkPaths + links)
     case .swift:
         return .target(
-            name: room.name, dependencies: dependencies, path: "Sources/\(room.name)",
+            name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
             swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : []) + (simulated.contains(room.name) ? optimized : []), linkerSettings: links)
     case .executable:
         return .executableTarget(
-            name: room.name, dependencies: dependencies, path: "Sources/\(room.name)", swiftSettings: swiftSettings,
+            name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", swiftSettings: swiftSettings,
             linkerSettings: links)
     }
 }
@@ -234,10 +238,10 @@ let package = Package(
     targets: wantedRooms().map(target) + [.target(name: "Waiting", path: "Tests/Waiting", swiftSettings: swiftSettings)]
         + wantedTests.map { test in
             .testTarget(
-                name: test.name, dependencies: (test.uses + ["Waiting"]).map { .target(name: $0) }, path: "Tests/\(test.name)",
+                name: targetName(test.path), dependencies: (test.uses + ["Waiting"]).map { .target(name: $0) }, path: "Tests/\(test.path)",
                 // The rules of the house read the whole tree, simulations live through hours, and some write columns of their own: unoptimised they take minutes.
                 swiftSettings: swiftSettings
-                    + (["TidyTests", "CoordinationTests", "DuckDBKitTests"].contains(test.name) ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []))
+                    + (["TidyTests", "CoordinationTests", "DuckDBKitTests"].contains(targetName(test.path)) ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []))
         },
     cxxLanguageStandard: .cxx17
 )

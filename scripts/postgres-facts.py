@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes Sources/PostgresCatalog/Facts, and signatures and casts for Sources/Analyzer, from a running PostgreSQL 15: shapes and numbers of
+"""Writes Sources/SQL/PostgresCatalog/Facts, and signatures and casts for Sources/SQL/Analyzer, from a running PostgreSQL 15: shapes and numbers of
 its system catalogs.
 
 Usage: scripts/postgres-facts.py [psql arguments, such as -h 127.0.0.1 -p 5432 -U postgres]
@@ -114,7 +114,7 @@ def write(name, comment, members, owner="SystemFacts", folder="PostgresCatalog/F
     for member, content in members:
         lines += [f'    static let {member} = #"""', *("        " + line for line in content), '        """#']
     lines.append("}")
-    sources = pathlib.Path(__file__).parent.parent / "Sources"
+    sources = pathlib.Path(__file__).parent.parent / "Sources" / "SQL"
     (sources / folder / f"{owner}+{name}.swift").write_text("\n".join(lines) + "\n")
 
 

@@ -1,0 +1,225 @@
+#include "format.hpp"
+#include "../time/zones.hpp"
+
+#include "duckdb/common/types/date.hpp"
+
+#include <algorithm>
+
+namespace lbx {
+
+using namespace duckdb;
+
+const char *const MONTHS[12] = {"January", "February", "March",     "April",   "May",      "June",
+                                "July",    "August",   "September", "October", "November", "December"};
+const char *const DAYS[7] = {"Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"};
+
+// Longer words first where one begins another.
+static const char *const WORDS[] = {
+    "A.D.",  "A.M.",  "B.C.", "P.M.", "SSSSS", "SSSS", "HH24", "HH12", "Y,YYY", "YYYY", "IYYY", "IDDD", "MONTH",
+    "FF1",   "FF2",   "FF3",  "FF4",  "FF5",   "FF6",  "TZH",  "TZM",  "YYY",   "IYY",  "DDD",  "DAY",  "MON",
+    "AD",    "AM",    "BC",   "CC",   "DD",    "DY",   "HH",   "ID",   "IW",    "IY",   "MI",   "MM",   "MS",
+    "OF",    "PM",    "RM",   "SS",   "TZ",    "US",   "WW",   "YY",   "D",     "I",    "J",    "Q",    "W",
+    "Y"};
+
+static bool Matches(std::string_view text, idx_t at, const char *word) {
+	idx_t size = strlen(word);
+	if (text.size() - at < size) {
+		return false;
+	}
+	for (idx_t i = 0; i < size; i++) {
+		if (std::toupper(static_cast<unsigned char>(text[at + i])) != word[i]) {
+			return false;
+		}
+	}
+	return true;
+}
+
+vector<FormatItem> ReadTemplate(std::string_view text) {
+	vector<FormatItem> items;
+	bool fills = true;
+	for (idx_t at = 0; at < text.size();) {
+		if (Matches(text, at, "FM") || Matches(text, at, "FX") || Matches(text, at, "TM")) {
+			fills = fills && !Matches(text, at, "FM");
+			at += 2;
+			continue;
+		}
+		FormatItem item;
+		for (auto word : WORDS) {
+			if (Matches(text, at, word)) {
+				item.word = word;
+				break;
+			}
+		}
+		item.fills = fills;
+		if (!item.word.empty()) {
+			item.text = string(text.substr(at, item.word.size()));
+			at += item.word.size();
+			if (Matches(text, at, "TH")) {
+				item.suffix = text[at];
+				at += 2;
+			}
+			fills = true;
+		} else if (text[at] == '"') {
+			for (at++; at < text.size() && text[at] != '"'; at++) {
+				at += text[at] == '\\' && at + 1 < text.size();
+				item.text += text[at];
+			}
+			at++;
+		} else {
+			at += text.substr(at, 2) == "\\\"";
+			item.text = string(1, text[at++]);
+		}
+		items.push_back(std::move(item));
+	}
+	return items;
+}
+
+// As the template's word is written: MONTH, Month or month; of names padded to nine letters.
+static string Cased(string name, const FormatItem &item, idx_t width) {
+	bool is_upper = std::isupper(static_cast<unsigned char>(item.text[0]));
+	bool is_capital = is_upper && item.text.size() > 1 && std::islower(static_cast<unsigned char>(item.text[1]));
+	for (idx_t i = 0; i < name.size(); i++) {
+		name[i] = is_upper && (i == 0 || !is_capital) ? std::toupper(name[i]) : std::tolower(name[i]);
+	}
+	if (item.fills && name.size() < width) {
+		name.append(width - name.size(), ' ');
+	}
+	return name;
+}
+
+static string Number(int64_t value, int width, const FormatItem &item) {
+	auto digits = std::to_string(std::abs(value));
+	if (item.fills && static_cast<int>(digits.size()) < width) {
+		digits.insert(0, width - digits.size(), '0');
+	}
+	if (value < 0) {
+		digits.insert(0, "-");
+	}
+	if (item.suffix) {
+		auto last = std::abs(value) % 10;
+		bool is_teen = std::abs(value) % 100 / 10 == 1;
+		string ending = is_teen || last == 0 || last > 3 ? "th" : last == 1 ? "st" : last == 2 ? "nd" : "rd";
+		digits += item.suffix == 'T' ? StringUtil::Upper(ending) : ending;
+	}
+	return digits;
+}
+
+static const char *const ROMAN[12] = {"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"};
+
+static string Clock(const Moment &moment, const FormatItem &item) {
+	auto &word = item.word;
+	auto twelfth = moment.hour % 12 == 0 ? 12 : moment.hour % 12;
+	if (word == "HH24") {
+		return Number(moment.hour, 2, item);
+	} else if (word == "HH" || word == "HH12") {
+		return Number(twelfth, 2, item);
+	} else if (word == "MI") {
+		return Number(moment.minute, 2, item);
+	} else if (word == "SS") {
+		return Number(moment.second, 2, item);
+	} else if (word == "MS" || word == "FF3") {
+		return Number(moment.micros / 1000, 3, item);
+	} else if (word == "US" || word == "FF6") {
+		return Number(moment.micros, 6, item);
+	} else if (word.size() == 3 && word.substr(0, 2) == "FF") {
+		int digits = word[2] - '0';
+		return Number(moment.micros / static_cast<int64_t>(std::pow(10, 6 - digits)), digits, item);
+	} else if (word == "SSSS" || word == "SSSSS") {
+		return Number(moment.hour * 3600 + moment.minute * 60 + moment.second, 0, item);
+	}
+	string half = moment.hour % 24 < 12 ? "am" : "pm";
+	if (word.size() == 4) {
+		half = half.substr(0, 1) + ".m.";
+	}
+	return std::isupper(static_cast<unsigned char>(item.text[0])) ? StringUtil::Upper(half) : half;
+}
+
+static string Calendar(const Moment &moment, const FormatItem &item) {
+	auto &word = item.word;
+	auto year = moment.year <= 0 && !moment.is_interval ? 1 - moment.year : moment.year;
+	if (word == "YYYY") {
+		return Number(year, 4, item);
+	} else if (word == "Y,YYY") {
+		FormatItem rest = item;
+		rest.fills = true;
+		return std::to_string(year / 1000) + "," + Number(year % 1000, 3, rest);
+	} else if (word == "YYY" || word == "YY" || word == "Y") {
+		return Number(year % static_cast<int64_t>(std::pow(10, word.size())), word.size(), item);
+	} else if (word == "MM") {
+		return Number(moment.month, 2, item);
+	} else if (word == "DD") {
+		return Number(moment.day, 2, item);
+	} else if (word == "CC") {
+		return Number(moment.year > 0 ? (moment.year + 99) / 100 : moment.year / 100 - 1, 2, item);
+	} else if (moment.is_interval) {
+		Fail(failures::INVALID_VALUE, "22007", "invalid format specification for an interval value\nIntervals are not tied to specific calendar dates.");
+	}
+	auto date = Date::FromDate(moment.year, moment.month, moment.day);
+	int32_t iso_year;
+	int32_t iso_week;
+	Date::ExtractISOYearWeek(date, iso_year, iso_week);
+	auto weekday = Date::ExtractISODayOfTheWeek(date) % 7;
+	auto day_of_year = Date::ExtractDayOfTheYear(date);
+	if (word == "MONTH" || word == "MON") {
+		return Cased(string(MONTHS[moment.month - 1]).substr(0, word == "MON" ? 3 : 9), item, word == "MON" ? 3 : 9);
+	} else if (word == "DAY" || word == "DY") {
+		return Cased(string(DAYS[weekday]).substr(0, word == "DY" ? 3 : 9), item, word == "DY" ? 3 : 9);
+	} else if (word == "DDD") {
+		return Number(day_of_year, 3, item);
+	} else if (word == "D") {
+		return Number(weekday + 1, 1, item);
+	} else if (word == "ID") {
+		return Number(weekday == 0 ? 7 : weekday, 1, item);
+	} else if (word == "IDDD") {
+		return Number((iso_week - 1) * 7 + (weekday == 0 ? 7 : weekday), 3, item);
+	} else if (word == "IW") {
+		return Number(iso_week, 2, item);
+	} else if (word == "WW") {
+		return Number((day_of_year - 1) / 7 + 1, 2, item);
+	} else if (word == "W") {
+		return Number((moment.day - 1) / 7 + 1, 1, item);
+	} else if (word == "Q") {
+		return Number((moment.month - 1) / 3 + 1, 1, item);
+	} else if (word == "J") {
+		return Number(static_cast<int64_t>(Date::EpochDays(date)) + 2440588, 0, item);
+	} else if (word == "RM") {
+		return Cased(ROMAN[moment.month - 1], item, 4);
+	} else if (word[0] == 'I') {
+		return Number((iso_year > 0 ? iso_year : 1 - iso_year) % static_cast<int64_t>(std::pow(10, word.size())), word.size(), item);
+	}
+	string era = moment.year > 0 ? "ad" : "bc";
+	if (word.size() == 4) {
+		era = era.substr(0, 1) + "." + era.substr(1) + ".";
+	}
+	return std::isupper(static_cast<unsigned char>(item.text[0])) ? StringUtil::Upper(era) : era;
+}
+
+static string Zone(const Moment &moment, const FormatItem &item) {
+	if (moment.is_interval) {
+		Fail(failures::INVALID_VALUE, "22007", "invalid format specification for an interval value\nIntervals are not tied to specific calendar dates.");
+	}
+	auto written = OffsetWritten(moment.offset);
+	if (item.word == "TZ") {
+		return item.text[0] == 't' ? StringUtil::Lower(moment.zone) : moment.zone;
+	}
+	return item.word == "OF" ? written : item.word == "TZH" ? written.substr(0, 3) : written.size() > 3 ? written.substr(4) : "00";
+}
+
+string Written(const Moment &moment, const vector<FormatItem> &items) {
+	static const std::set<string> clock = {"HH24", "HH12", "HH", "MI", "SS", "MS", "US", "SSSS", "SSSSS", "AM", "PM", "A.M.", "P.M."};
+	string result;
+	for (auto &item : items) {
+		if (item.word.empty()) {
+			result += item.text;
+		} else if (clock.count(item.word) || item.word.substr(0, 2) == "FF") {
+			result += Clock(moment, item);
+		} else if (item.word == "TZ" || item.word == "OF" || item.word == "TZH" || item.word == "TZM") {
+			result += Zone(moment, item);
+		} else {
+			result += Calendar(moment, item);
+		}
+	}
+	return result;
+}
+
+} // namespace lbx

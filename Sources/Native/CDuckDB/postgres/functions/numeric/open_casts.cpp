@@ -1,0 +1,275 @@
+// Casts to and from numeric without a precision. Texts are read as PostgreSQL reads them; whole numbers are rounded to, halves away from zero.
+#include "../json/json.hpp"
+#include "lbx_dialect.h"
+#include "open_type.hpp"
+
+#include "duckdb/common/operator/cast_operators.hpp"
+#include "duckdb/common/operator/string_cast.hpp"
+#include "duckdb/common/types/decimal.hpp"
+#include "duckdb/common/vector_operations/unary_executor.hpp"
+#include "duckdb/function/cast/cast_function_set.hpp"
+#include "duckdb/function/cast/default_casts.hpp"
+#include "duckdb/main/config.hpp"
+
+#include <cmath>
+
+namespace lbx {
+
+using namespace duckdb;
+
+// 1. To numeric
+
+static bool IsPlain(std::string_view text) {
+	text.remove_prefix(!text.empty() && text[0] == '-');
+	auto point = text.find('.');
+	auto whole = text.substr(0, point);
+	bool is_whole = !whole.empty() && (whole.size() == 1 || whole[0] != '0') && whole.find_first_not_of("0123456789") == string::npos;
+	return is_whole && (point == string::npos || (point + 1 < text.size() && text.find_first_not_of("0123456789", point + 1) == string::npos));
+}
+
+static bool FromText(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	return CastEach<string_t, string_t>(source, result, count, parameters, [&](string_t text) {
+		if (text.GetSize() <= SmallNumeric::DIGITS && IsPlain(View(text)) && (View(text)[0] != '-' || View(text).find_first_of("123456789") != string::npos)) {
+			return StringVector::AddStringOrBlob(result, text);
+		}
+		return Keep(result, Stored(text));
+	});
+}
+
+template <class T>
+static bool FromWhole(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) { return StringCast::Operation<T>(value, result); });
+}
+
+template <class T, int PRECISION>
+static bool FromFloat(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) { return Keep(result, OpenNumeric::Of(value, PRECISION)); });
+}
+
+struct ScaleData final : public BoundCastData {
+	ScaleData(int width, int scale) : width(width), scale(scale) {}
+	unique_ptr<BoundCastData> Copy() const override { return make_uniq<ScaleData>(width, scale); }
+	const int width;
+	const int scale;
+};
+
+template <class T>
+static Wide WideOf(T value) {
+	return value;
+}
+static Wide WideOf(hugeint_t value) {
+	return ToWide(value);
+}
+
+template <class T>
+static bool FromDecimal(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	auto scale = parameters.cast_data->Cast<ScaleData>().scale;
+	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) {
+		SmallNumeric number;
+		number.digits = WideOf(value);
+		number.scale = scale;
+		return Keep(result, number);
+	});
+}
+
+template <template <class> class CAST>
+struct ByWidth {
+	static cast_function_t Of(PhysicalType type) {
+		switch (type) {
+		case PhysicalType::INT16:
+			return CAST<int16_t>::Run;
+		case PhysicalType::INT32:
+			return CAST<int32_t>::Run;
+		case PhysicalType::INT64:
+			return CAST<int64_t>::Run;
+		default:
+			return CAST<hugeint_t>::Run;
+		}
+	}
+};
+
+template <class T>
+struct DecimalSource {
+	static bool Run(Vector &source, Vector &result, idx_t count, CastParameters &parameters) { return FromDecimal<T>(source, result, count, parameters); }
+};
+
+static BoundCastInfo BindFromDecimal(BindCastInput &, const LogicalType &source, const LogicalType &) {
+	return BoundCastInfo(ByWidth<DecimalSource>::Of(source.InternalType()), make_uniq<ScaleData>(DecimalType::GetWidth(source), DecimalType::GetScale(source)));
+}
+
+// 2. From numeric
+
+[[noreturn]] static void FailUnknown(const OpenNumeric &value, const string &type) {
+	Fail("LBX-0002", "0A000", string("cannot convert ") + (value.kind == OpenNumeric::NOT_A_NUMBER ? "NaN" : "infinity") + " to " + type);
+}
+
+// Of a number of at most 38 digits.
+static Wide DigitsOf(const OpenNumeric &value) {
+	Wide digits = 0;
+	for (auto letter : value.digits.Text()) {
+		digits = digits * 10 + (letter - '0');
+	}
+	return value.is_negative ? -digits : digits;
+}
+
+static Wide WholeOf(const string_t &text, const char *type) {
+	SmallNumeric small;
+	if (small.Read(View(text))) {
+		return small.scale == 0 ? small.digits : Rescaled(small.digits, small.scale, 0);
+	}
+	auto value = Stored(text);
+	if (!value.IsFinite()) {
+		FailUnknown(value, type);
+	}
+	auto rounded = value.Rounded(0);
+	if (rounded.digits.Count() > NUMERIC_DIGITS) {
+		FailRange(type);
+	}
+	return DigitsOf(rounded);
+}
+
+template <class T>
+static bool ToWhole(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	static const char *const name = sizeof(T) == 8 ? "bigint" : sizeof(T) == 4 ? "integer" : "smallint";
+	return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) {
+		auto value = WholeOf(text, name);
+		if (value != static_cast<T>(value)) {
+			FailRange(name);
+		}
+		return static_cast<T>(value);
+	});
+}
+
+// The engine's own types of whole numbers: it reads their texts.
+template <class T>
+static bool ToEngineWhole(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) { return Cast::Operation<string_t, T>(text); });
+}
+
+template <class T>
+static bool ToFloat(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) {
+		// Both sides are exact in a double, so their quotient is the nearest one.
+		SmallNumeric small;
+		if (text.GetSize() <= 18 && small.Read(View(text)) && std::abs(static_cast<int64_t>(small.digits)) < int64_t(1) << 53) {
+			return static_cast<T>(static_cast<double>(static_cast<int64_t>(small.digits)) / static_cast<double>(static_cast<int64_t>(PowerOfTen(small.scale))));
+		}
+		auto value = Stored(text);
+		auto number = value.Double();
+		if (value.IsFinite() && (std::abs(number) > std::numeric_limits<T>::max() || (number == 0 && !value.IsZero()))) {
+			Fail(failures::OUT_OF_RANGE, "22003", "\"" + text.GetString() + "\" is out of range for type " + (sizeof(T) == 8 ? "double precision" : "real"));
+		}
+		return static_cast<T>(number);
+	});
+}
+
+OpenNumeric Fitted(const OpenNumeric &value, int precision, int scale) {
+	auto rounded = value.Rounded(scale);
+	if (value.kind == OpenNumeric::INFINITE || (!rounded.digits.IsZero() && rounded.Exponent() >= precision - scale)) {
+		Fail(failures::OUT_OF_RANGE, "22003",
+		     StringUtil::Format("numeric field overflow\nA field with precision %d, scale %d must round to an absolute value less than 10^%d.", precision, scale,
+		                        precision - scale));
+	}
+	return rounded;
+}
+
+static Wide DecimalOf(const string_t &text, int width, int scale) {
+	auto value = Fitted(Stored(text), width, scale);
+	if (!value.IsFinite()) {
+		Fail(failures::OUT_OF_RANGE, "22003", "a numeric with a precision of up to 38 cannot hold NaN\nLeave the precision out.");
+	}
+	return DigitsOf(value);
+}
+
+template <class T>
+struct DecimalTarget {
+	static bool Run(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+		auto &data = parameters.cast_data->Cast<ScaleData>();
+		auto limit = PowerOfTen(data.width);
+		return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) {
+			SmallNumeric small;
+			if (small.Read(View(text)) && small.scale <= data.scale && small.Raise(data.scale) && small.digits < limit && small.digits > -limit) {
+				return Narrowed(small.digits);
+			}
+			return Narrowed(DecimalOf(text, data.width, data.scale));
+		});
+	}
+
+private:
+	static T Narrowed(Wide value) {
+		if constexpr (std::is_same<T, hugeint_t>::value) {
+			return FromWide(value);
+		} else {
+			return static_cast<T>(value);
+		}
+	}
+};
+
+static BoundCastInfo BindToDecimal(BindCastInput &, const LogicalType &, const LogicalType &target) {
+	return BoundCastInfo(ByWidth<DecimalTarget>::Of(target.InternalType()), make_uniq<ScaleData>(DecimalType::GetWidth(target), DecimalType::GetScale(target)));
+}
+
+// JSON has no numbers for NaN and the infinities.
+static bool ToJson(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+	return CastEach<string_t, string_t>(source, result, count, parameters, [&](string_t text) {
+		return StringVector::AddString(result, std::isdigit(View(text).back()) ? text.GetString() : '"' + text.GetString() + '"');
+	});
+}
+
+// 3. All of them
+
+void AddOpenCasts(ClientContext &context) {
+	auto open = OpenType();
+	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
+	auto into = [&](const LogicalType &type, cast_function_t function) { casts.RegisterCastFunction(type, open, BoundCastInfo(function)); };
+	auto from = [&](const LogicalType &type, cast_function_t function) { casts.RegisterCastFunction(open, type, BoundCastInfo(function)); };
+	into(TEXT, FromText);
+	into(JsonbType(), FromText);
+	into(LogicalType::JSON(), FromText);
+	into(LogicalType::TINYINT, FromWhole<int8_t>);
+	into(LogicalType::SMALLINT, FromWhole<int16_t>);
+	into(LogicalType::INTEGER, FromWhole<int32_t>);
+	into(LogicalType::BIGINT, FromWhole<int64_t>);
+	into(LogicalType::HUGEINT, FromWhole<hugeint_t>);
+	into(LogicalType::UTINYINT, FromWhole<uint8_t>);
+	into(LogicalType::USMALLINT, FromWhole<uint16_t>);
+	into(LogicalType::UINTEGER, FromWhole<uint32_t>);
+	into(LogicalType::UBIGINT, FromWhole<uint64_t>);
+	into(LogicalType::UHUGEINT, FromWhole<uhugeint_t>);
+	into(LogicalType::FLOAT, FromFloat<float, 6>);
+	into(LogicalType::DOUBLE, FromFloat<double, 15>);
+	casts.RegisterCastFunction(LogicalType(LogicalTypeId::DECIMAL), open, BindFromDecimal);
+	casts.RegisterCastFunction(open, LogicalType(LogicalTypeId::DECIMAL), BindToDecimal);
+	from(TEXT, DefaultCasts::ReinterpretCast);
+	from(LogicalType::TINYINT, ToWhole<int8_t>);
+	from(LogicalType::SMALLINT, ToWhole<int16_t>);
+	from(LogicalType::INTEGER, ToWhole<int32_t>);
+	from(LogicalType::BIGINT, ToWhole<int64_t>);
+	from(LogicalType::HUGEINT, ToEngineWhole<hugeint_t>);
+	from(LogicalType::UTINYINT, ToEngineWhole<uint8_t>);
+	from(LogicalType::USMALLINT, ToEngineWhole<uint16_t>);
+	from(LogicalType::UINTEGER, ToEngineWhole<uint32_t>);
+	from(LogicalType::UBIGINT, ToEngineWhole<uint64_t>);
+	from(LogicalType::UHUGEINT, ToEngineWhole<uhugeint_t>);
+	from(LogicalType::FLOAT, ToFloat<float>);
+	// Functions that have no way for such numerics take them as double precision; any other way costs less.
+	casts.RegisterCastFunction(open, LogicalType::DOUBLE, BoundCastInfo(ToFloat<double>), 10000000);
+	from(LogicalType::JSON(), ToJson);
+	into(LogicalType::BLOB, FromText);
+}
+
+} // namespace lbx
+
+duckdb_value lbx_numeric_value(const char *text, idx_t length) {
+	try {
+		auto value = lbx::OpenNumeric::Read(std::string_view(text, length));
+		if (!value) {
+			return nullptr;
+		}
+		auto made = duckdb::make_uniq<duckdb::Value>(duckdb::Value::BLOB_RAW(value->Text()));
+		made->Reinterpret(lbx::OpenType());
+		return reinterpret_cast<duckdb_value>(made.release());
+	} catch (const std::exception &) {
+		return nullptr;
+	}
+}

@@ -1,0 +1,301 @@
+// Calls that draw or do something (random(), nextval(), a function that runs statements) happen as often as in PostgreSQL. The engine has its own ideas:
+//   1. macros, NULLIF and CASE x copy an argument for each use. The copies of one place in the text are computed once, by lbx_let;
+//   2. it computes a select list before it sorts. What no key needs is computed for the sorted rows that LIMIT leaves;
+//   3. it drops columns that nobody reads, so count(*) over a query of calls would make none.
+#include "../functions/binding.hpp"
+#include "../dialect.hpp"
+#include "../rewrites/shapes.hpp"
+#include "../../replay.hpp"
+
+#include "duckdb/execution/expression_executor.hpp"
+#include "duckdb/function/scalar_macro_function.hpp"
+#include "duckdb/main/config.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
+#include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/parser/expression/list.hpp"
+#include "duckdb/parser/parsed_expression_iterator.hpp"
+#include "duckdb/parser/tableref/emptytableref.hpp"
+#include "duckdb/planner/binder.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
+#include "duckdb/planner/logical_operator_visitor.hpp"
+#include "duckdb/planner/operator/logical_aggregate.hpp"
+#include "duckdb/planner/operator/logical_filter.hpp"
+#include "duckdb/planner/operator/logical_order.hpp"
+#include "duckdb/planner/operator/logical_projection.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+// Places in macros lie behind every statement's end.
+static constexpr idx_t MACRO_PLACES = idx_t(1) << 30;
+
+static void MovePlaces(ParsedExpression &expression) {
+	if (auto place = expression.GetQueryLocation(); place.IsValid()) {
+		expression.SetQueryLocation(place.GetIndex() + MACRO_PLACES);
+	}
+	if (expression.GetExpressionClass() == ExpressionClass::SUBQUERY) {
+		ParsedExpressionIterator::EnumerateQueryNodeChildren(*expression.Cast<SubqueryExpression>().subquery->node, [](Tree &child) { MovePlaces(*child); });
+	}
+	ParsedExpressionIterator::EnumerateChildren(expression, [](ParsedExpression &child) { MovePlaces(child); });
+}
+
+void MarkMacroPlaces(CreateMacroInfo &info) {
+	for (auto &macro : info.macros) {
+		if (macro->type == MacroType::SCALAR_MACRO) {
+			MovePlaces(*macro->Cast<ScalarMacroFunction>().expression);
+		}
+	}
+}
+
+// Whether a macro draws shows only when it is bound.
+static bool MayDraw(ClientContext &context, const ParsedExpression &expression) {
+	if (expression.GetExpressionClass() != ExpressionClass::FUNCTION) {
+		return false;
+	}
+	auto &name = expression.Cast<FunctionExpression>().function_name;
+	return IsDrawn(name) || name == "lbx_nextval" || FindMacro(context, name, CatalogType::MACRO_ENTRY);
+}
+
+void ShapeDrawnArguments(FunctionExpression &call, ClientContext &context) {
+	for (auto &argument : call.children) {
+		if (MayDraw(context, *argument) && FindMacro(context, call.function_name, CatalogType::MACRO_ENTRY)) {
+			auto alias = argument->GetAlias();
+			argument->ClearAlias();
+			auto around = make_uniq<CaseExpression>();
+			around->case_checks.push_back({make_uniq<ConstantExpression>(Value::BOOLEAN(true)), std::move(argument)});
+			around->else_expr = make_uniq<ConstantExpression>(Value());
+			argument = std::move(around);
+			argument->SetAlias(alias);
+		}
+	}
+}
+
+static bool HasDrawn(ClientContext &context, const ParsedExpression &expression) {
+	bool is_found = MayDraw(context, expression);
+	ParsedExpressionIterator::EnumerateChildren(expression, [&](const ParsedExpression &child) { is_found = is_found || HasDrawn(context, child); });
+	return is_found;
+}
+
+void ShapeDrawnBounds(FunctionExpression &series, ClientContext &context) {
+	for (auto &bound : series.children) {
+		if (series.function_name == "generate_series" && HasDrawn(context, *bound)) {
+			bound = QueryOf(std::move(bound), make_uniq<EmptyTableRef>(), nullptr);
+		}
+	}
+}
+
+static bool HasCall(const Expression &expression, bool (*is_wanted)(const ScalarFunction &)) {
+	bool is_found = expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION && is_wanted(expression.Cast<BoundFunctionExpression>().function);
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { is_found = is_found || HasCall(child, is_wanted); });
+	return is_found;
+}
+
+static bool Draws(const ScalarFunction &function) {
+	return IsDrawn(function.name) || IsOfSession(function);
+}
+
+// 1. Once a place
+
+namespace {
+
+// lbx_let(value, columns…): the body reads its arguments by their numbers.
+struct LetBody final : public FunctionData {
+	explicit LetBody(Bound body) : body(std::move(body)) {}
+	unique_ptr<FunctionData> Copy() const override { return make_uniq<LetBody>(body->Copy()); }
+	bool Equals(const FunctionData &other) const override { return body->Equals(*other.Cast<LetBody>().body); }
+
+	Bound body;
+};
+
+struct LetState final : public FunctionLocalState {
+	LetState(ClientContext &context, const Expression &body) : executor(context, body) {}
+
+	ExpressionExecutor executor;
+};
+
+} // namespace
+
+static Bound Let(vector<Bound> arguments, Bound body) {
+	ScalarFunction let("lbx_let", {}, body->return_type, [](DataChunk &input, ExpressionState &state, Vector &result) {
+		ExecuteFunctionState::GetFunctionState(state)->Cast<LetState>().executor.ExecuteExpression(input, result);
+	});
+	for (auto &argument : arguments) {
+		let.arguments.push_back(argument->return_type);
+	}
+	let.SetStability(FunctionStability::VOLATILE);
+	let.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	let.SetFallible();
+	let.SetInitStateCallback([](ExpressionState &state, const BoundFunctionExpression &, FunctionData *data) -> unique_ptr<FunctionLocalState> {
+		return make_uniq<LetState>(state.GetContext(), *data->Cast<LetBody>().body);
+	});
+	let.SetSerializeCallback([](Serializer &, const optional_ptr<FunctionData>, const ScalarFunction &) { throw NotImplementedException("the call is bound once"); });
+	auto type = body->return_type;
+	return make_uniq<BoundFunctionExpression>(type, std::move(let), std::move(arguments), make_uniq<LetBody>(std::move(body)));
+}
+
+static bool IsCopy(const Expression &one, const Expression &other) {
+	return one.GetQueryLocation() == other.GetQueryLocation() && one.Equals(other);
+}
+
+static idx_t CountCopies(const Expression &expression, const Expression &of) {
+	idx_t count = 0;
+	if (IsCopy(expression, of)) {
+		return 1;
+	}
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { count += CountCopies(child, of); });
+	return count;
+}
+
+// The outermost part of `part` that draws, and of which `whole` has several copies that no one child of it holds.
+static const Expression *Repeated(const Expression &whole, const Expression &child, const Expression &part) {
+	if (!HasCall(part, Draws)) {
+		return nullptr;
+	}
+	auto place = part.GetQueryLocation();
+	if (place.IsValid() && place.GetIndex() < MACRO_PLACES && CountCopies(whole, part) > CountCopies(child, part)) {
+		return &part;
+	}
+	const Expression *found = nullptr;
+	ExpressionIterator::EnumerateChildren(part, [&](const Expression &inner) { found = found ? found : Repeated(whole, child, inner); });
+	return found;
+}
+
+static void Capture(Bound &expression, vector<Bound> &arguments) {
+	auto kind = expression->GetExpressionClass();
+	auto type = expression->return_type;
+	if (IsCopy(*expression, *arguments[0])) {
+		expression = make_uniq<BoundReferenceExpression>(type, 0);
+	} else if (kind == ExpressionClass::BOUND_COLUMN_REF || kind == ExpressionClass::BOUND_REF) {
+		arguments.push_back(std::exchange(expression, make_uniq<BoundReferenceExpression>(type, arguments.size())));
+	} else {
+		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { Capture(child, arguments); });
+	}
+}
+
+static void DrawOnce(Bound &expression) {
+	if (!HasCall(*expression, Draws)) {
+		return;
+	}
+	auto kind = expression->GetExpressionClass();
+	const Expression *repeated = nullptr;
+	if (kind != ExpressionClass::BOUND_AGGREGATE && kind != ExpressionClass::BOUND_WINDOW && kind != ExpressionClass::BOUND_UNNEST) {
+		ExpressionIterator::EnumerateChildren(*expression, [&](Expression &child) { repeated = repeated ? repeated : Repeated(*expression, child, child); });
+	}
+	if (!repeated) {
+		return ExpressionIterator::EnumerateChildren(*expression, DrawOnce);
+	}
+	auto arguments = Arguments(repeated->Copy());
+	auto alias = expression->GetAlias();
+	Capture(expression, arguments);
+	DrawOnce(arguments[0]);
+	DrawOnce(expression);
+	expression = Let(std::move(arguments), std::move(expression));
+	expression->SetAlias(alias);
+}
+
+// 2. Behind the sort
+
+static void VisitColumns(Bound &expression, const std::function<void(Bound &)> &visit) {
+	if (expression->GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF) {
+		return visit(expression);
+	}
+	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { VisitColumns(child, visit); });
+}
+
+// The projection below the sort gives its number to a new one above, so that nothing further up changes.
+static void CallLate(unique_ptr<LogicalOperator> &plan, Binder &binder) {
+	auto &sort = plan->type == LogicalOperatorType::LOGICAL_LIMIT ? *plan->children[0] : *plan;
+	if (sort.type != LogicalOperatorType::LOGICAL_ORDER_BY || sort.children[0]->type != LogicalOperatorType::LOGICAL_PROJECTION) {
+		return;
+	}
+	auto &early = sort.children[0]->Cast<LogicalProjection>();
+	auto &keys = sort.Cast<LogicalOrder>().orders;
+	std::set<idx_t> late;
+	for (idx_t i = 0; i < early.expressions.size(); i++) {
+		if (HasCall(*early.expressions[i], IsOfSession)) {
+			late.insert(i);
+		}
+	}
+	for (auto &key : keys) {
+		VisitColumns(key.expression, [&](Bound &column) { late.erase(column->Cast<BoundColumnRefExpression>().binding.column_index); });
+	}
+	if (late.empty()) {
+		return;
+	}
+	auto number = std::exchange(early.table_index, binder.GenerateTableIndex());
+	for (auto &key : keys) {
+		VisitColumns(key.expression, [&](Bound &column) { column->Cast<BoundColumnRefExpression>().binding.table_index = early.table_index; });
+	}
+	auto reference = [&](idx_t i) { return make_uniq<BoundColumnRefExpression>(early.expressions[i]->return_type, ColumnBinding(early.table_index, i)); };
+	vector<Bound> list;
+	for (idx_t i = 0, count = early.expressions.size(); i < count; i++) {
+		list.push_back(late.count(i) ? std::exchange(early.expressions[i], make_uniq<BoundConstantExpression>(Value::BOOLEAN(true))) : reference(i));
+		if (late.count(i)) {
+			VisitColumns(list.back(), [&](Bound &column) {
+				early.expressions.push_back(std::move(column));
+				column = reference(early.expressions.size() - 1);
+			});
+		}
+	}
+	auto projection = make_uniq<LogicalProjection>(number, std::move(list));
+	projection->children.push_back(std::move(plan));
+	plan = std::move(projection);
+	plan->ResolveOperatorTypes();
+}
+
+// 3. Although nobody reads them
+
+static void KeepCalls(LogicalOperator &plan) {
+	if (plan.type != LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY || !plan.Cast<LogicalAggregate>().groups.empty()) {
+		return;
+	}
+	auto source = plan.children[0].get();
+	while (source->type == LogicalOperatorType::LOGICAL_LIMIT) {
+		source = source->children[0].get();
+	}
+	auto filter = make_uniq<LogicalFilter>();
+	for (idx_t i = 0; source->type == LogicalOperatorType::LOGICAL_PROJECTION && i < source->expressions.size(); i++) {
+		if (HasCall(*source->expressions[i], IsOfSession)) {
+			Bound column = make_uniq<BoundColumnRefExpression>(source->expressions[i]->return_type, ColumnBinding(source->Cast<LogicalProjection>().table_index, i));
+			filter->expressions.push_back(Let(Arguments(std::move(column)), make_uniq<BoundConstantExpression>(Value::BOOLEAN(true))));
+		}
+	}
+	if (!filter->expressions.empty()) {
+		filter->children.push_back(std::move(plan.children[0]));
+		plan.children[0] = std::move(filter);
+	}
+}
+
+static bool HasCall(LogicalOperator &plan, bool (*is_wanted)(const ScalarFunction &)) {
+	bool is_found = false;
+	LogicalOperatorVisitor::EnumerateExpressions(plan, [&](Bound *expression) { is_found = is_found || HasCall(**expression, is_wanted); });
+	return is_found || std::any_of(plan.children.begin(), plan.children.end(), [&](auto &child) { return HasCall(*child, is_wanted); });
+}
+
+static void OrderEffects(unique_ptr<LogicalOperator> &plan, Binder &binder) {
+	CallLate(plan, binder);
+	for (auto &child : plan->children) {
+		OrderEffects(child, binder);
+	}
+	KeepCalls(*plan);
+	LogicalOperatorVisitor::EnumerateExpressions(*plan, [](Bound *expression) { DrawOnce(*expression); });
+}
+
+void AddEffects(ClientContext &context) {
+	OptimizerExtension extension;
+	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+		if (!HasCall(*plan, Draws)) {
+			return;
+		}
+		auto state = DialectState::Of(input.context);
+		state->calls_session = state->calls_session || HasCall(*plan, CallsSession);
+		if (state->IsPostgres(input.context)) {
+			OrderEffects(plan, input.optimizer.binder);
+		}
+	};
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+}
+
+} // namespace lbx

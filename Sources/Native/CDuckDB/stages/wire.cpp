@@ -1,0 +1,117 @@
+// What crosses between workers, and what may.
+#include "../postgres/dialect.hpp"
+#include "stages.hpp"
+
+#include "duckdb/main/client_config.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+void WriteChunk(MemoryStream &stream, DataChunk &chunk) {
+	stream.Write<uint8_t>(1);
+	WriteObject(stream, chunk);
+}
+
+void EndRows(MemoryStream &stream) {
+	stream.Write<uint8_t>(0);
+}
+
+bool ReadChunk(MemoryStream &stream, DataChunk &chunk) {
+	if (stream.Read<uint8_t>() == 0) {
+		return false;
+	}
+	chunk.Destroy();
+	BinaryDeserializer reader(stream);
+	reader.Begin();
+	chunk.Deserialize(reader);
+	reader.End();
+	return true;
+}
+
+void WriteSettings(MemoryStream &stream, ClientContext &context) {
+	Value zone, rows_max;
+	context.TryGetCurrentSetting("TimeZone", zone);
+	ClientConfig::GetConfig(context).GetUserVariable(ScanBudget::VARIABLE, rows_max);
+	BinarySerializer writer(stream);
+	writer.Begin();
+	writer.WriteProperty(100, "engine", string(DuckDB::LibraryVersion()));
+	writer.WriteProperty(101, "zone", zone);
+	writer.WriteProperty(102, "rows_max", rows_max);
+	writer.WriteProperty(103, "day_order", uint8_t(DialectState::Of(context)->order));
+	writer.End();
+}
+
+void ApplySettings(MemoryStream &stream, Connection &connection) {
+	BinaryDeserializer reader(stream);
+	reader.Begin();
+	auto engine = reader.ReadProperty<string>(100, "engine");
+	if (engine != DuckDB::LibraryVersion()) {
+		throw InvalidInputException("LBX-5004: the stage was planned by DuckDB %s\nBring all workers to one release.", engine);
+	}
+	auto set = connection.Query("SET TimeZone = " + reader.ReadProperty<Value>(101, "zone").ToSQLString());
+	if (set->HasError()) {
+		set->ThrowError();
+	}
+	ClientConfig::GetConfig(*connection.context).SetUserVariable(ScanBudget::VARIABLE, reader.ReadProperty<Value>(102, "rows_max"));
+	auto dialect = DialectState::Of(*connection.context);
+	dialect->dialect = LBX_DIALECT_DUCKDB;
+	dialect->order = lbx_day_order(reader.ReadProperty<uint8_t>(103, "day_order"));
+	reader.End();
+}
+
+static bool IsEngines(const Function &function) {
+	return function.schema_name != "pg_catalog" && !StringUtil::StartsWith(function.name, "lbx_");
+}
+
+// A shard binds calls and casts anew, by their names, in DuckDB's dialect and without the session.
+static bool BindsAlike(ClientContext &context, const Expression &expression) {
+	bool is_alike = true;
+	switch (expression.GetExpressionClass()) {
+	case ExpressionClass::BOUND_FUNCTION: {
+		auto &function = expression.Cast<BoundFunctionExpression>().function;
+		is_alike = IsEngines(function) && !function.function_info;
+		break;
+	}
+	case ExpressionClass::BOUND_AGGREGATE:
+		is_alike = IsEngines(expression.Cast<BoundAggregateExpression>().function);
+		break;
+	case ExpressionClass::BOUND_WINDOW: {
+		auto &aggregate = expression.Cast<BoundWindowExpression>().aggregate;
+		is_alike = !aggregate || IsEngines(*aggregate);
+		break;
+	}
+	case ExpressionClass::BOUND_CAST:
+		is_alike = !DialectState::Of(context)->IsPostgres(context);
+		break;
+	default:
+		break;
+	}
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
+		// Operators over types of ours are put in by hand.
+		is_alike = is_alike && (!child.return_type.HasAlias() || child.return_type.IsJSONType()) && BindsAlike(context, child);
+	});
+	return is_alike;
+}
+
+unique_ptr<Expression> Shipped(ClientContext &context, const Expression &expression) {
+	if (expression.IsVolatile() || !expression.IsConsistent() || expression.HasParameter() || !BindsAlike(context, expression)) {
+		return nullptr;
+	}
+	try {
+		MemoryStream stream(Allocator::Get(context));
+		WriteObject(stream, expression);
+		stream.Rewind();
+		auto copy = ReadObject<Expression>(stream, context);
+		return copy->GetExpressionClass() == expression.GetExpressionClass() && copy->return_type == expression.return_type ? std::move(copy) : nullptr;
+	} catch (const Exception &) {
+		return nullptr;
+	}
+}
+
+bool CanShip(ClientContext &context, const Expression &expression) {
+	return expression.GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF || Shipped(context, expression);
+}
+
+} // namespace lbx
