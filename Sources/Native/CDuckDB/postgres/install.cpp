@@ -1,6 +1,7 @@
 // The C interface of lbx_dialect.h. No C++ exception leaves this file.
 #include "dialect.hpp"
 #include "functions/functions.hpp"
+#include "passes/passes.hpp"
 #include "rewrites/shapes.hpp"
 #include "../growth.hpp"
 #include "../replay.hpp"
@@ -37,10 +38,6 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddOpenCasts(context);
 	AddOpenKeys(context, functions);
 	AddTerms(functions);
-	AddLostDigits(context);
-	// Before others change the expressions that it compares.
-	AddTermPlans(context);
-	AddKeyedPlans(context);
 	AddOpenOperators(functions);
 	AddOpenFunctions(functions);
 	AddOpenCalls(functions);
@@ -73,7 +70,6 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddTypes(context, Catalog::GetSystemCatalog(context));
 	AddByteaCast(context);
 	AddReadings(context);
-	AddLabels(context);
 	AddArrays(context, functions);
 	AddConcatenation(context, functions);
 	AddJsonPaths(functions);
@@ -81,19 +77,13 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddJsonb(functions);
 	AddValues(functions);
 	AddJsonPath(functions);
-	AddEqualIntervals(context);
-	AddGuards(context);
-	AddNumberedRows(context);
-	AddFarPlaces(context);
-	AddOuterValues(context);
-	// After all others that change plans: it hides expressions from them.
-	AddEffects(context);
 }
 
 char *lbx_dialect_install(duckdb_connection connection) {
 	return InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
 		Functions functions;
 		AddAll(context, functions);
+		RegisterPasses(context);
 		functions.Install(context, catalog);
 		LimitGrowth(context);
 		ReplayVolatile(context);

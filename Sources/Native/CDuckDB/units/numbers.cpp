@@ -17,3 +17,4 @@
 #include "../postgres/functions/numeric/regression.cpp"
 #include "../postgres/functions/time/truncation.cpp"
 #include "../postgres/functions/numeric/variance.cpp"
+#include "../postgres/passes/passes.cpp"

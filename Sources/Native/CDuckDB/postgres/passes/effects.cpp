@@ -283,19 +283,15 @@ static void OrderEffects(unique_ptr<LogicalOperator> &plan, Binder &binder) {
 	LogicalOperatorVisitor::EnumerateExpressions(*plan, [](Bound *expression) { DrawOnce(*expression); });
 }
 
-void AddEffects(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-		if (!HasCall(*plan, Draws)) {
-			return;
-		}
-		auto state = DialectState::Of(input.context);
-		state->calls_session = state->calls_session || HasCall(*plan, CallsSession);
-		if (state->IsPostgres(input.context)) {
-			OrderEffects(plan, input.optimizer.binder);
-		}
-	};
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void OrderSideEffects(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (!HasCall(*plan, Draws)) {
+		return;
+	}
+	auto state = DialectState::Of(input.context);
+	state->calls_session = state->calls_session || HasCall(*plan, CallsSession);
+	if (state->IsPostgres(input.context)) {
+		OrderEffects(plan, input.optimizer.binder);
+	}
 }
 
 } // namespace lbx

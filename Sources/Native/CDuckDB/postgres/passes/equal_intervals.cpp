@@ -62,14 +62,10 @@ private:
 
 } // namespace
 
-void AddEqualIntervals(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-		ConstantIntervals intervals;
-		intervals.VisitOperator(*plan);
-		intervals.TellApart(input.context);
-	};
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void DistinguishEqualIntervals(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	ConstantIntervals intervals;
+	intervals.VisitOperator(*plan);
+	intervals.TellApart(input.context);
 }
 
 } // namespace lbx

@@ -80,10 +80,8 @@ struct FarPlaces {
 
 } // namespace
 
-void AddFarPlaces(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { FarPlaces{input.context, {}, {}}.Visit(*plan); };
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void LimitTopNHeaps(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	FarPlaces{input.context, {}, {}}.Visit(*plan);
 }
 
 } // namespace lbx

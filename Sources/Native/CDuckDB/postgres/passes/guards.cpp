@@ -140,14 +140,10 @@ static void HeedGuards(unique_ptr<LogicalOperator> &plan) {
 	}
 }
 
-void AddGuards(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-		if (DialectState::Of(input.context)->IsPostgres(input.context)) {
-			HeedGuards(plan);
-		}
-	};
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void KeepGuardOrder(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (DialectState::Of(input.context)->IsPostgres(input.context)) {
+		HeedGuards(plan);
+	}
 }
 
 // 3. Subqueries in branches

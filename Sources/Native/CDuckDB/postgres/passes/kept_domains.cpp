@@ -61,14 +61,10 @@ static void KeepDomains(Binder &binder, unique_ptr<LogicalOperator> &plan, vecto
 	above.pop_back();
 }
 
-void AddKeptDomains(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-		if (vector<LogicalOperator *> above; DialectState::Of(input.context)->IsPostgres(input.context)) {
-			KeepDomains(input.optimizer.binder, plan, above);
-		}
-	};
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void KeepSubqueryDomains(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (vector<LogicalOperator *> above; DialectState::Of(input.context)->IsPostgres(input.context)) {
+		KeepDomains(input.optimizer.binder, plan, above);
+	}
 }
 
 } // namespace lbx

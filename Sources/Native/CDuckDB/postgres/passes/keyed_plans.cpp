@@ -243,11 +243,12 @@ struct NestedBounds final : public LogicalOperatorVisitor {
 
 } // namespace
 
-void AddKeyedPlans(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { KeyPlacer(input.context).Visit(plan); };
-	extension.optimize_function = [](OptimizerExtensionInput &, unique_ptr<LogicalOperator> &plan) { NestedBounds().VisitOperator(*plan); };
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void CompareBySortKeys(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	KeyPlacer(input.context).Visit(plan);
+}
+
+void KeyNestedBounds(OptimizerExtensionInput &, unique_ptr<LogicalOperator> &plan) {
+	NestedBounds().VisitOperator(*plan);
 }
 
 } // namespace lbx

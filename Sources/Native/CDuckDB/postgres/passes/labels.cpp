@@ -154,16 +154,10 @@ private:
 	unordered_set<idx_t> implicit;
 };
 
-void ReadLabels(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-	LabelReader(input.context, DialectState::Of(input.context)->IsPostgres(input.context)).VisitOperator(*plan);
-}
-
 } // namespace
 
-void AddLabels(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = ReadLabels;
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void CompareEnumLabels(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	LabelReader(input.context, DialectState::Of(input.context)->IsPostgres(input.context)).VisitOperator(*plan);
 }
 
 } // namespace lbx

@@ -75,16 +75,12 @@ bool LosesDigits(ClientContext &context, const SelectStatement &query) {
 	}
 }
 
-void AddLostDigits(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-		auto state = LosesDigits(*plan) ? DialectState::Of(input.context) : nullptr;
-		if (state && state->IsPostgres(input.context)) {
-			state->loses_digits = true;
-			Fail(failures::OUT_OF_RANGE, "22003", "numbers of different scales need more than 38 digits together\nCast them to one type, such as numeric(30, 6).");
-		}
-	};
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void RejectLostDigits(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	auto state = LosesDigits(*plan) ? DialectState::Of(input.context) : nullptr;
+	if (state && state->IsPostgres(input.context)) {
+		state->loses_digits = true;
+		Fail(failures::OUT_OF_RANGE, "22003", "numbers of different scales need more than 38 digits together\nCast them to one type, such as numeric(30, 6).");
+	}
 }
 
 // 2. The tree without them

@@ -105,14 +105,10 @@ static bool KeepPlaces(Binder &binder, LogicalOperator &plan) {
 	return reads_outer;
 }
 
-void AddNumberedRows(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-		if (DialectState::Of(input.context)->IsPostgres(input.context)) {
-			KeepPlaces(input.optimizer.binder, *plan);
-		}
-	};
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void KeepRowOrder(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (DialectState::Of(input.context)->IsPostgres(input.context)) {
+		KeepPlaces(input.optimizer.binder, *plan);
+	}
 }
 
 } // namespace lbx

@@ -146,17 +146,12 @@ static void PrepareSubqueries(PlannerExtensionInput &input, LogicalOperator &pla
 	}
 }
 
-void AddOuterValues(ClientContext &context) {
-	PlannerExtension extension;
-	extension.post_bind_function = [](PlannerExtensionInput &input, BoundStatement &statement) {
-		if (statement.plan && DialectState::Of(input.context)->IsPostgres(input.context)) {
-			InlineSortedItems(statement.plan);
-			UseKeys(input.binder, *statement.plan);
-			PrepareSubqueries(input, *statement.plan);
-		}
-	};
-	PlannerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
-	AddKeptDomains(context);
+void PlanCorrelatedSubqueries(PlannerExtensionInput &input, BoundStatement &statement) {
+	if (statement.plan && DialectState::Of(input.context)->IsPostgres(input.context)) {
+		InlineSortedItems(statement.plan);
+		UseKeys(input.binder, *statement.plan);
+		PrepareSubqueries(input, *statement.plan);
+	}
 }
 
 } // namespace lbx

@@ -175,10 +175,8 @@ private:
 
 } // namespace
 
-void AddTermPlans(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { TermPlacer(input.context).Visit(*plan); };
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+void UseGinTerms(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	TermPlacer(input.context).Visit(*plan);
 }
 
 } // namespace lbx

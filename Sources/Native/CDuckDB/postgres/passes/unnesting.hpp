@@ -24,6 +24,5 @@ bool RunsForEachRow(duckdb::LogicalOperator &subquery, const PlanColumns &outer)
 bool HasGrandTotal(const duckdb::LogicalAggregate &aggregate);
 // Subqueries inside it that read nothing from outside themselves stay as they are.
 void UnnestSubquery(duckdb::Binder &binder, duckdb::LogicalDependentJoin &join);
-void AddKeptDomains(ClientContext &context);
 
 } // namespace lbx

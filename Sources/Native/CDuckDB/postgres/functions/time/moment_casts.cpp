@@ -177,10 +177,11 @@ private:
 
 } // namespace
 
+void CastZonedTexts(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	ZonedCasts(input.context).VisitOperator(*plan);
+}
+
 void AddMomentCasts(ClientContext &context) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { ZonedCasts(input.context).VisitOperator(*plan); };
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
 	casts.RegisterCastFunction(LogicalType::INTERVAL, LogicalType::TIME, BoundCastInfo([](Vector &source, Vector &result, idx_t count, CastParameters &) {
 								   UnaryExecutor::Execute<interval_t, dtime_t>(source, result, count, [](interval_t value) {

@@ -123,10 +123,11 @@ private:
 
 } // namespace
 
+void RewriteTruncatedComparisons(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	TruncatedComparisons(input.context).VisitOperator(*plan);
+}
+
 void AddTruncation(ClientContext &context, Functions &functions) {
-	OptimizerExtension extension;
-	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) { TruncatedComparisons(input.context).VisitOperator(*plan); };
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
 	functions.Add(Each("lbx_first_year", {TEXT, LogicalType::TIMESTAMP}, LogicalType::TIMESTAMP, Truncated));
 	for (auto &type : {LogicalType(LogicalType::DATE), LogicalType(LogicalType::TIMESTAMP), LogicalType(LogicalType::TIMESTAMP_TZ)}) {
 		bool is_date = type.id() == LogicalTypeId::DATE;
