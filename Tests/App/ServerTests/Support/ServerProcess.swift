@@ -129,7 +129,8 @@ struct CommandResult {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: executable)
         process.arguments = arguments
-        process.environment = ProcessInfo.processInfo.environment.merging(environment) { _, new in new }
+        let support = ["PYTHONPATH": BuiltExecutable.root + "/Tests/clients/support"]
+        process.environment = ProcessInfo.processInfo.environment.merging(support) { $1 }.merging(environment) { $1 }
         let folder = TemporaryFolder("command")
         let path = folder.path + "/output"
         _ = FileManager.default.createFile(atPath: path, contents: nil)
