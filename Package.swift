@@ -98,9 +98,14 @@ let rooms: [Room] = [
     Room(4, "Cluster/ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
     // Floor 5: doors.
-    Room(5, "Protocols/PostgresDoor", uses: ["Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog"]),
+    Room(5, "Protocols/ValueFormats", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog",
+    ]),
+    Room(5, "Protocols/PostgresDoor", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "ValueFormats",
+    ]),
     Room(5, "Protocols/HTTPDoor", uses: [
-        "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "PostgresDoor",
+        "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "ValueFormats",
     ]),
     Room(5, "Protocols/PostgresClient", uses: ["Base", "Platform", "Reactor"]),
     Room(5, "Protocols/RPCDoor", uses: ["CHTTP2", "Base", "Platform", "Reactor"]),
@@ -120,6 +125,7 @@ let rooms: [Room] = [
 ]
 
 /// Tests: the path below Tests, what it tests.
+// swift-format-ignore
 let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
@@ -151,7 +157,11 @@ let tests: [(path: String, uses: [String])] = [
         "CAllocations", "StreamHost", "StreamEngine", "TableEngine", "WriteAheadLog", "DuckDBKit", "ControlStore", "Catalog", "Columnar", "Base", "Platform",
     ]),
     ("SQL/SessionTests", ["Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
+    ("Protocols/ValueFormatsTests", [
+        "ValueFormats", "Reactor", "PostgresInput", "Doorway", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
+    ]),
     ("Protocols/PostgresDoorTests", [
+        "ValueFormats",
         "PostgresDoor", "Session", "SQLSyntax", "Reactor", "PostgresInput", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
     ]),
     ("Protocols/DoorwayTests", ["Doorway", "Reactor", "Base", "Platform"]),
@@ -191,7 +201,9 @@ let swiftSettings: [SwiftSetting] = [
 ]
 /// Targets whose generic or small functions are compiled again for their users elsewhere: a door for its one service, say. It doubles what the
 /// compiler does for every user, so only what statements pass through a million times a second is here.
-let specialized: Set = ["Base", "Platform", "Columnar", "Reactor", "Doorway", "PostgresDoor", "LearnedIndex"]
+let specialized: Set = [
+    "Base", "Platform", "Columnar", "Reactor", "Doorway", "ValueFormats", "PostgresDoor", "LearnedIndex",
+]
 let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
 /// Small targets that simulations run for hours of their own time. Assertions stay.
 let simulated: Set = ["Platform", "Coordination"]

@@ -6,6 +6,7 @@ import Platform
 import Reactor
 import Session
 import Testing
+@testable import ValueFormats
 
 /// COPY FROM's data, cut anywhere, as the rows that a statement gets.
 @Suite struct CopyTests {

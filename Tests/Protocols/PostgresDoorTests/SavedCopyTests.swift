@@ -1,10 +1,10 @@
 import Base
 import Columnar
 import DuckDBKit
+@testable import PostgresDoor
 import Session
 import Testing
-
-@testable import PostgresDoor
+@testable import ValueFormats
 
 /// COPY of files as people save them: the rows of the clean file, or an error that names the line.
 @Suite struct SavedCopyTests {

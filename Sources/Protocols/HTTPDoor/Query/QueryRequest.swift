@@ -1,7 +1,7 @@
 // What POST /query takes: {"sql": "SELECT …", "params": [1, "two", null], "settings": {"statement_timeout": "5s"}, "numbers": "text"}.
 internal import Base
 internal import Columnar
-internal import PostgresDoor
+internal import ValueFormats
 
 struct QueryRequest {
     let sql: String

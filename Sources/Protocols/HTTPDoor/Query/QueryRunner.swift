@@ -4,8 +4,8 @@ internal import Base
 internal import Columnar
 internal import Doorway
 internal import Platform
-internal import PostgresDoor
 internal import Reactor
+internal import ValueFormats
 
 /// Of one connection.
 final class QueryRunner<Service: HTTPService> {

@@ -1,6 +1,7 @@
 internal import Base
 internal import Columnar
 internal import Doorway
+internal import ValueFormats
 
 /// A statement bound to its parameters, and how far its rows have been sent.
 final class Portal<Session: DoorSession> {

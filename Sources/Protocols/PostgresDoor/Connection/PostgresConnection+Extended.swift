@@ -4,6 +4,7 @@ internal import Catalog
 internal import Columnar
 internal import Doorway
 internal import Reactor
+internal import ValueFormats
 
 extension PostgresConnection {
     /// One message's work. After what it throws, all that follows is skipped until Sync.

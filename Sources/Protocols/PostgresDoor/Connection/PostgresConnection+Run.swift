@@ -3,6 +3,7 @@ internal import Base
 internal import Columnar
 internal import Doorway
 internal import Reactor
+internal import ValueFormats
 
 extension PostgresConnection {
     /// Runs a portal, or goes on with it. `rowsMax` 0 is all rows; `describes` sends RowDescription first.

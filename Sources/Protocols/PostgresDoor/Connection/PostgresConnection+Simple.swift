@@ -2,6 +2,7 @@
 internal import Base
 internal import Doorway
 internal import Reactor
+internal import ValueFormats
 
 extension PostgresConnection {
     func simpleQuery(_ sql: String) async throws(LeibrixError) {

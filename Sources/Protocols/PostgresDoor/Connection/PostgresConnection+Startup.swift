@@ -3,6 +3,7 @@ internal import Base
 internal import Doorway
 internal import Platform
 internal import Reactor
+internal import ValueFormats
 
 extension PostgresConnection {
     /// True when a session is open and the client was told so.

@@ -2,6 +2,7 @@
 internal import Base
 internal import Doorway
 internal import Reactor
+internal import ValueFormats
 
 extension PostgresConnection {
     /// Commits what the statements since the last Sync have written. The client is told when that fails, before it is told to go on.

@@ -8,6 +8,7 @@ internal import Columnar
 internal import Doorway
 internal import Platform
 internal import Reactor
+internal import ValueFormats
 
 final class PostgresConnection<Service: DoorService> {
     typealias Session = Service.Session

@@ -1,6 +1,7 @@
 internal import Base
 internal import Doorway
 internal import Reactor
+internal import ValueFormats
 
 /// RowDescription messages as they were written last: clients describe a portal at every execution.
 struct RowDescriptions {

@@ -8,6 +8,7 @@ internal import Columnar
 internal import Doorway
 internal import PostgresInput
 internal import Reactor
+internal import ValueFormats
 
 struct CopyReader {
     let format: CopyFormat

@@ -7,6 +7,7 @@
 // "extended" means that messages came since the last Sync: the implicit transaction they share is open.
 public import Base
 public import Doorway
+internal import ValueFormats
 
 public struct ConnectionMachine: Sendable {
     public enum Phase: Sendable, Equatable {

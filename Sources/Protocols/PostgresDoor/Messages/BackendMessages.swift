@@ -4,6 +4,7 @@ internal import Catalog
 internal import Columnar
 package import Doorway
 package import Reactor
+internal import ValueFormats
 
 /// The severities of ErrorResponse and NoticeResponse.
 package enum Severity: String, Sendable {

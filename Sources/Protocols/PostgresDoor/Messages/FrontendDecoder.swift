@@ -5,6 +5,7 @@
 public import Base
 internal import Doorway
 public import Reactor
+internal import ValueFormats
 
 public enum FrontendDecoder {
     static let sslCode: UInt32 = 80_877_103
@@ -176,14 +177,6 @@ struct MessageReader {
         position = start
     }
 
-    /// Bytes that are no message's.
-    init(_ bytes: [UInt8]) {
-        buffer = ByteBuffer()
-        buffer.append(bytes: bytes)
-        end = bytes.count
-        position = 0
-    }
-
     var isAtEnd: Bool { position == end }
     private var left: Int { end - position }
 
@@ -257,9 +250,4 @@ struct MessageReader {
             throw LeibrixError(.invalidValue, "invalid byte sequence for encoding \"UTF8\"", hint: "client_encoding is UTF8.", sqlState: "22021")
         }
     }
-}
-
-extension LeibrixError {
-    static func violation(_ message: String, hint: String? = nil) -> LeibrixError { LeibrixError(.protocolViolation, message, hint: hint) }
-    static var tooShort: LeibrixError { .violation("insufficient data left in message") }
 }

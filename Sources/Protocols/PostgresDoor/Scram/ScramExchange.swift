@@ -7,6 +7,7 @@
 public import Base
 public import Doorway
 internal import Reactor
+internal import ValueFormats
 
 public struct ScramExchange: Sendable {
     public static let plain = "SCRAM-SHA-256"

@@ -145,7 +145,7 @@ struct ParameterBinary {
 
     /// int32 count, then of each field its type's number, its length and its bytes.
     private func record(_ bytes: [UInt8], _ fields: [DataType.Field], _ depth: Int) throws(LeibrixError) -> Value {
-        var reader = MessageReader(bytes)
+        var reader = ByteReader(bytes)
         guard try reader.unsigned32() == fields.count else { throw .invalidBinary("record", "\(fields.count) fields are wanted") }
         return .structure(
             try fields.map { field throws(LeibrixError) in
@@ -158,13 +158,18 @@ struct ParameterBinary {
     // MARK: - Arrays
 
     private func array(_ bytes: [UInt8], _ element: DataType, _ depth: Int) throws(LeibrixError) -> Value {
-        guard depth < DoorLimits.dimensionsMax else { throw LeibrixError(.limitExceeded, "an array is nested too deeply") }
-        var reader = MessageReader(bytes)
+        guard depth < FormatLimits.dimensionsMax else {
+            throw LeibrixError(.limitExceeded, "an array is nested too deeply")
+        }
+        var reader = ByteReader(bytes)
         let dimensions = Int(try reader.unsigned32())
         _ = try reader.unsigned32()
         _ = try reader.unsigned32()
-        guard dimensions <= DoorLimits.dimensionsMax else {
-            throw LeibrixError(.limitExceeded, "number of array dimensions (\(dimensions)) exceeds the maximum allowed (\(DoorLimits.dimensionsMax))")
+        guard dimensions <= FormatLimits.dimensionsMax else {
+            throw LeibrixError(
+                .limitExceeded,
+                "number of array dimensions (\(dimensions)) exceeds the maximum allowed (\(FormatLimits.dimensionsMax))"
+            )
         }
         if dimensions == 0 { return .list([]) }
         var lengths: [Int] = []
@@ -182,7 +187,9 @@ struct ParameterBinary {
         return value
     }
 
-    private func elements(_ reader: inout MessageReader, _ lengths: ArraySlice<Int>, _ leaf: DataType, _ depth: Int) throws(LeibrixError) -> Value {
+    private func elements(_ reader: inout ByteReader, _ lengths: ArraySlice<Int>, _ leaf: DataType, _ depth: Int)
+        throws(LeibrixError) -> Value
+    {
         var items: [Value] = []
         for _ in 0..<(lengths.first ?? 0) {
             if lengths.count > 1 {

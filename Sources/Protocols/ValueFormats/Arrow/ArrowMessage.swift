@@ -1,13 +1,13 @@
 // Messages of Arrow's IPC stream format (arrow.apache.org/docs/format/Columnar.html), version 5.
 //
 //   0xFFFFFFFF, u32 length, metadata as a FlatBuffer, body: each column's buffers, parents before children, padded to eight bytes
-internal import Base
-internal import Columnar
-internal import Doorway
+package import Base
+package import Columnar
+package import Doorway
 internal import Reactor
 
-struct ArrowMessage {
-    static let end: [UInt8] = [0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 0]
+package struct ArrowMessage {
+    package static let end: [UInt8] = [0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 0]
     private static let bodyBytesMax = 1 << 30
 
     private let context: FormatContext
@@ -17,11 +17,13 @@ struct ArrowMessage {
 
     private init(_ context: FormatContext) { self.context = context }
 
-    static func schema(_ columns: [ResultColumn]) -> [UInt8] {
+    package static func schema(_ columns: [ResultColumn]) -> [UInt8] {
         head(kind: 1, .table([nil, .tables(columns.map { ArrowType.of($0.type).field($0.name) })]), bodyBytes: 0)
     }
 
-    static func rows(_ batch: Batch, as columns: [ResultColumn], _ context: FormatContext) throws(LeibrixError) -> [UInt8] {
+    package static func rows(_ batch: Batch, as columns: [ResultColumn], _ context: FormatContext) throws(LeibrixError)
+        -> [UInt8]
+    {
         var message = ArrowMessage(context)
         let rows = Array(0..<batch.rowCount)
         for (column, told) in zip(batch.columns, columns) {

@@ -21,12 +21,12 @@ final class Cells {
     let capacity: Int
     private let cells: UnsafeMutablePointer<Cell>
     private var arenas: [ByteBuffer]
-    /// Rows that are rendered in full: fewer than asked when a column grew past `DoorLimits.sliceBytes`.
+    /// Rows that are rendered in full: fewer than asked when a column grew past `FormatLimits.sliceBytes`.
     private(set) var rows = 0
 
     init(columns: Int, rows: Int) {
         self.columns = columns
-        capacity = max(1, min(rows, DoorLimits.sliceRows))
+        capacity = max(1, min(rows, FormatLimits.sliceRows))
         unsafe cells = .allocate(capacity: max(1, columns * capacity))
         arenas = (0..<columns).map { _ in ByteBuffer() }
     }
@@ -107,7 +107,7 @@ final class Cells {
                 unsafe cells[done].length = Cell.nullLength
             }
             done += 1
-            if arena.count > DoorLimits.sliceBytes { break }
+            if arena.count > FormatLimits.sliceBytes { break }
         }
         cut(rows: done)
         arena.withBytes { bytes in

@@ -3,10 +3,10 @@ import Base
 import Catalog
 import Columnar
 import DuckDBKit
-@testable import PostgresDoor
 import PostgresInput
 import Reactor
 import Testing
+@testable import ValueFormats
 
 @Suite struct FormatTests {
     private func rows(_ text: String) -> [[String]] {
@@ -20,9 +20,16 @@ import Testing
         while next < batch.rowCount { next = try encoder.encode(batch, from: next, to: batch.rowCount, into: out) }
         var rows: [[[UInt8]?]] = []
         while out.count > 0 {
-            let length = Int(out.integer(at: 1, as: Int32.self))
-            rows.append(Message(type: "D", body: out.bytes(at: 5, count: length - 4)).row)
-            out.consume(length + 1)
+            let left = out.count - Int(out.integer(at: 1, as: Int32.self)) - 1
+            let columns = out.integer(at: 5, as: Int16.self)
+            out.consume(7)
+            rows.append(
+                (0..<columns).map { _ in
+                    let length = Int(out.integer(at: 0, as: Int32.self))
+                    defer { out.consume(4 + max(0, length)) }
+                    return length < 0 ? nil : out.bytes(at: 4, count: length)
+                })
+            #expect(out.count == left)
         }
         return rows
     }

@@ -1,13 +1,15 @@
 // A client's parameters into values of the types the statement wants.
-internal import Base
-internal import Columnar
+package import Base
+package import Columnar
 internal import PostgresInput
 
-struct ParameterDecoder {
+package struct ParameterDecoder {
     let context: FormatContext
 
+    package init(context: FormatContext) { self.context = context }
+
     /// Parameters of a Bind, one value a type. Format codes are none, one for all, or one each.
-    func values(_ raw: [[UInt8]?], formats: [Int16], types: [DataType]) throws(LeibrixError) -> [Value] {
+    package func values(_ raw: [[UInt8]?], formats: [Int16], types: [DataType]) throws(LeibrixError) -> [Value] {
         guard raw.count == types.count else {
             throw .violation("bind message supplies \(raw.count) parameters, but the prepared statement requires \(types.count)")
         }
@@ -30,7 +32,7 @@ struct ParameterDecoder {
         return values
     }
 
-    func value(_ bytes: [UInt8], _ format: WireFormat, _ type: DataType) throws(LeibrixError) -> Value {
+    package func value(_ bytes: [UInt8], _ format: WireFormat, _ type: DataType) throws(LeibrixError) -> Value {
         switch format {
         case .text:
             if let limit = PlainInteger.limit(type), let number = PlainInteger.value(bytes.span, limit: limit) { return .integer(number) }
@@ -45,7 +47,7 @@ struct ParameterDecoder {
 
 extension WireFormat {
     /// Format codes of a Bind or Execute as one a column.
-    static func expand(_ codes: [Int16], count: Int, of what: String) throws(LeibrixError) -> [WireFormat] {
+    package static func expand(_ codes: [Int16], count: Int, of what: String) throws(LeibrixError) -> [WireFormat] {
         var formats: [WireFormat] = []
         for code in codes {
             guard let format = WireFormat(rawValue: code) else { throw LeibrixError(.invalidOption, "unsupported format code: \(code)") }
@@ -61,6 +63,10 @@ extension WireFormat {
 }
 
 extension LeibrixError {
+    package static func violation(_ message: String, hint: String? = nil) -> LeibrixError {
+        LeibrixError(.protocolViolation, message, hint: hint)
+    }
+
     static func invalidBinary(_ type: String, _ reason: String) -> LeibrixError {
         LeibrixError(.invalidValue, "incorrect binary data for type \(type): \(reason)", sqlState: "22P03")
     }
@@ -68,7 +74,7 @@ extension LeibrixError {
 
 extension DataType {
     /// The same with as many dimensions as the array has, where those are more.
-    func holding(_ value: Value) -> DataType {
+    package func holding(_ value: Value) -> DataType {
         guard case .list(let element) = self, case .list(let items) = value, let first = items.first, case .list = first else { return self }
         if case .list = element { return .list(element.holding(first)) }
         return .list(holding(first))

@@ -1,9 +1,9 @@
 // COPY TO STDOUT: a CopyData message a row, in PostgreSQL's text, csv and binary layouts.
 internal import Columnar
-internal import Doorway
-internal import Reactor
+package import Doorway
+package import Reactor
 
-struct CopyLayout {
+package struct CopyLayout {
     let format: CopyFormat
     private let null: [UInt8]
     private let forced: [Bool]
@@ -14,18 +14,18 @@ struct CopyLayout {
         var isPending = true
     }
 
-    init(_ format: CopyFormat, columns: [ResultColumn]) {
+    package init(_ format: CopyFormat, columns: [ResultColumn]) {
         self.format = format
         null = Array(format.null.utf8)
         let names = format.forceQuote ?? []
         forced = columns.map { names == ["*"] || names.contains($0.name) }
     }
 
-    var wireFormat: WireFormat { format.kind == .binary ? .binary : .text }
+    package var wireFormat: WireFormat { format.kind == .binary ? .binary : .text }
 
     /// What comes before the rows: the line of names. The binary signature is not a message of its own: drivers look for the first
     /// row, or the trailer, right behind it, as PostgreSQL sends it.
-    func appendHeader(_ columns: [ResultColumn], to out: ByteBuffer) {
+    package func appendHeader(_ columns: [ResultColumn], to out: ByteBuffer) {
         switch format.kind {
         case .binary: break
         case .text, .csv:
@@ -41,7 +41,7 @@ struct CopyLayout {
         }
     }
 
-    func appendTrailer(to out: ByteBuffer) {
+    package func appendTrailer(to out: ByteBuffer) {
         guard format.kind == .binary else { return }
         message(to: out) { out in
             appendSignature(to: out)

@@ -1,14 +1,16 @@
 // Any value of a column as PostgreSQL's text: for nested values and for types whose width is not bounded. Flat columns of
 // the common types have loops of their own (ColumnText).
-internal import Columnar
+package import Columnar
 internal import PostgresInput
-internal import Reactor
+package import Reactor
 
-struct ValueText {
+package struct ValueText {
     let context: FormatContext
 
+    package init(context: FormatContext) { self.context = context }
+
     /// Appends a value that is not NULL.
-    func append(_ column: Column, _ row: Int, to out: ByteBuffer) {
+    package func append(_ column: Column, _ row: Int, to out: ByteBuffer) {
         if let style = context.dateStyle, let text = styled(column, row, style) { return out.append(text) }
         switch column.type.base {
         case .varchar:

@@ -1,13 +1,13 @@
 // Batches into the connection's output buffer, as DataRow messages or as COPY data. A slice of rows is rendered column by
 // column (Cells), then written row by row until the buffer is full enough; the caller sends it and comes back for the rest.
 // What is held is the buffer, one slice of at most 256 rows, and the batch.
-internal import Base
-internal import Columnar
+package import Base
+package import Columnar
 internal import Doorway
-internal import Reactor
+package import Reactor
 
-final class RowEncoder {
-    enum Layout {
+package final class RowEncoder {
+    package enum Layout {
         case dataRows
         case copy(CopyLayout)
     }
@@ -15,10 +15,10 @@ final class RowEncoder {
     private let formats: [WireFormat]
     private let layout: Layout
     private let cells: Cells
-    var context: FormatContext
+    package var context: FormatContext
 
     /// One format a column. `rows` is how many the first batch has: small results take little scratch.
-    init(formats: [WireFormat], layout: Layout, rows: Int, context: FormatContext) {
+    package init(formats: [WireFormat], layout: Layout, rows: Int, context: FormatContext) {
         self.formats = formats
         self.layout = layout
         self.context = context
@@ -26,12 +26,12 @@ final class RowEncoder {
     }
 
     /// Whether a batch of so many rows can be rendered in slices that are not needlessly small.
-    func suits(_ rows: Int) -> Bool { cells.capacity >= min(rows, DoorLimits.sliceRows) }
+    package func suits(_ rows: Int) -> Bool { cells.capacity >= min(rows, FormatLimits.sliceRows) }
 
-    /// Writes rows from `row` on until `end`, or until the buffer holds `DoorLimits.outputBytes`. Returns the next row to write.
-    func encode(_ batch: Batch, from row: Int, to end: Int, into out: ByteBuffer) throws(LeibrixError) -> Int {
+    /// Writes rows from `row` on until `end`, or until the buffer holds `FormatLimits.outputBytes`. Returns the next row to write.
+    package func encode(_ batch: Batch, from row: Int, to end: Int, into out: ByteBuffer) throws(LeibrixError) -> Int {
         var next = row
-        while next < end && out.count < DoorLimits.outputBytes {
+        while next < end && out.count < FormatLimits.outputBytes {
             try render(batch, from: next, rows: min(end - next, cells.capacity))
             next += write(into: out)
         }
@@ -54,7 +54,7 @@ final class RowEncoder {
         case .dataRows: return writeDataRows(into: out)
         case .copy(let copy):
             for row in 0..<cells.rows {
-                if row > 0 && out.count >= DoorLimits.outputBytes { return row }
+                if row > 0 && out.count >= FormatLimits.outputBytes { return row }
                 copy.append(cells, row, to: out)
             }
             return cells.rows
@@ -64,7 +64,7 @@ final class RowEncoder {
     private func writeDataRows(into out: ByteBuffer) -> Int {
         let columns = cells.columns
         for row in 0..<cells.rows {
-            if row > 0 && out.count >= DoorLimits.outputBytes { return row }
+            if row > 0 && out.count >= FormatLimits.outputBytes { return row }
             var size = 6
             for column in 0..<columns { size &+= 4 &+ Int(max(0, cells.cell(row, column).length)) }
             unsafe out.withFreeSpace(size &+ 1) { space in

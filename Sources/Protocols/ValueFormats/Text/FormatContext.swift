@@ -1,12 +1,12 @@
 internal import Columnar
-internal import Doorway
+package import Doorway
 internal import PostgresInput
 
 /// How a result column or a parameter travels.
-enum WireFormat: Int16, Sendable { case text = 0, binary = 1 }
+package enum WireFormat: Int16, Sendable { case text, binary }
 
 /// Settings that change how values are written.
-struct FormatContext: Sendable {
+package struct FormatContext: Sendable {
     var zone: TimeZone = .utc
     var intervalStyle = IntervalStyle.postgres
     var escapesBytea = false
@@ -14,16 +14,18 @@ struct FormatContext: Sendable {
     /// Digits that floating-point numbers lose; nil writes those that they need.
     var floatDigitsLess: Int?
     /// A row in the binary format names the type of each field.
-    var userTypes: (any DoorSession)?
+    package var userTypes: (any DoorSession)?
+
+    package init() {}
 
     /// Whether the writers that know no settings of dates and numbers will do.
-    var isUsual: Bool { dateStyle == nil && floatDigitsLess == nil }
+    package var isUsual: Bool { dateStyle == nil && floatDigitsLess == nil }
 
     /// Settings that the session reports to the door, and PostgreSQL to no client.
-    static let unannounced = ["bytea_output", "extra_float_digits"]
+    package static let unannounced = ["bytea_output", "extra_float_digits"]
 
     /// Takes notice of a reported setting.
-    mutating func apply(_ name: String, _ value: String) {
+    package mutating func apply(_ name: String, _ value: String) {
         switch name.lowercased() {
         case "timezone": zone = TimeZone(named: value) ?? zone
         case "intervalstyle": intervalStyle = IntervalStyle(setting: value) ?? intervalStyle

@@ -1,14 +1,14 @@
 // A few rows straight into the output buffer, for answers that are too small to be worth slices and cells. The usual types only; the
 // texts are those of `ColumnText`, the bytes those of `ColumnBinary`.
 internal import Base
-internal import Columnar
-internal import Reactor
+package import Columnar
+package import Reactor
 
-enum DirectRows {
-    static let rowsMax = 4
+package enum DirectRows {
+    package static let rowsMax = 4
 
     /// DataRow messages; false, with nothing written, where a column's type is left to the general way.
-    static func append(_ batch: Batch, _ formats: [WireFormat], to out: ByteBuffer) -> Bool {
+    package static func append(_ batch: Batch, _ formats: [WireFormat], to out: ByteBuffer) -> Bool {
         let before = out.count
         for row in 0..<batch.rowCount {
             let start = out.count

@@ -104,7 +104,7 @@ struct RangeCoding {
     /// The text that the engine reads a client's bytes by.
     func text(binary bytes: [UInt8]) throws(LeibrixError) -> String {
         guard isMultirange else { return text(try span(bytes).map { [$0] } ?? [], .utc) }
-        var reader = MessageReader(bytes)
+        var reader = ByteReader(bytes)
         var spans: [Span] = []
         for _ in 0..<(try reader.unsigned32()) {
             if let span = try span(try reader.bytes(Int(try reader.unsigned32()))) { spans.append(span) }
@@ -115,7 +115,7 @@ struct RangeCoding {
     private func span(_ bytes: [UInt8]) throws(LeibrixError) -> Span? {
         guard let flags = bytes.first else { throw .invalidBinary(name, "no flags") }
         guard flags & 1 == 0 else { return nil }
-        var reader = MessageReader(Array(bytes.dropFirst()))
+        var reader = ByteReader(Array(bytes.dropFirst()))
         var bounds: [Value] = []
         for missing: UInt8 in [8, 16] {
             bounds.append(flags & missing != 0 ? .null : try ParameterBinary().value(try reader.bytes(Int(try reader.unsigned32())), element, depth: 0))

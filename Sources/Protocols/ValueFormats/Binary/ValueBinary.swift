@@ -159,8 +159,10 @@ struct ValueBinary {
     }
 
     private func measure(_ column: Column, _ range: Range<Int>, depth: Int, lengths: inout [Int]) throws(LeibrixError) {
-        guard depth < DoorLimits.dimensionsMax else {
-            throw LeibrixError(.limitExceeded, "an array has more than \(DoorLimits.dimensionsMax) dimensions", hint: "Ask for the result as text.")
+        guard depth < FormatLimits.dimensionsMax else {
+            throw LeibrixError(
+                .limitExceeded, "an array has more than \(FormatLimits.dimensionsMax) dimensions",
+                hint: "Ask for the result as text.")
         }
         if lengths.count == depth { lengths.append(range.count) }
         guard lengths[depth] == range.count else { throw Self.ragged }
