@@ -49,6 +49,7 @@ let rooms: [Room] = [
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
+    Room(0, "Native/CJOSE", .c, links: ["cjose", "crypto"]),
     Room(0, "Native/CSQLite", .c, links: ["sqlite3"]),
     Room(0, "Native/CXXHash", .c),
     Room(0, "Native/CAllocations", .c),
@@ -63,6 +64,7 @@ let rooms: [Room] = [
     Room(1, "Core/ProcessLink", uses: ["Base", "Platform"]),
     Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
     Room(1, "Core/HTTPClient", uses: ["Base", "Reactor"]),
+    Room(1, "Core/Tracing", uses: ["Base", "Platform", "HTTPClient"]),
     Room(1, "SQL/SQLSyntax", uses: ["Base"]),
     Room(1, "SQL/PostgresInput", uses: ["Base", "Platform", "Columnar"]),
     Room(1, "Protocols/Doorway", uses: ["Base", "Columnar", "Reactor"]),
@@ -72,6 +74,7 @@ let rooms: [Room] = [
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
+    Room(2, "Protocols/TokenAuth", uses: ["CJOSE", "Base", "Platform", "HTTPClient", "Doorway", "Catalog"]),
     Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Cluster/Coordination", uses: ["Base"]),
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
@@ -92,6 +95,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
     Room(4, "SQL/Session", uses: [
+        "Tracing",
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
@@ -105,15 +109,18 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "ValueFormats",
     ]),
     Room(5, "Protocols/HTTPDoor", uses: [
+        "TokenAuth", "Tracing",
         "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "ValueFormats",
     ]),
     Room(5, "Protocols/PostgresClient", uses: ["Base", "Platform", "Reactor"]),
     Room(5, "Protocols/RPCDoor", uses: ["CHTTP2", "Base", "Platform", "Reactor"]),
     Room(5, "Cluster/Gateway", uses: [
+        "TokenAuth", "Tracing",
         "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Session", "PostgresDoor", "HTTPDoor", "PostgresClient",
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
+        "HTTPClient", "TokenAuth", "Tracing",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",

@@ -9,6 +9,10 @@ public protocol DoorService: AnyObject, Sendable {
 
     /// How `user` proves who it is. Unknown users get a challenge too, so that names cannot be probed.
     func authentication(user: String, database: String, isLoopback: Bool, isEncrypted: Bool) throws(LeibrixError) -> Authentication
+    /// nil where tokens are not accepted.
+    var tokens: (any TokenVerifier)? { get }
+    /// True at a worker: every client has proved the cluster's secret, and may vouch for a token's identity.
+    var clientsAreGateways: Bool { get }
     /// Makes ready what an authenticated user's session needs, so that opening it does not block.
     func prepare(user: String, database: String) async throws(LeibrixError)
     /// Who serves an authenticated user, where that is another process; nil where `openSession` does.
@@ -22,6 +26,8 @@ public protocol DoorService: AnyObject, Sendable {
 }
 
 extension DoorService {
+    public var tokens: (any TokenVerifier)? { nil }
+    public var clientsAreGateways: Bool { false }
     public func prepare(user: String, database: String) async throws(LeibrixError) {}
     public func taker(for opening: SessionOpening) async throws(LeibrixError) -> (any ConnectionTaker)? { nil }
     public func abandon(_ key: CancelKey) { cancel(key) }
@@ -57,6 +63,8 @@ public struct SessionOpening: Sendable {
     public var door: String
     /// The session's, where another process has let its client in and answers for the numbers of all.
     public var key: CancelKey?
+    /// Set when the client logged in with a token.
+    public var token: TokenIdentity?
     public init(user: String, database: String, settings: [(name: String, value: String)], peer: String, door: String) {
         self.user = user
         self.database = database
@@ -84,6 +92,8 @@ public protocol DoorSession: AnyObject, Sendable {
 
     var cancelKey: CancelKey { get }
     var transactionStatus: TransactionStatus { get }
+    /// How the last finished statement was answered, as leibrix.queries names it.
+    var lastRoute: String? { get }
     /// Settings that the protocol reports: all at startup, then those that changed since the last call.
     func takeParameterStatus() -> [(name: String, value: String)]
     /// Milliseconds a session may sit idle, and idle inside a transaction block; 0 is for ever.
@@ -125,6 +135,7 @@ public protocol DoorSession: AnyObject, Sendable {
 }
 
 extension DoorSession {
+    public var lastRoute: String? { nil }
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {}
     public func note(portal name: String, _ statement: PreparedStatement?) {}
     public func cursorColumns(_ name: String) -> [ResultColumn]? { nil }

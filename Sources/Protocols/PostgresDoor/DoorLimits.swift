@@ -5,7 +5,7 @@ public enum DoorLimits {
     /// A startup packet, as PostgreSQL bounds it.
     public static let startupBytesMax = 10_000
     /// A message of an exchange of passwords.
-    public static let passwordBytesMax = 4_096
+    public static let passwordBytesMax = 10_000
     /// Any message of a session. Memory grows with the bytes that came, never with the length that was claimed.
     public static let messageBytesMax = 256 << 20
     /// Messages that carry names and numbers only.

@@ -19,6 +19,7 @@ public final class GatewayNode: Sendable {
 
     public static func start(_ configuration: Configuration) async throws(LeibrixError) -> GatewayNode {
         Log.configure(level: configuration.logLevel, style: [.text: .text, .json: .json][configuration.logFormat])
+        configuration.integrations.startTracing(role: "gateway", instance: nil)
         return try await BlockingPool(name: "start", threads: 1).run { () throws(LeibrixError) in try GatewayNode(configuration) }
     }
 
@@ -28,7 +29,8 @@ public final class GatewayNode: Sendable {
         if !configuration.postgres.isLoopback {
             // Who listens to strangers must know the users first.
             let view = try ClusterReport.read(client)
-            try ListenPolicy.check(configuration, usersHavePasswords: !view.users.isEmpty && view.users.values.allSatisfy { $0.password != nil || !$0.mayLogIn })
+            try ListenPolicy.check(
+                configuration, usersHavePasswords: ListenPolicy.canAuthenticate(view.users.values, configuration))
         }
         let group = try EventLoopGroup(loops: configuration.reactors)
         var tls: TLSContext?
@@ -39,6 +41,7 @@ public final class GatewayNode: Sendable {
             host: configuration.postgres.host, port: UInt16(configuration.postgres.port), connectionsMax: configuration.maxConnections, tls: tls,
             workers: try configuration.cluster.tls())
         settings.waitMS = configuration.cluster.waitMS
+        settings.tokens = configuration.integrations.tokens
         let gateway = try Gateway(settings, client, group: group)
         self.gateway = gateway
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(gateway.localPort))
@@ -51,9 +54,10 @@ public final class GatewayNode: Sendable {
                     { gateway.view.silentSinceMS == nil ? 0 : 1 }
                 ),
             ],
-            // Passwords do not go over a network in plain text unless told so.
-            forwarder: configuration.http.isLoopback || configuration.allowPlaintext ? gateway.requests : nil, allowedOrigins: configuration.httpOrigins)
-        http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
+            forwarder: gateway.requests, allowedOrigins: configuration.httpOrigins)
+        http = try HTTPServer(
+            host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state,
+            options: try HTTPOptions(configuration, tokens: gateway.tokens))
         let web = ListenAddress(host: configuration.http.host, port: Int(http.localPort))
         flight = try RPCListener.flight(configuration, group, postgres: postgres)
         let addresses: [JSON.Member] = [.init("pg", .string(postgres.description)), .init("http", .string(web.description))]
@@ -66,6 +70,7 @@ public final class GatewayNode: Sendable {
         await gateway.shutdown(deadlineMS: configuration.drainTimeoutMS)
         flight?.stop()
         http.stop()
+        try? await BlockingPool(name: "stop", threads: 1).run { IntegrationSettings.flushTraces() }
         ReadyFile.remove(configuration)
         Log.info("gateway.stopped")
     }

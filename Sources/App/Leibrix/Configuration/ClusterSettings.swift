@@ -35,6 +35,11 @@ public struct ClusterSettings: Sendable {
 public enum ClusterRole: String, Sendable, CaseIterable {
     case master, worker, gateway
 
+    private func takes(_ name: String) -> Bool {
+        if name.hasPrefix("jwt.") { return self == .gateway }
+        return name.hasPrefix("otel.") ? self != .master : !refuses(name)
+    }
+
     private static let common = ["cluster.store", "cluster.ca", "cluster.cert", "cluster.key", "http", "ready_file", "reactors", "log.level", "log.format"]
 
     /// Settings that this role has no use for.
@@ -56,7 +61,7 @@ public enum ClusterRole: String, Sendable, CaseIterable {
     /// Throws `configuration` for what is missing, and for settings of other roles.
     public func check(_ loaded: Configuration.Loaded) throws(LeibrixError) {
         let cluster = loaded.configuration.cluster
-        for (name, origin) in loaded.origins.sorted(by: { $0.key < $1.key }) where refuses(name) {
+        for (name, origin) in loaded.origins.sorted(by: { $0.key < $1.key }) where !takes(name) {
             throw LeibrixError(.configuration, "\(name) is no setting of a \(rawValue)", detail: "\(origin)", hint: "Take it out: it would do nothing here.")
         }
         guard !cluster.store.isEmpty else {

@@ -3,6 +3,7 @@
 public import Base
 internal import Platform
 internal import SQLSyntax
+internal import TokenAuth
 
 /// Where a setting's value came from.
 public enum SettingOrigin: Sendable, Hashable, CustomStringConvertible {
@@ -59,6 +60,7 @@ extension Configuration {
             let missing = tlsCertificate == nil ? "tls.cert" : "tls.key"
             throw LeibrixError(.configuration, "\(missing) is not set", hint: "tls.cert and tls.key are given together.")
         }
+        try integrations.tokens.validate()
     }
 }
 

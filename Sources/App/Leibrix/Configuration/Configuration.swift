@@ -19,6 +19,7 @@ public struct Configuration: Sendable {
     public var tlsCertificate: String?
     public var tlsKey: String?
     public var allowPlaintext = false
+    public var integrations = IntegrationSettings()
     public var threads = Machine.processors
     public var streamCores = 1
     public var reactors = max(min(2, Machine.processors), Machine.processors / 2)

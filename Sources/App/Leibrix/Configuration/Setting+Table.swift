@@ -1,4 +1,5 @@
 // The one table of settings: --help, check-config, the reference page and the parser all read it.
+internal import TokenAuth
 
 extension Setting {
     public static let table: [Setting] = [
@@ -9,9 +10,38 @@ extension Setting {
         Setting("rpc", \.rpc, .optionalAddress, "Where gRPC is served (proto/leibrix/v1), by serve and by masters. Without it, nowhere."),
         Setting("http_origins", \.httpOrigins, .origins, default: "none", "Origins of web pages that may send statements, with commas between them; * is all."),
         Setting("ready_file", \.readyFile, .path, "File written, with the addresses as JSON, once every listener listens."),
-        Setting("tls.cert", \.tlsCertificate, .path, "Certificate chain (PEM) for the PostgreSQL listener. Needs tls.key."),
+        Setting("tls.cert", \.tlsCertificate, .path, "Certificate chain (PEM) for the listeners. Needs tls.key."),
         Setting("tls.key", \.tlsKey, .path, "Private key (PEM) of tls.cert."),
         Setting("tls.allow_plaintext", \.allowPlaintext, .boolean, "Listen beyond loopback without TLS."),
+        Setting(
+            "jwt.issuer", \.integrations.tokens.issuer, .text("URL"),
+            "Issuer (iss) whose JSON Web Tokens are accepted. Without it, none are."),
+        Setting(
+            "jwt.audience", \.integrations.tokens.audiences, .list("NAMES"),
+            "Audiences (aud) of which a token must name one, with commas between them."),
+        Setting(
+            "jwt.jwks", \.integrations.tokens.keySet, .text("URL"), default: "by OpenID discovery",
+            "URL or file of the issuer's public keys."),
+        Setting("jwt.refresh", \.integrations.tokens.refreshMS, .duration, "How often the keys are read again."),
+        Setting("jwt.user_claim", \.integrations.tokens.userClaim, .text("CLAIM"), "Claim that names the user."),
+        Setting(
+            "jwt.tenant_claim", \.integrations.tokens.tenantClaim, .text("CLAIM"),
+            "Claim that must name the user's tenant."),
+        Setting(
+            "jwt.roles_claim", \.integrations.tokens.rolesClaim, .text("CLAIM"),
+            "Claim that lists roles which the session gets in addition to the user's own."),
+        Setting(
+            "jwt.client_id", \.integrations.tokens.clientID, .text("NAME"),
+            "OpenID Connect client for single sign-on in the web console."),
+        Setting(
+            "jwt.client_secret_file", \.integrations.tokens.clientSecretFile, .path,
+            "File with that client's secret, if it has one."),
+        Setting(
+            "otel.endpoint", \.integrations.traceEndpoint, .url,
+            "OTLP/HTTP receiver of traces. Without it, nothing is traced."),
+        Setting(
+            "otel.sample_ratio", \.integrations.traceSampleRatio, .ratio,
+            "Share of statements traced among those that come without a traceparent."),
         Setting("threads", \.threads, .count(1...1_024), default: "processors", "Threads that execute statements."),
         Setting("stream_cores", \.streamCores, .count(1...64), "Processors that keyed streams are spread over; with 1 they run where rows are pushed."),
         Setting("reactors", \.reactors, .count(1...256), default: "half the processors, two at least", "Event loops that serve connections."),

@@ -85,6 +85,7 @@ public final class TenantHost: Sendable {
         directoryLock.withLock { $0 = lock }
         let start = try TenantStart(json: argument)
         let configuration = start.configuration
+        configuration.integrations.startTracing(role: "tenant", instance: start.tenant)
         let styles: [LogFormat: Log.Style] = [.text: .text, .json: .json]
         Log.configure(level: configuration.logLevel, style: styles[configuration.logFormat])
         let parts = try ServerParts(start, store)

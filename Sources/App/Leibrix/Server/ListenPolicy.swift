@@ -1,4 +1,6 @@
 internal import Base
+internal import Catalog
+internal import TokenAuth
 
 /// Who may be let in from where: nobody beyond loopback while a user has no password, nor in plain text unless told so.
 enum ListenPolicy {
@@ -10,6 +12,13 @@ enum ListenPolicy {
                 hint: "Start on 127.0.0.1, run ALTER USER admin PASSWORD '…', and start again.")
         }
         try checkEncryption(configuration.postgres, configuration)
+    }
+
+    /// Where tokens are accepted, only `admin`, who cannot use one, needs a password.
+    static func canAuthenticate(_ users: some Collection<UserRecord>, _ configuration: Configuration) -> Bool {
+        let hasTokens = configuration.integrations.tokens.issuer != nil
+        let passwordless = users.filter { $0.password == nil && $0.mayLogIn }
+        return !users.isEmpty && passwordless.allSatisfy { hasTokens && $0.name != UserRecord.adminName }
     }
 
     static func checkEncryption(_ address: ListenAddress, _ configuration: Configuration) throws(LeibrixError) {

@@ -10,6 +10,7 @@ internal import PostgresDoor
 internal import RPCDoor
 internal import Reactor
 internal import Session
+internal import TokenAuth
 
 public final class Server: Sendable {
     /// Where it listens, with the ports the system picked.
@@ -31,6 +32,8 @@ public final class Server: Sendable {
     static func start(_ configuration: Configuration, cluster: WorkerStore?) async throws(LeibrixError) -> Server {
         let styles: [LogFormat: Log.Style] = [.text: .text, .json: .json]
         Log.configure(level: configuration.logLevel, style: styles[configuration.logFormat])
+        configuration.integrations.startTracing(
+            role: cluster == nil ? "server" : "worker", instance: configuration.cluster.name)
         let begun = Clock.system.monotonicNanos()
         let pool = BlockingPool(name: "server", threads: 1)
         let parts = try await pool.run { () throws(LeibrixError) in try ServerParts(configuration, cluster: cluster) }
@@ -46,7 +49,10 @@ public final class Server: Sendable {
 
     private init(_ configuration: Configuration, _ parts: ServerParts) throws(LeibrixError) {
         // A worker asks everybody for the cluster's secret, and must run before a first password can be set.
-        try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || parts.principals.allHavePasswords)
+        let canAuthenticate = ListenPolicy.canAuthenticate(parts.principals.users, configuration)
+        try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || canAuthenticate)
+        let tokens = try JWTVerifier(configuration.integrations.tokens) { [users = parts.principals] in users.user($0) }
+        parts.servers.tokens = tokens
         self.configuration = configuration
         self.parts = parts
         let group = try EventLoopGroup(loops: configuration.reactors)
@@ -54,15 +60,18 @@ public final class Server: Sendable {
         let state = ServerState(allowedOrigins: configuration.httpOrigins) { parts.metrics.prometheusText() }
         self.state = state
         postgresDoor = try PostgresDoor(Self.door(configuration), service: parts.servers, group: group)
-        httpServer = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
+        httpServer = try HTTPServer(
+            host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state,
+            options: try HTTPOptions(configuration, tokens: tokens))
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(postgresDoor.localPort))
         http = ListenAddress(host: configuration.http.host, port: Int(httpServer.localPort))
         rpc = try RPCListener.make(
             configuration.rpc, configuration, group, [ManagementService(StatementDoor(postgres, isEncrypted: configuration.tlsCertificate != nil))])
         flight = try RPCListener.flight(configuration, group, postgres: postgres)
-        // Passwords do not go over a network in plain text unless told so; the rest of the door tells nothing of tenants.
-        let takesStatements = configuration.http.isLoopback || configuration.allowPlaintext
-        state.started(takesStatements ? parts.servers : nil) { parts.reasonsNotReady() }
+        state.started(parts.servers) { parts.reasonsNotReady() }
+        parts.metrics.computed("leibrix_datasets_not_ready", "Datasets without a READY epoch.") {
+            parts.reasonsNotReady().count
+        }
         parts.metrics.computed("leibrix_connections", "Connections open on all doors.") { group.connections }
         try writeReadyFile()
     }

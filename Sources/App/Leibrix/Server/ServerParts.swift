@@ -157,6 +157,7 @@ final class ServerParts: Sendable {
         home.close()
         tenants.close()
         store?.close()
+        IntegrationSettings.flushTraces()
     }
 
     private func publishGauges() {

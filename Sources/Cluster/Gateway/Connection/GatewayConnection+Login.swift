@@ -15,10 +15,10 @@ extension GatewayConnection {
         let named = Dictionary(parameters.map { ($0.name, $0.value) }) { $1 }
         guard let name = named["user"], !name.isEmpty else { throw LeibrixError(.undefinedUser, "no PostgreSQL user name specified in startup packet") }
         let view = try await knownView(deadline)
-        try await authenticate(name, view, deadline)
-        guard let user = view.users[name] else { throw Self.refused(name) }
+        let token = try await logIn(name, view, deadline)
+        guard let user = view.users[token?.user ?? name] else { throw Self.refused(name) }
         tenant = user.tenant
-        startup = Self.startup(parameters)
+        startup = try Self.startup(parameters, token)
         let options = parameters.map(\.name).filter { $0.hasPrefix("_pq_.") }
         if minor > 0 || !options.isEmpty { output.negotiateProtocolVersion(unknown: options) }
         let made = try await connected([], socket.loop.nowNanos &+ configuration.waitNanos)
@@ -32,9 +32,18 @@ extension GatewayConnection {
     }
 
     /// What a worker is told: the client's own words, but for extensions of the protocol, which are not served.
-    private static func startup(_ parameters: [StartupParameter]) -> [UInt8] {
+    private static func startup(_ parameters: [StartupParameter], _ token: TokenIdentity?) throws(LeibrixError)
+        -> [UInt8]
+    {
+        // The worker trusts this parameter. A NUL would let another one's name or value start it.
+        for parameter in parameters {
+            let hasNUL = (parameter.name + parameter.value).utf8.contains(0)
+            if hasNUL || parameter.name == TokenIdentity.startupParameter { throw .forwardedIdentity }
+        }
         var bytes: [UInt8] = [0, 3, 0, 0]
         for parameter in parameters where !parameter.name.hasPrefix("_pq_.") { bytes += Array(parameter.name.utf8) + [0] + Array(parameter.value.utf8) + [0] }
+        // Of two values for "user" the later one counts.
+        if let token { bytes += "user\0\(token.user)\0\(TokenIdentity.startupParameter)\0\(token.json.text())\0".utf8 }
         bytes.append(0)
         let length = UInt32(bytes.count + 4)
         return (0..<4).map { UInt8(truncatingIfNeeded: length >> (24 - $0 * 8)) } + bytes
@@ -97,6 +106,18 @@ extension GatewayConnection {
 
     static func refused(_ user: String) -> LeibrixError {
         LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"")
+    }
+
+    /// Returns the identity of a client that logged in with a token.
+    private func logIn(_ name: String, _ view: ClusterView, _ deadline: UInt64) async throws(LeibrixError)
+        -> TokenIdentity?
+    {
+        guard socket.isEncrypted, let tokens, tokens.expectsToken(from: name) else {
+            try await authenticate(name, view, deadline)
+            return nil
+        }
+        output.authenticationCleartextPassword()
+        return try await tokens.verify(passwordMessage: try await response(deadline), user: name)
     }
 
     private func authenticate(_ name: String, _ view: ClusterView, _ deadline: UInt64) async throws(LeibrixError) {

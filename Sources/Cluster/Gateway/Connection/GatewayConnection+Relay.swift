@@ -7,7 +7,10 @@ internal import Session
 extension GatewayConnection {
     /// Until the client leaves or the gateway stops.
     func relay() async throws(LeibrixError) {
-        while let exchange = try await collect() { try await serve(exchange) }
+        while let exchange = try await collect() {
+            defer { trace.end(worker: worker?.name) }
+            try await serve(exchange)
+        }
     }
 
     /// The client's messages up to the one that wants an answer; nil when the client has left.
@@ -21,7 +24,7 @@ extension GatewayConnection {
                 }
                 guard input.count >= length else { break }
                 if type == UInt8(ascii: "X") { return nil }
-                exchange.add(input.bytes(at: 0, count: length), journal)
+                exchange.add(trace.propagating(input.bytes(at: 0, count: length)), journal)
                 input.consume(length)
                 if turn.sent(type) { return exchange }
                 guard exchange.bytes.count > GatewayLimits.exchangeBytes else { continue }

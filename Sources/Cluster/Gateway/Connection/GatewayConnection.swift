@@ -10,6 +10,8 @@ final class GatewayConnection {
     var key: CancelKey
     let directory: GatewayDirectory
     let configuration: GatewayConfiguration
+    var tokens: (any TokenVerifier)?
+    var trace = RelayTrace()
     let input = ByteBuffer()
     let output = ByteBuffer()
     var worker: WorkerConnection?

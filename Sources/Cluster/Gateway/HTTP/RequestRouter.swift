@@ -71,7 +71,14 @@ struct RequestRouter: RequestForwarder {
         buffer.append(bytes: request)
         progress.mayHaveRun = true
         try await link.socket.flush(buffer)
+        var isLive = false
         while case .bytes = try await link.socket.read(into: buffer) {
+            if !progress.isSeen { isLive = HTTPResponse.isLive(buffer.bytes(at: 0, count: min(buffer.count, 1_024))) }
+            // A subscription's rows go on at once. A chunk ends with a line feed, which the end marker never holds.
+            if isLive, buffer[buffer.count - 1] == UInt8(ascii: "\n") {
+                progress.isSeen = true
+                try await client.flush(buffer)
+            }
             let count = buffer.count - end.count
             let isWhole = count >= 0 && buffer.bytes(at: count, count: end.count) == end
             guard isWhole || count > (progress.isSeen ? 0 : GatewayLimits.readBytes) else { continue }

@@ -7,6 +7,7 @@ public import EtcdClient
 public import HTTPDoor
 internal import Platform
 public import Reactor
+public import TokenAuth
 
 public final class Gateway: Sendable {
     private let listener: Listener
@@ -15,18 +16,23 @@ public final class Gateway: Sendable {
     private let follower: ClusterFollower
     /// For an HTTP door beside it.
     public let requests: any RequestForwarder
+    /// Maps tokens to the cluster's users; nil where none are accepted.
+    public let tokens: JWTVerifier?
 
     /// Listens at once; clients that come before the cluster is known wait for it. Throws when the address cannot be had.
     public init(_ configuration: GatewayConfiguration, _ client: EtcdClient, keys: ClusterKeys = ClusterKeys(), group: EventLoopGroup) throws(LeibrixError) {
         let directory = GatewayDirectory()
         self.directory = directory
         self.group = group
+        let tokens = try JWTVerifier(configuration.tokens) { directory.view.users[$0] }
+        self.tokens = tokens
         requests = RequestRouter(directory: directory, configuration: configuration)
         follower = ClusterFollower(client, keys: keys) { directory.hear($0, keys) }
         listener = try Listener(host: configuration.host, port: configuration.port, group: group) { socket in
             guard let key = directory.add(socket, most: configuration.connectionsMax) else { return socket.close() }
             Task(executorPreference: socket.loop) {
                 let connection = GatewayConnection(socket, key, directory, configuration)
+                connection.tokens = tokens
                 await connection.run()
                 directory.remove(connection.key)
                 socket.close()

@@ -1,4 +1,5 @@
 public import Reactor
+public import TokenAuth
 
 public struct GatewayConfiguration: Sendable {
     public var host: String
@@ -11,6 +12,7 @@ public struct GatewayConfiguration: Sendable {
     public var workers: TLSClientContext?
     /// How long a statement waits for a worker that can take it.
     public var waitMS = 45_000
+    public var tokens = TokenSettings()
 
     var waitNanos: UInt64 { UInt64(min(waitMS, Int(Int32.max))) * 1_000_000 }
 

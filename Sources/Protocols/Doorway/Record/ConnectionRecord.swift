@@ -43,6 +43,7 @@ public struct ConnectionRecord: Sendable {
             .init("bytes", .string(Base64.encode(bytes))),
         ]
         if let key = opening.key { members.append(.init("key", [.integer(Int64(key.processID)), .integer(Int64(key.secret))])) }
+        if let token = opening.token { members.append(.init("token", token.json)) }
         return .object(members)
     }
 
@@ -63,6 +64,7 @@ public struct ConnectionRecord: Sendable {
         if let key = json["key"]?.array?.compactMap(\.integer), key.count == 2 {
             opening.key = CancelKey(processID: Int32(truncatingIfNeeded: key[0]), secret: Int32(truncatingIfNeeded: key[1]))
         }
+        opening.token = json["token"].flatMap { TokenIdentity(json: $0) }
         isEncrypted = json["encrypted"]?.bool ?? false
         self.bytes = bytes
     }

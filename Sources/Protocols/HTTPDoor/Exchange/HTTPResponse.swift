@@ -24,10 +24,17 @@ public struct HTTPResponse: Sendable {
         return head.bytes + (withBody ? content : [])
     }
 
+    /// Tells proxies, and gateways, to pass a subscription's rows on as they come.
+    static let liveField = (name: "X-Accel-Buffering", value: "no")
+
+    /// Whether the response that begins with these bytes is a subscription's.
+    public static func isLive(_ bytes: [UInt8]) -> Bool { bytes.contains(Array("\r\n\(liveField.name):".utf8)) }
+
     /// RFC 9110, section 15, the ones this door gives.
     static func phrase(_ status: Int) -> String {
         switch status {
         case 200: "OK"
+        case 201: "Created"
         case 202: "Accepted"
         case 204: "No Content"
         case 400: "Bad Request"
@@ -62,6 +69,7 @@ struct HTTPHead {
 
     init(_ status: Int, contentType: String, close: Bool) {
         text = "HTTP/1.1 \(status) \(HTTPResponse.phrase(status))\r\nContent-Type: \(contentType)\r\nCache-Control: no-store\r\n"
+        text += "X-Content-Type-Options: nosniff\r\n"
         if close { text += "Connection: close\r\n" }
     }
 

@@ -24,12 +24,9 @@ extension HTTPService {
 }
 
 enum HTTPRoutes {
-    static let query = "/query"
-    /// Followed by a source's name.
-    static let sources = "/sources/"
-    static let paths = ["/health", "/ready", "/status", "/metrics", query]
+    static let paths = ["/health", "/ready", "/status", "/metrics", "/openapi.json"]
 
-    /// nil: a statement to be run, or rows to be taken.
+    /// nil: a request that has to wait for something, which `QueryRunner` answers.
     static func respond(_ request: HTTPRequest, _ service: some HTTPService) -> HTTPResponse? {
         let access = OriginAccess(request, allowed: service.allowedOrigins)
         guard let response = route(request, service, access) else { return nil }
@@ -38,20 +35,26 @@ enum HTTPRoutes {
         return answer
     }
 
+    private static func methods(of path: String) -> [String] {
+        if path == HTTPPaths.query || path.hasPrefix(HTTPPaths.sources) && path != HTTPPaths.sources { return ["POST"] }
+        if path == HTTPPaths.signIn { return ["GET", "POST"] }
+        if paths.contains(path) || ConsoleRoutes.serves(path) { return ["GET", "HEAD"] }
+        return AdminRoute.matching(path).map(\.method)
+    }
+
     private static func route(_ request: HTTPRequest, _ service: some HTTPService, _ access: OriginAccess) -> HTTPResponse? {
-        let takesRows = request.path.hasPrefix(sources) && request.path.count > sources.count
-        guard paths.contains(request.path) || takesRows else {
-            return HTTPResponse(404, "There is no \(request.path.prefix(200)). Known: \(paths.joined(separator: ", ")), \(sources)NAME.\n")
+        let methods = methods(of: request.path)
+        guard !methods.isEmpty else {
+            return HTTPResponse(404, "There is no \(request.path.prefix(200)). /openapi.json lists the routes.\n")
         }
         if request.method == "OPTIONS" { return access.preflight }
-        if request.path == query || takesRows {
-            guard request.method == "POST" else { return HTTPResponse(405, "\(takesRows ? sources + "NAME" : query) takes POST.\n", allow: "POST, OPTIONS") }
-            return access.isRefused ? access.refusal : nil
+        guard methods.contains(request.method) else {
+            let allowed = methods.joined(separator: ", ")
+            return HTTPResponse(405, "\(request.path.prefix(200)) takes \(allowed).\n", allow: allowed + ", OPTIONS")
         }
-        guard request.method == "GET" || request.method == "HEAD" else {
-            return HTTPResponse(405, "\(request.path) takes GET.\n", allow: "GET, HEAD, OPTIONS")
-        }
+        guard paths.contains(request.path) else { return access.isRefused ? access.refusal : nil }
         switch request.path {
+        case "/openapi.json": return HTTPResponse(200, OpenAPI.text, contentType: "application/json")
         case "/health": return HTTPResponse(200, "ok\n")
         case "/ready":
             let reasons = service.reasonsNotReady()
@@ -75,12 +78,14 @@ struct OriginAccess {
             return
         }
         self.origin = origin
-        let isOwn = request.values("host").first.map { Self.isAddress($0) && (origin == "http://\($0)" || origin == "https://\($0)") } ?? false
+        // A page under https has a certificate for its name, so that name is not one pointed here by a stranger.
+        let host = request.values("host").first ?? ""
+        let isOwn = origin == "https://\(host)" || origin == "http://\(host)" && Self.isAddress(host)
         isAllowed = isOwn || allowed.contains(origin) || allowed.contains("*")
     }
 
     /// A name in Host may be one that its owner points at this machine; an address or localhost cannot.
-    private static func isAddress(_ host: String) -> Bool {
+    static func isAddress(_ host: String) -> Bool {
         let name = host.hasPrefix("[") ? host[...] : host.prefix { $0 != ":" }
         return name.hasPrefix("[") || name == "localhost" || name.allSatisfy { $0.isASCII && $0.isNumber || $0 == "." }
     }
@@ -100,7 +105,8 @@ struct OriginAccess {
         guard isAllowed else { return refusal }
         var response = HTTPResponse(204, "")
         response.fields = [
-            ("Access-Control-Allow-Methods", "GET, POST, OPTIONS"), ("Access-Control-Allow-Headers", "Authorization, Content-Type"),
+            ("Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE, OPTIONS"),
+            ("Access-Control-Allow-Headers", "Authorization, Content-Type, Traceparent, Tracestate"),
             ("Access-Control-Max-Age", "600"),
         ]
         return response

@@ -7,7 +7,7 @@ public struct HTTPRequest: Sendable, Hashable {
     public var minorVersion: Int
     /// Names in lower case.
     public var headers: [Header]
-    /// Kept for POST /query and /sources/NAME alone; any other body is read past.
+    /// Kept for the routes that take one; any other body is read past.
     public var body: [UInt8] = []
 
     public struct Header: Sendable, Hashable {
@@ -20,7 +20,11 @@ public struct HTTPRequest: Sendable, Hashable {
 
     public func values(_ name: String) -> [String] { headers.filter { $0.name == name }.map(\.value) }
 
-    var takesBody: Bool { method == "POST" && (path == HTTPRoutes.query || path.hasPrefix(HTTPRoutes.sources)) }
+    var takesBody: Bool {
+        guard method == "POST" || method == "PATCH" else { return false }
+        return [HTTPPaths.query, HTTPPaths.signIn].contains(path)
+            || [HTTPPaths.sources, HTTPPaths.admin].contains(where: path.hasPrefix)
+    }
 
     /// RFC 9112, section 9.3.
     public var keepsAlive: Bool {

@@ -7,9 +7,11 @@ internal import Reactor
 final class AnswerBody {
     private let socket: Socket
     private let request: HTTPRequest
-    private let fields: [(name: String, value: String)]
+    var status = 200
+    var contentType = "application/json"
+    var fields: [(name: String, value: String)]
     private let close: Bool
-    private let coding: ContentCoding?
+    private var coding: ContentCoding?
     private var compressor: Compressor?
     private let wire = ByteBuffer()
     /// What has been written and not sent.
@@ -31,11 +33,20 @@ final class AnswerBody {
         if plain.count >= HTTPLimits.pieceBytes { try await send(isLast: false) }
     }
 
+    /// Sends what is there before a subscription waits for rows. A compressor would hold it back.
+    func flushBeforeWaiting() async throws(LeibrixError) {
+        if !hasBegun {
+            coding = nil
+            fields.insert(HTTPResponse.liveField, at: 0)
+        }
+        try await send(isLast: false)
+    }
+
     func finish() async throws(LeibrixError) {
         if hasBegun { return try await send(isLast: true) }
         var content = plain.bytes(at: 0, count: plain.count)
         plain.discard()
-        var head = HTTPHead(200, contentType: "application/json", close: close)
+        var head = HTTPHead(status, contentType: contentType, close: close)
         for (name, value) in fields { head.add(name, value) }
         if let coding, content.count >= HTTPLimits.compressBytesMin {
             try Compressor(coding).run(content, isLast: true, into: wire)
@@ -45,13 +56,13 @@ final class AnswerBody {
         }
         head.add("Content-Length", "\(content.count)")
         wire.append(bytes: head.bytes)
-        wire.append(bytes: content)
+        if request.method != "HEAD" { wire.append(bytes: content) }
         try await socket.flush(wire)
     }
 
     private func begin() throws(LeibrixError) {
         hasBegun = true
-        var head = HTTPHead(200, contentType: "application/json", close: close || !isChunked)
+        var head = HTTPHead(status, contentType: contentType, close: close || !isChunked)
         for (name, value) in fields { head.add(name, value) }
         if isChunked { head.add("Transfer-Encoding", "chunked") }
         if let coding {

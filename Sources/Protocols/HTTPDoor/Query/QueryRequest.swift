@@ -5,29 +5,31 @@ internal import ValueFormats
 
 struct QueryRequest {
     let sql: String
-    let parameters: [JSON]
+    var parameters: [JSON] = []
     /// Of the statement's session.
-    let settings: [(name: String, value: String)]
+    var settings: [(name: String, value: String)] = []
     /// Whether bigint and numeric are wanted as texts.
-    let exactTexts: Bool
+    var exactTexts = false
+    var format: ResultFormat
+    /// The statement is stopped after this many rows.
+    var rowsMax: Int?
+    /// Whether the answer tells its time, route and command tag.
+    var wantsStatistics = false
+    var successStatus = 200
+}
 
-    private static let members = ["sql", "params", "settings", "numbers"]
-
+extension QueryRequest {
     init(_ request: HTTPRequest) throws(LeibrixError) {
-        // A form or plain text is what a page may send without being asked first; JSON is not.
-        let type = request.values("content-type").first?.split(separator: ";").first.map(String.init)?.lowercased()
-        guard type == "application/json" else {
-            throw LeibrixError(.protocolViolation, "the body must be application/json", hint: "Send Content-Type: application/json.")
-        }
-        let body = try JSON.parse(utf8: request.body)
-        guard let members = body.members, let sql = body["sql"]?.string else {
-            throw LeibrixError(.invalidValue, "the body needs \"sql\", a text", hint: "{\"sql\": \"SELECT $1\", \"params\": [1]}")
-        }
-        if let unknown = members.first(where: { !Self.members.contains($0.name) }) {
+        let body = try JSONBody(request, members: ["sql", "params", "settings", "numbers", "max_rows", "statistics"])
+        sql = try body.string("sql")
+        format = ResultFormat(accepting: request.values("accept"))
+        rowsMax = try body.optional("max_rows", "a number from 1") { $0.integer.flatMap { $0 > 0 ? Int($0) : nil } }
+        wantsStatistics = try body.optional("statistics", "true or false", \.bool) ?? false
+        guard format == .json || (rowsMax == nil && !wantsStatistics) else {
             throw LeibrixError(
-                .invalidOption, "unknown member \"\(unknown.name.prefix(100))\"", hint: "Known are \(Self.members.joined(separator: ", ")).")
+                .invalidOption, "max_rows and statistics need an answer in JSON",
+                hint: "Use LIMIT, or send Accept: application/json.")
         }
-        self.sql = sql
         switch body["params"] {
         case nil, .null?: parameters = []
         case .array(let items)?: parameters = items

@@ -1,26 +1,26 @@
-// One statement of POST /query: who asks, a session for it, its rows as JSON, and the session's end. A connection that ends
-// cancels its statement.
+// One request that runs a statement: who asks, a session for it, its answer, and the session's end. A connection that
+// ends cancels its statement.
 internal import Base
 internal import Columnar
 internal import Doorway
 internal import Platform
 internal import Reactor
-internal import ValueFormats
+internal import Tracing
 
 /// Of one connection.
 final class QueryRunner<Service: HTTPService> {
     private let service: Service
     private let socket: Socket
-    private let passwords: BlockingPool
-    /// The Authorization that was proved last, and whose it is: the next request need not prove it again.
-    private var proved: (authorization: String, user: String)?
+    private let login: HTTPLogin
+    private let console: ConsoleRoutes
     /// Of a request that another process has let in.
     private let record: ConnectionRecord?
 
-    init(service: Service, socket: Socket, passwords: BlockingPool, record: ConnectionRecord? = nil) {
+    init(service: Service, socket: Socket, login: HTTPLogin, console: ConsoleRoutes, record: ConnectionRecord?) {
         self.service = service
         self.socket = socket
-        self.passwords = passwords
+        self.login = login
+        self.console = console
         self.record = record
     }
 
@@ -28,34 +28,90 @@ final class QueryRunner<Service: HTTPService> {
     func run(_ request: HTTPRequest) async throws(LeibrixError) -> Bool {
         let fields = OriginAccess(request, allowed: service.allowedOrigins).fields
         let body = AnswerBody(request, to: socket, fields: fields)
+        let span = startSpan(request)
         do throws(LeibrixError) {
-            if let forwarder = service.forwarder { return try await forward(request, forwarder) }
-            guard let sessions = service.sessions else { throw LeibrixError(
-                    .shuttingDown, "no statements are taken here now",
-                    hint: "Beyond loopback this listener takes statements only with tls.allow_plaintext.")
+            try login.requireEncryption()
+            if ConsoleRoutes.serves(request.path) {
+                try await console.answer(request, body)
+                return !body.endsConnection
             }
-            let user = try await user(request) { (user) throws(LeibrixError) in
-                try sessions.authentication(user: user, database: Self.database, isLoopback: socket.peer.isLoopback, isEncrypted: false)
-            }
-            if let taker = try await sessions.taker(for: opening(user)) {
-                return try await RequestRelay(taker, socket).run(request, opening(user))
-            }
-            if request.path.hasPrefix(HTTPRoutes.sources) {
-                try await take(request, sessions, user, fields)
-            } else {
-                try await answer(try QueryRequest(request), sessions, user, body)
-            }
+            var opening = try await authenticate(request)
+            // As a setting the context reaches the session in whichever process serves it.
+            if let span { opening.settings.append((TraceContext.settingName, span.context.traceparent)) }
+            let keepsConnection = try await dispatch(request, opening, body)
+            span?.end()
+            return keepsConnection
         } catch {
+            span?.end(error: error)
             if body.hasBegun { throw error }
             try await refuse(request, error, fields)
+            return !body.endsConnection
         }
+    }
+
+    /// A relayed request has its span in the process that the client is connected to.
+    private func startSpan(_ request: HTTPRequest) -> TraceSpan? {
+        let routes = [HTTPPaths.query, HTTPPaths.sources, HTTPPaths.admin]
+        guard record == nil, SpanExporter.shared != nil, let route = routes.first(where: request.path.hasPrefix) else {
+            return nil
+        }
+        let parent = request.values("traceparent").first.flatMap { TraceContext($0.utf8) }
+        var span = TraceSpan("\(request.method) \(route)", parent: parent)
+        span?.attributes = ["http.request.method": .string(request.method), "http.route": .string(route)]
+        return span
+    }
+
+    private func authenticate(_ request: HTTPRequest) async throws(LeibrixError) -> SessionOpening {
+        if let record { return record.opening }
+        let isLoopback = socket.peer.isLoopback
+        return try await login.authenticate(request) { (user) throws(LeibrixError) in
+            if let forwarder = service.forwarder {
+                return try forwarder.authentication(user: user, isLoopback: isLoopback)
+            }
+            return try sessions().authentication(
+                user: user, database: HTTPLogin.database, isLoopback: isLoopback, isEncrypted: socket.isEncrypted)
+        }
+    }
+
+    private func sessions() throws(LeibrixError) -> Service.Sessions {
+        guard let sessions = service.sessions else {
+            throw LeibrixError(
+                .shuttingDown, "no statements are taken here now",
+                hint: "Send them to a server or gateway that is ready.")
+        }
+        return sessions
+    }
+
+    /// To a worker, to the tenant's process, or to a session here. False when the connection is to end.
+    private func dispatch(_ request: HTTPRequest, _ opening: SessionOpening, _ body: AnswerBody)
+        async throws(LeibrixError) -> Bool
+    {
+        if let forwarder = service.forwarder {
+            let isWhole = try await forwarder.forward(
+                request.relayed, sql: try statement(of: request)?.sql, opening, from: socket)
+            return isWhole && request.keepsAlive && request.minorVersion == 1
+        }
+        let sessions = try sessions()
+        if let taker = try await sessions.taker(for: opening) {
+            return try await RequestRelay(taker, socket).run(request, opening)
+        }
+        if let query = try statement(of: request) {
+            var opening = opening
+            opening.settings += query.settings
+            try await withSession(sessions, opening) { (session) throws(LeibrixError) in
+                try await run(query, session, body)
+            }
+        } else {
+            try await take(request, sessions, opening, body)
+        }
+        try await body.finish()
         return !body.endsConnection
     }
 
-    private func forward(_ request: HTTPRequest, _ forwarder: any RequestForwarder) async throws(LeibrixError) -> Bool {
-        let user = try await user(request) { (user) throws(LeibrixError) in try forwarder.authentication(user: user, isLoopback: socket.peer.isLoopback) }
-        let sql = request.path == HTTPRoutes.query ? try QueryRequest(request).sql : nil
-        return try await forwarder.forward(request.relayed, sql: sql, opening(user), from: socket) && request.keepsAlive && request.minorVersion == 1
+    /// nil for a request that brings rows.
+    private func statement(of request: HTTPRequest) throws(LeibrixError) -> QueryRequest? {
+        if request.path == HTTPPaths.query { return try QueryRequest(request) }
+        return try AdminRoute.matching(request.path).first { $0.method == request.method }?.query(for: request)
     }
 
     private func refuse(_ request: HTTPRequest, _ error: LeibrixError, _ fields: [(name: String, value: String)]) async throws(LeibrixError) {
@@ -65,75 +121,34 @@ final class QueryRunner<Service: HTTPService> {
         var response = HTTPResponse(status, error.json.text() + "\n", contentType: "application/json")
         response.fields = fields
         if isTooMuch { response.fields.append(("Retry-After", "1")) }
-        if isUnproved { response.fields.append(("WWW-Authenticate", "Basic realm=\"leibrix\", charset=\"UTF-8\"")) }
+        if isUnproved { response.fields += login.challenges.map { ("WWW-Authenticate", $0) } }
         let out = ByteBuffer()
         out.append(bytes: response.encoded(withBody: true, close: !request.keepsAlive))
         try await socket.flush(out)
-    }
-
-    // MARK: Who asks
-
-    /// Basic authentication (RFC 7617) against the stored SCRAM keys. Without it, whoever loopback trusts.
-    private func user(_ request: HTTPRequest, _ authentication: (String) throws(LeibrixError) -> Authentication) async throws(LeibrixError) -> String {
-        if let record { return record.opening.user }
-        let authorization = request.values("authorization").first
-        if let proved, proved.authorization == authorization { return proved.user }
-        let (user, password) = try Self.credentials(authorization)
-        switch try authentication(user) {
-        case .trust: return user
-        case .scramSHA256(let verifier):
-            guard let password, try await passwords.run({ () throws(LeibrixError) in Self.proves(password, verifier) }), let authorization else {
-                throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"", sqlState: "28P01")
-            }
-            proved = (authorization, user)
-            return user
-        }
-    }
-
-    private static var database: String { "leibrix" }
-
-    private static func credentials(_ authorization: String?) throws(LeibrixError) -> (user: String, password: String?) {
-        guard let authorization else { return ("admin", nil) }
-        let parts = authorization.split(separator: " ", maxSplits: 1)
-        guard parts.count == 2, parts[0].lowercased() == "basic", let bytes = Base64.decode(parts[1]),
-            let text = String(validating: bytes, as: UTF8.self), let colon = text.firstIndex(of: ":")
-        else { throw LeibrixError(.authenticationFailed, "the Authorization is not Basic user:password") }
-        return (String(text[..<colon]), String(text[text.index(after: colon)...]))
-    }
-
-    private static func proves(_ password: String, _ verifier: ScramVerifier) -> Bool {
-        let keys = ScramKeys(password: password, salt: verifier.salt, iterations: verifier.iterations)
-        return Digest.constantTimeEqual(keys.storedKey, verifier.storedKey)
     }
 
     // MARK: Rows
 
     /// 202 once the rows are durable; all of the request's or none.
     private func take(
-        _ request: HTTPRequest, _ sessions: Service.Sessions, _ user: String, _ fields: [(name: String, value: String)]
+        _ request: HTTPRequest, _ sessions: Service.Sessions, _ opening: SessionOpening, _ body: AnswerBody
     ) async throws(LeibrixError) {
         let rows = try RowsRequest(request)
-        let (count, ignored) = try await withSession(sessions, user) { (session) throws(LeibrixError) in try await rows.push(into: session) }
+        let (count, ignored) = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
+            try await rows.push(into: session)
+        }
         let names = ignored.isEmpty ? "" : ", \"ignored\": \(JSON.array(ignored.map { .string($0) }).text())"
-        var response = HTTPResponse(202, "{\"rows\": \(count)\(names)}\n", contentType: "application/json")
-        response.fields = fields
-        let out = ByteBuffer()
-        out.append(bytes: response.encoded(withBody: true, close: !request.keepsAlive))
-        try await socket.flush(out)
-    }
-
-    private func opening(_ user: String, _ settings: [(name: String, value: String)] = []) -> SessionOpening {
-        var opening = SessionOpening(user: user, database: Self.database, settings: settings, peer: socket.peer.description, door: "http")
-        opening.key = record?.opening.key
-        return opening
+        body.status = 202
+        body.plain.append("{\"rows\": \(count)\(names)}\n")
     }
 
     /// A session of its own, whose work ends with the connection.
     private func withSession<T>(
-        _ sessions: Service.Sessions, _ user: String, settings: [(name: String, value: String)] = [], _ body: (Service.Sessions.Session) async throws(LeibrixError) -> T
+        _ sessions: Service.Sessions, _ opening: SessionOpening,
+        _ body: (Service.Sessions.Session) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
-        try await sessions.prepare(user: user, database: Self.database)
-        let session = try sessions.openSession(opening(user, settings))
+        try await sessions.prepare(user: opening.user, database: opening.database)
+        let session = try sessions.openSession(opening)
         let key = session.cancelKey
         socket.whenPeerCloses { sessions.abandon(key) }
         do throws(LeibrixError) {
@@ -151,14 +166,8 @@ final class QueryRunner<Service: HTTPService> {
 
     // MARK: The statement
 
-    private func answer(
-        _ query: QueryRequest, _ sessions: Service.Sessions, _ user: String, _ body: AnswerBody
-    ) async throws(LeibrixError) {
-        try await withSession(sessions, user, settings: query.settings) { (session) throws(LeibrixError) in try await run(query, session, body) }
-        try await body.finish()
-    }
-
     private func run(_ query: QueryRequest, _ session: Service.Sessions.Session, _ body: AnswerBody) async throws(LeibrixError) {
+        let begun = Clock.system.monotonicNanos()
         let texts = try session.split(query.sql)
         guard texts.count == 1 else {
             throw LeibrixError(.syntax, "a request is one statement, not \(texts.count)", hint: "Send them one by one.")
@@ -176,39 +185,17 @@ final class QueryRunner<Service: HTTPService> {
         case .empty, .command: columns = []
         case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Use psql or a driver.")
         }
+        var writer = try ResultWriter(query, columns, body)
         let execution = try await session.execute(statement, parameters: parameters).finished()
         do throws(LeibrixError) {
-            try await rows(execution, columns, query.exactTexts, body)
+            try await writer.writeRows(of: execution)
         } catch {
             await execution.close().finished()
             throw error
         }
+        let (tag, route) = (execution.commandTag(rows: writer.rowCount), session.lastRoute)
         try await session.endImplicitTransaction(failed: false).finished()
-    }
-
-    /// {"columns": [..], "rows": [[..]], "rows_affected": n}
-    private func rows(
-        _ execution: Service.Sessions.Session.Execution, _ columns: [ResultColumn], _ exactTexts: Bool, _ body: AnswerBody
-    ) async throws(LeibrixError) {
-        let list = columns.map { column -> JSON in ["name": .string(column.name), "type": .string("\(column.type)")] }
-        body.plain.append("{\"columns\": \(JSON.array(list).text()), \"rows\": [")
-        let coding = ValueCoding()
-        var count = 0
-        while let batch = try await execution.next() {
-            for row in 0..<batch.rowCount {
-                body.plain.append(count == 0 ? "[" : ", [")
-                for (place, column) in batch.columns.enumerated() {
-                    if place > 0 { body.plain.append(", ") }
-                    coding.appendJSON(column, row, to: body.plain, exactTexts: exactTexts)
-                }
-                body.plain.append("]")
-                count += 1
-                try await body.flushIfFull()
-            }
-        }
-        let tag = execution.commandTag(rows: count)
-        let affected = tag.split(separator: " ").last.flatMap { Int($0) } ?? 0
-        body.plain.append("], \"rows_affected\": \(affected)}\n")
+        try writer.end(tag: tag, route: route, elapsedNanos: Clock.system.monotonicNanos() - begun)
     }
 }
 

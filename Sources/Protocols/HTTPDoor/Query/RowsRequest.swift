@@ -14,7 +14,9 @@ struct RowsRequest {
     private let body: [UInt8]
 
     init(_ request: HTTPRequest) throws(LeibrixError) {
-        guard let name = Self.unescaped(request.path.dropFirst(HTTPRoutes.sources.count)), !name.isEmpty, !name.utf8.contains(0) else {
+        guard let name = HTTPPaths.unescaped(request.path.dropFirst(HTTPPaths.sources.count)), !name.isEmpty,
+            !name.utf8.contains(0)
+        else {
             throw LeibrixError(.protocolViolation, "the path names no source", hint: "POST /sources/NAME")
         }
         self.name = name
@@ -61,22 +63,6 @@ struct RowsRequest {
 
     private static func unknownSetting(_ name: String, _ values: String) -> LeibrixError {
         LeibrixError(.protocolViolation, "\(name) of the Content-Type is \(values)", hint: "For example text/csv; \(name)=\(values.prefix { $0 != " " }).")
-    }
-
-    /// Percent-encoding (RFC 3986); nil where it is broken.
-    private static func unescaped(_ text: Substring) -> String? {
-        var bytes: [UInt8] = []
-        var rest = Array(text.utf8)[...]
-        while let byte = rest.popFirst() {
-            if byte != UInt8(ascii: "%") {
-                bytes.append(byte)
-                continue
-            }
-            guard rest.count >= 2, let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) else { return nil }
-            bytes.append(code)
-            rest = rest.dropFirst(2)
-        }
-        return String(validating: bytes, as: UTF8.self)
     }
 
     /// Pushes the rows; they are durable when it returns their number, and the names that are no column.

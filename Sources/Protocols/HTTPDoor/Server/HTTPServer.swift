@@ -7,13 +7,19 @@ public import Reactor
 
 public final class HTTPServer<Service: HTTPService>: Sendable {
     private let service: Service
+    private let options: HTTPOptions
+    private let console: ConsoleRoutes
     private let passwords = BlockingPool(name: "http-passwords", threads: HTTPLimits.passwordThreads)
     private let listener = Lock<Listener?>(nil)
     private let sockets = Lock<[ObjectIdentifier: Socket]>([:])
     /// The listener's port, picked by the system when 0 was asked for.
     public let localPort: UInt16
 
-    public init(host: String, port: UInt16, group: EventLoopGroup, service: Service) throws(LeibrixError) {
+    public init(
+        host: String, port: UInt16, group: EventLoopGroup, service: Service, options: HTTPOptions = HTTPOptions()
+    ) throws(LeibrixError) {
+        self.options = options
+        console = ConsoleRoutes(options)
         self.service = service
         let box = Box()
         let made = try Listener(host: host, port: port, group: group) { socket in
@@ -28,6 +34,8 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
     /// Listens nowhere: answers requests that another process has let in.
     public init(service: Service) {
         self.service = service
+        options = HTTPOptions()
+        console = ConsoleRoutes(options)
         localPort = 0
     }
 
@@ -56,16 +64,26 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
 
     private func begin(_ socket: Socket, _ record: ConnectionRecord?, _ ended: @escaping @Sendable () -> Void) {
         Task(executorPreference: socket.loop) {
-            _ = await self.serve(socket, record)
+            if await self.negotiateTLS(socket) { _ = await self.serve(socket, record) }
             socket.close()
             self.sockets.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(socket)) }
             ended()
         }
     }
 
+    /// Starts TLS when the client's first byte is that of a handshake. False when the connection is over.
+    private func negotiateTLS(_ socket: Socket) async -> Bool {
+        guard let tls = options.tls else { return true }
+        let deadline = socket.loop.nowNanos + UInt64(HTTPLimits.idleTimeoutMS) * 1_000_000
+        guard let first = await socket.peekByte(deadline: deadline) else { return false }
+        guard first == 0x16 else { return true }
+        return (try? await socket.startTLS(tls, deadline: deadline)) != nil
+    }
+
     private func serve(_ socket: Socket, _ record: ConnectionRecord?) async -> Bool {
         var exchange = HTTPExchange(service: service)
-        let runner = QueryRunner(service: service, socket: socket, passwords: passwords, record: record)
+        let login = HTTPLogin(socket, options, passwords: passwords)
+        let runner = QueryRunner(service: service, socket: socket, login: login, console: console, record: record)
         let input = ByteBuffer()
         let output = ByteBuffer()
         while true {

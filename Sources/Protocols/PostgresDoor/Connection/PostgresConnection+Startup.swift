@@ -77,10 +77,11 @@ extension PostgresConnection {
                     hint: "Close idle connections, use a pool, or raise the limit of connections.")
             }
             if minor > 0 || !request.protocolOptions.isEmpty { output.negotiateProtocolVersion(unknown: request.protocolOptions) }
-            try await authenticate(request, deadline)
-            let opening = request.opening(peer: socket.peer.description)
+            var opening = request.opening(peer: socket.peer.description)
+            opening.token = try await logIn(request, deadline)
+            opening.user = opening.token?.user ?? request.user
             if try await passOn(opening) { return false }
-            try await service.prepare(user: request.user, database: request.database)
+            try await service.prepare(user: opening.user, database: request.database)
             session = try service.openSession(opening)
         } catch {
             if isBroken { throw error }
@@ -107,6 +108,18 @@ extension PostgresConnection {
     }
 
     // MARK: - Authentication
+
+    /// Returns the identity of a client that logged in with a token, here or at a gateway.
+    private func logIn(_ request: StartupRequest, _ deadline: UInt64) async throws(LeibrixError) -> TokenIdentity? {
+        guard request.forwardedIdentity == nil || service.clientsAreGateways else { throw .forwardedIdentity }
+        if socket.isEncrypted, let tokens = service.tokens, tokens.expectsToken(from: request.user) {
+            output.authenticationCleartextPassword()
+            return try await tokens.verify(passwordMessage: try await authenticationData(deadline), user: request.user)
+        }
+        try await authenticate(request, deadline)
+        guard let forwarded = request.forwardedIdentity else { return nil }
+        return TokenIdentity(json: try JSON.parse(forwarded))
+    }
 
     private func authenticate(_ request: StartupRequest, _ deadline: UInt64) async throws(LeibrixError) {
         let method = try service.authentication(
@@ -150,6 +163,7 @@ struct StartupRequest {
     let database: String
     /// `_pq_.` options, none of which is known.
     let protocolOptions: [String]
+    private(set) var forwardedIdentity: String?
     private let settings: [(name: String, value: String)]
 
     init(_ parameters: [StartupParameter]) throws(LeibrixError) {
@@ -162,6 +176,7 @@ struct StartupRequest {
             case "user": user = parameter.value
             case "database": database = parameter.value
             case "options": settings += try Self.options(parameter.value)
+            case TokenIdentity.startupParameter: forwardedIdentity = parameter.value
             case "replication":
                 guard ["false", "off", "no", "0"].contains(parameter.value.lowercased()) else {
                     throw LeibrixError(.notSupported, "replication connections are not supported")

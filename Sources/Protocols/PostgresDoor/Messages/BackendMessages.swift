@@ -36,6 +36,8 @@ extension ByteBuffer {
 
     package func authenticationOK() { message("R") { $0.append(integer: Int32(0)) } }
 
+    package func authenticationCleartextPassword() { message("R") { $0.append(integer: Int32(3)) } }
+
     package func authenticationSASL(_ mechanisms: [String]) {
         message("R") { out in
             out.append(integer: Int32(10))

@@ -9,9 +9,16 @@ internal import Platform
 struct SessionUsers: Sendable {
     let server: SQLServer
     let work: TransactionWork
+    let token: TokenIdentity?
 
     func user(_ name: String) -> UserRecord? { server.principals.user(name, after: work.userChanges) }
-    func roles(of name: String) -> Set<String> { server.principals.roles(of: name, after: work.userChanges) }
+
+    /// With those that the session's token grants its user: two sessions of one user may differ.
+    func roles(of name: String) -> Set<String> {
+        let own = server.principals.roles(of: name, after: work.userChanges)
+        guard let token, token.user == name else { return own }
+        return own.union(token.roles.flatMap { server.principals.roles(of: $0, after: work.userChanges) })
+    }
 
     /// At once, unless it is in a block or behind other changes that wait.
     func make(_ change: UserChange, isInBlock: Bool) async throws(LeibrixError) {

@@ -25,7 +25,7 @@ struct StatementContext: Sendable {
     var names: Names { Names(self) }
     var privileges: Privileges { Privileges(self) }
     var planner: QueryPlanner { QueryPlanner(self) }
-    var users: SessionUsers { SessionUsers(server: server, work: work) }
+    var users: SessionUsers { SessionUsers(server: server, work: work, token: session.token) }
 
     // MARK: What it may read
 

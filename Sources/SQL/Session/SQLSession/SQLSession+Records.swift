@@ -11,11 +11,13 @@ extension SQLSession {
         let nanos = sinceNanos ?? server.clock.monotonicNanos()
         let text = shown.map { ParsedQuery.shortened($0) } ?? parsed.shownText
         noteState("active", text, micros: micros)
-        return server.queries.begin { id in
+        let record = server.queries.begin { id in
             QueryRecord(
                 id: id, session: cancelKey.processID, user: user.name, tenant: user.tenant, door: door, text: text,
                 fingerprint: parsed.shape, micros: micros, nanos: nanos)
         }
+        tracer?.began(record, parsed, settings)
+        return record
     }
 
     /// Keeps a point statement that has ended; the session is idle again.
@@ -24,6 +26,7 @@ extension SQLSession {
             session: identity, parsed: statement.parsed, shown: shown.map { ParsedQuery.shortened($0) }, startedMicros: start.micros,
             nanos: server.clock.monotonicNanos() &- start.nanos, rows: rows, bytes: bytes, error: error)
         server.queries.note(note)?.flush(into: server.counters)
+        tracer?.ended(note, settings)
         let state = idleState
         let application = derived.application
         status.withLock { status in
@@ -32,6 +35,8 @@ extension SQLSession {
             status.application = application
         }
     }
+
+    public var lastRoute: String? { status.withLock { $0.point == nil ? $0.route : "point" } }
 
     private var idleState: String {
         transaction.isBlock ? (transaction.isFailed ? "idle in transaction (aborted)" : "idle in transaction") : "idle"
@@ -71,6 +76,8 @@ extension SQLSession {
             progress.bytes = end.bytes
             progress.peakMemoryBytes = peakMemoryBytes
         }
+        status.withLock { [route = record.current.route] in $0.route = route }
+        tracer?.ended(record, error: end.error)
         let counters = server.counters
         (end.error == nil ? counters.finished : isCancelled ? counters.cancelled : counters.failed).add()
         counters.rows.add(end.rows)

@@ -1,5 +1,6 @@
 internal import Base
 internal import DatasetEngine
+internal import Tracing
 
 extension SQLSession {
     /// Starts a query where it can be answered. `routed` hears of every route but the local one.
@@ -28,6 +29,8 @@ extension SQLSession {
             throw datasets.notReady(names.first { datasets.notReady($0) != nil } ?? "")
                 ?? LeibrixError(.notReady, "a dataset is not READY", hint: "Run the statement again.")
         }
+        let span = tracer?.sourceSpan(datasets: names)
+        defer { span?.end() }
         transaction.hasRead = true
         expose(control)
         var request = request

@@ -16,6 +16,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     let login: UserRecord
     /// Whose rights count: the same, but after SET ROLE and inside a function with SECURITY DEFINER.
     var user: UserRecord { didSet { settings.forgetDerived() } }
+    /// Set when the client logged in with a token.
+    let token: TokenIdentity?
     let peer: String
     let door: String
     let openedMicros: Int64
@@ -30,6 +32,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     private var knownTenant: (version: UInt64, record: TenantRecord?)?
     /// What the record of statements keeps of this session.
     let identity: SessionIdentity
+    let tracer: StatementTracer?
     let work = TransactionWork()
     /// nextval's last answers, for currval and lastval. Written on the engine's thread while the session waits for it.
     var sequenceValues: [TableID: Int64] = [:]
@@ -58,6 +61,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         var stateMicros: Int64 = 0
         /// The last point statement, where it came after `text`.
         var point: PointNote?
+        /// Of the last finished statement that was no point statement.
+        var route: String?
         var application = ""
         var control: StatementControl?
         /// Between a statement's arrival and the end of its implicit transaction: a cancel request that finds nothing running waits.
@@ -77,10 +82,15 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         peer = opening.peer
         door = opening.door
         identity = SessionIdentity(number: key.processID, user: user.name, tenant: user.tenant, door: opening.door)
+        token = opening.token
+        tracer = StatementTracer(identity)
         openedMicros = server.clock.wallMicros()
         settings = SessionSettings(
             server.defaults, fixed: ["session_authorization": user.name, "is_superuser": user.isAdministrator ? "on" : "off"]
-        ) { [users = SessionUsers(server: server, work: work)] (role) throws(LeibrixError) in try users.checkRole(role, for: user) }
+        ) { [users = SessionUsers(server: server, work: work, token: token)] (role) throws(LeibrixError) in
+            try users.checkRole(role, for: user)
+        }
+        if let token { settings.setClaims(token.claims) }
         // A setting that was right once stops nobody from connecting.
         for (name, value) in user.settings { try? settings.start(name, value) }
         for (name, value) in opening.settings { try settings.start(name.lowercased(), value) }
@@ -103,6 +113,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         do throws(LeibrixError) {
             let split = try SplitText(sql)
             lastSplit = split
+            tracer?.received(sql)
             return split.statements.map { StatementText(sql: $0.sql, offset: $0.offset) }
         } catch {
             transaction.fail()
@@ -164,6 +175,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     private func notBusy() {
         lastSplit = nil
+        tracer?.roundTripEnded()
         status.withLock { status in
             status.isBusy = false
             status.isCancelPending = false

@@ -27,6 +27,7 @@ public final class TenantServers: DoorService {
     private let others = Lock<[TenantPlace: SQLServer]>([:])
     private let opener = Lock<Opener?>(nil)
     private let finder = Lock<Finder?>(nil)
+    private let verifier = Lock<(any TokenVerifier)?>(nil)
     private let homePlace: TenantPlace
     private let pool = BlockingPool(name: "open-tenant", threads: 4)
 
@@ -35,6 +36,13 @@ public final class TenantServers: DoorService {
         self.home = home
         homePlace = TenantPlace(tenant)
     }
+
+    public var tokens: (any TokenVerifier)? {
+        get { verifier.withLock { $0 } }
+        set { verifier.withLock { $0 = newValue } }
+    }
+
+    public var clientsAreGateways: Bool { home.configuration.gateways != nil }
 
     public func setFinder(_ finder: @escaping Finder) { self.finder.withLock { $0 = finder } }
 

@@ -19,6 +19,7 @@ struct SessionSettings: Sendable {
     private var atBegin: Layers?
     /// Names of reported settings whose value may have changed.
     private var touched: Set<String> = []
+    private var hasToken = false
     /// Throws for a role that the session's user may not take.
     private let checkRole: @Sendable (String) throws(LeibrixError) -> Void
 
@@ -94,7 +95,19 @@ struct SessionSettings: Sendable {
         touched.insert(name)
     }
 
+    /// The claims of the token that the client logged in with.
+    mutating func setClaims(_ claims: JSON) {
+        started[TokenIdentity.settingName] = claims.text()
+        hasToken = true
+    }
+
     private func checked(_ name: String, _ values: [String], _ position: Int?) throws(LeibrixError) -> String {
+        // Row policies rely on it. Administrators without a token may set it to try them out.
+        if name.lowercased() == TokenIdentity.settingName, hasToken || value("is_superuser") != "on" {
+            throw LeibrixError(
+                .permissionDenied, "permission denied to set parameter \"\(name)\"",
+                hint: "It holds the claims of the token that the client logged in with.", position: position)
+        }
         guard let definition = SettingDefinition.table[name] else {
             guard name.contains("."), !name.hasPrefix("leibrix.") else { throw unknown(name, position) }
             return values.joined(separator: ", ")

@@ -1,0 +1,67 @@
+// The admin API. Each request becomes one SQL statement that runs as the caller, so rights, quotas and routing are
+// those of SQL. The table below drives both the routing and the OpenAPI document.
+internal import Base
+
+struct AdminRoute: Sendable {
+    /// A kind of object.
+    enum Kind: String, CaseIterable { case tenant, catalog, dataset, source, stream, view, sink }
+    enum Action: String { case list, create, get, alter, drop, refresh, epochs }
+
+    let kind: Kind
+    let action: Action
+
+    static let all = Kind.allCases.flatMap { kind -> [AdminRoute] in
+        let actions: [Action] =
+            switch kind {
+            case .tenant: [.list, .create, .get, .alter, .drop]
+            case .dataset: [.list, .create, .get, .alter, .drop, .refresh, .epochs]
+            case .catalog, .stream, .view: [.list, .create, .get, .drop]
+            case .source, .sink: [.list, .get, .drop]
+            }
+        return actions.map { AdminRoute(kind: kind, action: $0) }
+    }
+
+    var method: String {
+        switch action {
+        case .list, .get, .epochs: "GET"
+        case .create, .refresh: "POST"
+        case .alter: "PATCH"
+        case .drop: "DELETE"
+        }
+    }
+
+    var template: String {
+        let collection = "\(HTTPPaths.admin)\(kind.rawValue)s"
+        return switch action {
+        case .list, .create: collection
+        case .get, .alter, .drop: collection + "/{name}"
+        case .refresh, .epochs: collection + "/{name}/\(action.rawValue)"
+        }
+    }
+
+    /// The members of its body.
+    var members: [String] {
+        switch (action, kind) {
+        case (.create, .dataset): ["name", "source", "options"]
+        case (.create, .stream), (.create, .view): ["name", "query"]
+        case (.create, _): ["name", "options"]
+        case (.alter, _): ["options"]
+        default: []
+        }
+    }
+
+    var successStatus: Int { action == .create ? 201 : 200 }
+
+    /// The routes of a path, one a method.
+    static func matching(_ path: String) -> [AdminRoute] {
+        guard path.hasPrefix(HTTPPaths.admin) else { return [] }
+        var segments = segments(path)
+        if segments.count > 1, !segments[1].isEmpty { segments[1] = "{name}" }
+        let template = HTTPPaths.admin + segments.joined(separator: "/")
+        return all.filter { $0.template == template }
+    }
+
+    static func segments(_ path: String) -> [Substring] {
+        path.dropFirst(HTTPPaths.admin.count).split(separator: "/", omittingEmptySubsequences: false)
+    }
+}

@@ -1,0 +1,65 @@
+// What a browser asks for before it has logged in: the web console's files, and single sign-on.
+internal import Base
+internal import Platform
+internal import Reactor
+internal import TokenAuth
+
+struct ConsoleRoutes: Sendable {
+    /// A closed list, so that no request chooses a path on disk.
+    private static let contentTypes = [
+        "/": "text/html; charset=utf-8", "/console.js": "text/javascript; charset=utf-8",
+        "/console.css": "text/css; charset=utf-8", "/icon.svg": "image/svg+xml",
+    ]
+    private static let securityPolicy = """
+        default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+        base-uri 'none'; form-action 'none'; frame-ancestors 'none'
+        """
+
+    private let options: HTTPOptions
+    private let pool = BlockingPool(name: "http-files", threads: 1)
+
+    init(_ options: HTTPOptions) { self.options = options }
+
+    static func serves(_ path: String) -> Bool { path == HTTPPaths.signIn || contentTypes[path] != nil }
+
+    func answer(_ request: HTTPRequest, _ body: AnswerBody) async throws(LeibrixError) {
+        if let contentType = Self.contentTypes[request.path] {
+            body.plain.append(bytes: try await read(request.path == "/" ? "/index.html" : request.path))
+            body.contentType = contentType
+            body.fields += [("Content-Security-Policy", Self.securityPolicy), ("Referrer-Policy", "same-origin")]
+        } else {
+            body.plain.append(try await signIn(request).text())
+        }
+        try await body.finish()
+    }
+
+    private func read(_ name: String) async throws(LeibrixError) -> [UInt8] {
+        try await pool.run { [directory = options.consoleDirectory] () throws(LeibrixError) in
+            guard let directory, Files.exists(directory + name) else {
+                throw LeibrixError(
+                    .undefinedObject, "this process has no web console",
+                    hint: "Servers and gateways have one. In a checkout, scripts/setup builds it.")
+            }
+            return try Files.read(directory + name)
+        }
+    }
+
+    /// The code is redeemed here and not in the browser, so that the page talks to no other host and holds no secret.
+    private func signIn(_ request: HTTPRequest) async throws(LeibrixError) -> JSON {
+        let provider = options.tokens?.singleSignOn
+        if request.method == "GET" {
+            return [
+                "tokens": .bool(options.tokens != nil), "provider": try await provider?.signInParameters() ?? JSON.null,
+            ]
+        }
+        guard let provider else {
+            throw LeibrixError(
+                .undefinedObject, "single sign-on is not set up", hint: "Set jwt.issuer and jwt.client_id.")
+        }
+        let body = try JSONBody(request, members: ["code", "code_verifier", "redirect_uri"])
+        let token = try await provider.redeem(
+            code: try body.string("code"), verifier: try body.string("code_verifier"),
+            redirectURI: try body.string("redirect_uri"))
+        return ["token": .string(token)]
+    }
+}

@@ -1,0 +1,100 @@
+internal import Base
+internal import Doorway
+internal import Platform
+internal import Reactor
+internal import TokenAuth
+
+/// Who sends a connection's requests: a bearer token (RFC 6750), Basic (RFC 7617), or whoever loopback trusts.
+final class HTTPLogin {
+    static let database = "leibrix"
+
+    private let socket: Socket
+    private let options: HTTPOptions
+    private let passwords: BlockingPool
+    /// The last password that was right. It is not hashed again until the user's verifier changes.
+    private var proved: (password: [UInt8], verifier: ScramVerifier)?
+
+    init(_ socket: Socket, _ options: HTTPOptions, passwords: BlockingPool) {
+        self.socket = socket
+        self.options = options
+        self.passwords = passwords
+    }
+
+    /// For WWW-Authenticate.
+    var challenges: [String] {
+        ["Basic realm=\"leibrix\", charset=\"UTF-8\""] + (options.tokens == nil ? [] : ["Bearer realm=\"leibrix\""])
+    }
+
+    func requireEncryption() throws(LeibrixError) {
+        guard options.requiresTLS, !socket.isEncrypted else { return }
+        throw LeibrixError(
+            .shuttingDown, "no statements are taken here without TLS",
+            hint: "Beyond loopback use https (tls.cert and tls.key), or set tls.allow_plaintext.")
+    }
+
+    func authenticate(_ request: HTTPRequest, _ method: (String) throws(LeibrixError) -> Authentication)
+        async throws(LeibrixError) -> SessionOpening
+    {
+        let authorization = request.values("authorization").first?.split(separator: " ", maxSplits: 1)
+        if let authorization, authorization.count == 2, authorization[0].lowercased() == "bearer" {
+            return try await verify(String(authorization[1]), user: nil)
+        }
+        let (user, password) = try Self.basicCredentials(authorization)
+        if let password, options.tokens?.expectsToken(from: user) == true {
+            return try await verify(password, user: user)
+        }
+        switch try method(user) {
+        case .trust:
+            // A page's GET to its own origin has no Origin field, and its owner can point that name at loopback.
+            guard
+                request.method != "GET" || socket.isEncrypted
+                    || request.values("host").allSatisfy(OriginAccess.isAddress)
+            else {
+                throw LeibrixError(
+                    .permissionDenied, "without a password the admin API answers only at localhost or an IP address",
+                    hint: "Use that in the URL, or set a password for admin.")
+            }
+        case .scramSHA256(let verifier):
+            guard let password, try await proves(password, verifier) else {
+                throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"")
+            }
+        }
+        return opening(user)
+    }
+
+    private func verify(_ token: String, user: String?) async throws(LeibrixError) -> SessionOpening {
+        guard let identity = try await options.tokens?.verify(token, user: user) else {
+            throw LeibrixError(
+                .authenticationFailed, "this server accepts no tokens",
+                hint: "Use Basic authentication, or set jwt.issuer.")
+        }
+        var opening = opening(identity.user)
+        opening.token = identity
+        return opening
+    }
+
+    private func opening(_ user: String) -> SessionOpening {
+        SessionOpening(user: user, database: Self.database, settings: [], peer: socket.peer.description, door: "http")
+    }
+
+    private static func basicCredentials(_ parts: [Substring]?) throws(LeibrixError) -> (
+        user: String, password: String?
+    ) {
+        guard let parts else { return ("admin", nil) }
+        guard parts.count == 2, parts[0].lowercased() == "basic", let bytes = Base64.decode(parts[1]),
+            let text = String(validating: bytes, as: UTF8.self), let colon = text.firstIndex(of: ":")
+        else { throw LeibrixError(.authenticationFailed, "the Authorization is not Basic user:password") }
+        return (String(text[..<colon]), String(text[text.index(after: colon)...]))
+    }
+
+    private func proves(_ password: String, _ verifier: ScramVerifier) async throws(LeibrixError) -> Bool {
+        let bytes = Array(password.utf8)
+        if let proved, proved.verifier == verifier, Digest.constantTimeEqual(proved.password, bytes) { return true }
+        let keys = try await passwords.run {
+            ScramKeys(password: password, salt: verifier.salt, iterations: verifier.iterations)
+        }
+        guard Digest.constantTimeEqual(keys.storedKey, verifier.storedKey) else { return false }
+        proved = (bytes, verifier)
+        return true
+    }
+}

@@ -1,0 +1,15 @@
+public import Reactor
+public import TokenAuth
+
+/// What a listener for clients has, and one for relayed requests does not.
+public struct HTTPOptions: Sendable {
+    /// With it the port speaks both HTTPS and HTTP, so that probes and scrapers need no certificate.
+    public var tls: TLSContext?
+    /// Whether plain HTTP is limited to monitoring.
+    public var requiresTLS = false
+    public var tokens: JWTVerifier?
+    /// The web console's built files.
+    public var consoleDirectory: String?
+
+    public init() {}
+}
