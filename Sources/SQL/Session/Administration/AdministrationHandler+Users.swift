@@ -55,6 +55,16 @@ extension AdministrationHandler {
         }
     }
 
+    /// A password would outlive the token, and a stored setting would reach everybody who shares the token's user.
+    func refuseSelfServiceByToken(_ statement: AdministrationStatement) throws(LeibrixError) {
+        guard context.users.token != nil, !context.user.isAdministrator else { return }
+        switch statement {
+        case .alterUser, .alterUserSetting:
+            throw denied(statement, "A session that logged in with a token cannot alter its user.", nil)
+        default: break
+        }
+    }
+
     private func denied(_ statement: AdministrationStatement, _ hint: String, _ name: Identifier?) -> LeibrixError {
         LeibrixError(.permissionDenied, "permission denied for \(statement.tag)", hint: hint, position: name?.position)
     }

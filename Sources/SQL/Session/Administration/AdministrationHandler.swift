@@ -99,6 +99,7 @@ struct AdministrationHandler: StatementWork {
     }
 
     private func applyPrincipals(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {
+        try refuseSelfServiceByToken(statement)
         if case .alterUserSetting(let name, let setting, let value, _) = statement {
             try await DatabaseHandler(context).alterSetting(of: name, setting, value)
             return nil
