@@ -1,0 +1,48 @@
+# Prometheus alert rules. Scrape /metrics of every process in a job whose name begins with "leibrix".
+groups:
+  - name: leibrix
+    rules:
+      - alert: LeibrixDown
+        expr: up{job=~"leibrix.*"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          description: Check the process and its log.
+      - alert: LeibrixClusterStoreUnreachable
+        expr: leibrix_store_away == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach etcd"
+          description: Refreshes, definitions and failover wait for it. Run leibrix status.
+      - alert: LeibrixDatasetNotReady
+        expr: leibrix_datasets_not_ready > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} datasets on {{ $labels.instance }} have no READY epoch"
+          description: GET /ready names them, and leibrix.loads shows their progress or error.
+      - alert: LeibrixStatementsFailing
+        expr: |
+          sum without (outcome) (rate(leibrix_statements_total{outcome="failed"}[5m]))
+            / sum without (outcome) (rate(leibrix_statements_total[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of statements fail on {{ $labels.instance }}"
+          description: leibrix.queries has their errors.
+      - alert: LeibrixStatementsSlow
+        expr: histogram_quantile(0.95, rate(leibrix_statement_seconds_bucket[5m])) > 2
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The 95th percentile is {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+          description: Look for slow statements, and for the route "source", in leibrix.queries.
+      - alert: LeibrixStatementsQueued
+        expr: leibrix_statements_waiting > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Statements keep waiting for the engine on {{ $labels.instance }}"
+          description: Raise threads or the tenant's concurrency, or add a worker.
