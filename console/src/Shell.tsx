@@ -1,0 +1,65 @@
+import { Component, ReactNode, useEffect, useState } from "react";
+import { ErrorNote } from "./components/basics";
+import { Icon, IconButton } from "./components/Icon";
+import { useLoad, useSession, useWindowEvent } from "./lib/hooks";
+import { ApiPage } from "./pages/ApiPage";
+import { DashboardPage, hasSampleData } from "./pages/DashboardPage";
+import { DatasetsPage } from "./pages/datasets/DatasetsPage";
+import { QueryPage } from "./pages/query/QueryPage";
+import { StreamsPage } from "./pages/streams/StreamsPage";
+import { TenantsPage } from "./pages/TenantsPage";
+
+const PAGES = [
+  { id: "query", title: "Query", content: null },
+  { id: "datasets", title: "Datasets", content: <DatasetsPage /> },
+  { id: "streams", title: "Streams", content: <StreamsPage /> },
+  { id: "tenants", title: "Tenants", content: <TenantsPage /> },
+  { id: "api", title: "API", content: <ApiPage /> },
+  { id: "dashboard", title: "Sample dashboard", content: <DashboardPage /> },
+] as const;
+
+/** A page that fails to render must not take the editor's text with it. */
+class ErrorBoundary extends Component<{ children: ReactNode }, { error?: Error }> {
+  static getDerivedStateFromError(error: Error) { return { error }; }
+  render() { return this.state?.error ? <ErrorNote error={this.state.error} /> : this.props.children; }
+}
+
+export function Shell({ signOut, toggleTheme }: { signOut: () => void; toggleTheme: () => void }) {
+  const { user } = useSession();
+  const [hash, setHash] = useState(location.hash);
+  const sample = useLoad(hasSampleData, [hash]);
+  const pages = PAGES.filter(({ id }) => id !== "dashboard" || sample.data);
+  const page = pages.find(({ id }) => hash === `#${id}`) ?? pages[0];
+
+  useEffect(() => { document.title = `${page.title} · Leibrix`; }, [page]);
+  useWindowEvent("hashchange", () => setHash(location.hash));
+  useWindowEvent("keydown", (event: KeyboardEvent) => {
+    const target = event.altKey && pages[Number(event.key) - 1];
+    if (!target) return;
+    event.preventDefault();
+    location.hash = target.id;
+  });
+
+  return (
+    <div className="shell">
+      <header className="top">
+        <span className="brand"><img src="icon.svg" alt="" />Leibrix</span>
+        <nav>
+          {pages.map(({ id, title }, index) => (
+            <a key={id} href={`#${id}`} title={`Alt+${index + 1}`} aria-current={id === page.id ? "page" : undefined}>
+              <Icon name={id} />{title}
+            </a>
+          ))}
+        </nav>
+        <span className="who clip">{user.name} <span className="muted">· {user.tenant}</span></span>
+        <IconButton name="theme" label="Switch between light and dark" onClick={toggleTheme} />
+        <IconButton name="exit" label="Sign out" onClick={signOut} />
+      </header>
+      <main>
+        {/* Always mounted: a statement keeps running while the user looks at another page. */}
+        <QueryPage isShown={page.id === "query"} />
+        <ErrorBoundary key={page.id}>{page.content}</ErrorBoundary>
+      </main>
+    </div>
+  );
+}

@@ -1,0 +1,31 @@
+const PATHS = {
+  query: "M2.5 4l4 4-4 4M8.5 12.5h5",
+  datasets: "M2.5 4c0-2.7 11-2.7 11 0s-11 2.7-11 0v8c0 2.7 11 2.7 11 0V4M2.5 8c0 2.7 11 2.7 11 0",
+  streams: "M1.5 8h3l2-5 3 10 2-5h3",
+  tenants: "M2 14V2.5h7V14M9 6.5h5V14M1 14h14M4.5 5.5h2M4.5 8.5h2",
+  api: "M5 4L1.5 8 5 12M11 4l3.5 4-3.5 4M9 3L7 13",
+  dashboard: "M3 13.5V9M8 13.5v-11M13 13.5V6",
+  table: "M2 3h12v10H2zM2 6.5h12M6.5 6.5V13",
+  theme: "M13.5 9.5a5.8 5.8 0 1 1-7-7 5.5 5.5 0 0 0 7 7z",
+  exit: "M6 2.5H2.5v11H6M6.5 8H14M11 5l3 3-3 3",
+  run: "M4.5 3v10l8-5z",
+  add: "M8 3v10M3 8h10",
+  refresh: "M13.3 9.5A5.5 5.5 0 1 1 13 5.7M13.5 2v4h-4",
+  download: "M8 2v8M4.5 7L8 10.5 11.5 7M2.5 13.5h11",
+  close: "M4 4l8 8M12 4l-8 8",
+  chevron: "M6.5 4.5L10 8l-3.5 3.5",
+};
+
+export type IconName = keyof typeof PATHS;
+
+export function Icon({ name }: { name: IconName }) {
+  return <svg className={`icon icon-${name}`} viewBox="0 0 16 16" aria-hidden><path d={PATHS[name]} /></svg>;
+}
+
+export function IconButton({ name, label, onClick }: { name: IconName; label: string; onClick: () => void }) {
+  return (
+    <button type="button" className="quiet" title={label} aria-label={label} onClick={onClick}>
+      <Icon name={name} />
+    </button>
+  );
+}

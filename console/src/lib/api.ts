@@ -1,0 +1,99 @@
+// Everything the console shows comes from POST /query, as the user who is signed in.
+
+export interface Column { name: string; type: string }
+
+export interface Result {
+  columns: Column[];
+  rows: unknown[][];
+  truncated?: boolean;
+  statistics: { command: string; route: string | null; elapsed_ms: number };
+}
+
+export interface QueryOptions {
+  params?: unknown[];
+  numbers?: "text";
+  max_rows?: number;
+}
+
+/** An error with what the server knows of it. */
+export interface Failure extends Error {
+  status?: number;
+  code?: string;
+  detail?: string;
+  hint?: string;
+  /** From 1, in Unicode characters of the statement. */
+  position?: number;
+}
+
+// A token expires, so it may outlive a reload. A password is never stored.
+let authorization = sessionStorage.getItem("authorization");
+
+export function setAuthorization(value: string | null) {
+  authorization = value;
+  if (value?.startsWith("Bearer ")) sessionStorage.setItem("authorization", value);
+  else sessionStorage.removeItem("authorization");
+}
+
+export const hasAuthorization = () => authorization !== null;
+
+interface RequestOptions { body?: string; accept?: string; signal?: AbortSignal }
+
+/** Paths are relative, so that the console works below a proxy's prefix. */
+export function send(method: string, path: string, { body, accept, signal }: RequestOptions = {}): Promise<Response> {
+  const headers = new Headers({ "Content-Type": "application/json", Accept: accept ?? "application/json" });
+  if (authorization) headers.set("Authorization", authorization);
+  // Without credentials the browser shows no password dialog of its own at a 401.
+  return fetch(`.${path}`, { method, body, headers, signal, credentials: "omit" }).catch(() => {
+    throw Object.assign(new Error("The server cannot be reached."), { hint: "Check that it is running." });
+  });
+}
+
+/** As `send`, and throws a Failure unless the status is 2xx. */
+export async function request(method: string, path: string, options?: RequestOptions): Promise<Response> {
+  const response = await send(method, path, options);
+  if (response.ok) return response;
+  const isJSON = response.headers.get("Content-Type") === "application/json";
+  const fields = isJSON ? await response.json() : { error: await response.text() };
+  const failure = Object.assign(new Error(fields.error), fields, { status: response.status });
+  if (response.status === 401) dispatchEvent(new CustomEvent("unauthorized", { detail: failure }));
+  throw failure;
+}
+
+function interrupted(): never {
+  throw Object.assign(new Error("The statement ended before its last row."), {
+    hint: "The failed queries on the Tenants page show the reason.",
+  });
+}
+
+/** Aborting closes the connection, which cancels the statement. */
+export async function query(sql: string, options: QueryOptions = {}, signal?: AbortSignal): Promise<Result> {
+  const body = JSON.stringify({ sql, statistics: true, ...options });
+  return (await request("POST", "/query", { body, signal })).json().catch(interrupted);
+}
+
+/** Rows as objects. */
+export async function select<Row>(sql: string, ...params: unknown[]): Promise<Row[]> {
+  const { columns, rows } = await query(sql, { params });
+  return rows.map((row) => Object.fromEntries(columns.map(({ name }, index) => [name, row[index]])) as Row);
+}
+
+/** The system tables that this server has and this user sees. */
+export async function systemTables(): Promise<Set<string>> {
+  const { rows } = await query("SELECT table_name FROM information_schema.tables WHERE table_schema = 'leibrix'");
+  return new Set(rows.map(([name]) => String(name)));
+}
+
+/** Calls `receive` once when the subscription is open, then with rows as they come. */
+export async function subscribe(sql: string, signal: AbortSignal, receive: (rows: Record<string, unknown>[]) => void) {
+  const body = JSON.stringify({ sql, numbers: "text" });
+  const response = await request("POST", "/query", { body, accept: "application/x-ndjson", signal });
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
+  receive([]);
+  for (let rest = ""; ;) {
+    const { done, value } = await reader.read().catch(interrupted);
+    if (done) return;
+    const lines = (rest + value).split("\n");
+    rest = lines.pop()!;
+    receive(lines.map((line) => JSON.parse(line)));
+  }
+}

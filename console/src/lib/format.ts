@@ -1,0 +1,31 @@
+type Amount = number | null | undefined;
+
+const formatter = (format: (value: number) => string) => (value: Amount) => value == null ? "–" : format(value);
+
+export const count = formatter(new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 }).format);
+export const compact = formatter(
+  new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 }).format);
+
+export const bytes = formatter((value) => {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
+  return `${Number((value / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+});
+
+export const duration = formatter((ms) => {
+  const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"], [1_000, "s"]] as const;
+  const [size, unit] = units.find(([least]) => ms >= least) ?? [1, "ms"];
+  return `${Number((ms / size).toFixed(ms < 1 ? 2 : ms < 10 * size ? 1 : 0))} ${unit}`;
+});
+
+export const plural = (amount: number, noun: string) => `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
+
+/** A timestamp of the server's, to the second; midnight is left out. */
+export const moment = (time: string | null) => time?.slice(0, 19).replace("T", " ").replace(" 00:00:00", "") ?? "–";
+
+export const cellText = (value: unknown) =>
+  value == null ? "NULL" : typeof value === "object" ? JSON.stringify(value) : String(value);
+
+export const isNumeric = (type: string) =>
+  /^(U?(TINY|SMALL|BIG|HUGE)INT|U?INTEGER|FLOAT|DOUBLE|(DECIMAL|\w*NUMERIC)(\(.*\))?)$/i.test(type);
+
+export const sum = (values: Amount[]) => values.reduce<number>((total, value) => total + (value ?? 0), 0);

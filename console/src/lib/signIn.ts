@@ -1,0 +1,41 @@
+// The browser's part of OpenID Connect's authorization code flow with PKCE.
+import { request, setAuthorization } from "./api";
+
+export interface Provider { authorization_endpoint: string; client_id: string }
+
+const redirectURI = location.origin + location.pathname;
+const base64 = (data: Uint8Array) => btoa(String.fromCharCode(...data));
+const base64url = (data: Uint8Array) => base64(data).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+const random = () => base64url(crypto.getRandomValues(new Uint8Array(32)));
+
+export const basic = (user: string, password: string) =>
+  `Basic ${base64(new TextEncoder().encode(`${user}:${password}`))}`;
+
+export async function startSignIn({ authorization_endpoint, client_id }: Provider) {
+  if (!isSecureContext) throw new Error("Single sign-on needs https.");
+  const [state, verifier] = [random(), random()];
+  sessionStorage.setItem(`sign-in ${state}`, verifier);
+  const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier)));
+  const url = new URL(authorization_endpoint);
+  const parameters = {
+    response_type: "code", scope: "openid profile email", client_id, state, redirect_uri: redirectURI,
+    code_challenge: base64url(digest), code_challenge_method: "S256",
+  };
+  for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
+  location.assign(url);
+}
+
+/** Does nothing unless the provider has just sent the browser back. */
+export async function finishSignIn() {
+  const answer = new URLSearchParams(location.search);
+  if (!answer.has("state")) return;
+  history.replaceState(null, "", redirectURI);
+  const key = `sign-in ${answer.get("state")}`;
+  const verifier = sessionStorage.getItem(key);
+  sessionStorage.removeItem(key);
+  if (!verifier) throw new Error("This sign-in was not started in this tab. Try again.");
+  if (!answer.has("code")) throw new Error(answer.get("error_description") ?? "The identity provider refused.");
+  const body = JSON.stringify({ code: answer.get("code"), code_verifier: verifier, redirect_uri: redirectURI });
+  const { token } = await (await request("POST", "/auth/sso", { body })).json();
+  setAuthorization(`Bearer ${token}`);
+}
