@@ -28,6 +28,13 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-clients"), ["\(Self.folder)/drivers/rest_client.py", "\(server.httpPort)"])
     }
 
+    /// Each starts servers of its own.
+    @Test(arguments: ["http_api", "tokens", "tracing"]) func web(script: String) throws {
+        let folder = TemporaryFolder("web")
+        let arguments = ["\(Self.folder)/web/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-http"), arguments, seconds: 900)
+    }
+
     /// Tables as others write them, and what becomes of them in a year, each held to what its writer reads.
     @Test(arguments: ["sources/lake_kinds.py", "sources/lake_rare.py", "sources/lake_year.py"]) func lakes(script: String) throws {
         let folder = TemporaryFolder("lakes")

@@ -1,0 +1,24 @@
+rule_files: [../../../monitoring/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="leibrix",instance="sick"}', values: 0x30 }
+      - { series: 'up{job="leibrix",instance="well"}', values: 1x30 }
+      - { series: 'leibrix_datasets_not_ready{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_datasets_not_ready{instance="well"}', values: 0x25 1x5 }
+      - { series: 'leibrix_store_away{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_store_away{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_statements_waiting{instance="sick"}', values: 4x30 }
+      - { series: 'leibrix_statements_waiting{instance="well"}', values: 0x28 9x2 }
+      - { series: 'leibrix_statements_total{instance="sick",outcome="failed"}', values: 0+20x30 }
+      - { series: 'leibrix_statements_total{instance="sick",outcome="finished"}', values: 0+80x30 }
+      - { series: 'leibrix_statements_total{instance="well",outcome="failed"}', values: 0+1x30 }
+      - { series: 'leibrix_statements_total{instance="well",outcome="finished"}', values: 0+99x30 }
+      - { series: 'leibrix_statement_seconds_bucket{instance="sick",le="8.388608"}', values: 0+100x30 }
+      - { series: 'leibrix_statement_seconds_bucket{instance="sick",le="+Inf"}', values: 0+100x30 }
+      - { series: 'leibrix_statement_seconds_bucket{instance="well",le="0.016384"}', values: 0+100x30 }
+      - { series: 'leibrix_statement_seconds_bucket{instance="well",le="+Inf"}', values: 0+100x30 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="sick"}', value: 6 }]

@@ -1,0 +1,57 @@
+"""The shipped alerts and dashboard at a real Prometheus. usage: monitoring.py LEIBRIX FOLDER"""
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import types
+import urllib.parse
+
+from check import checked, done
+from lakes import root
+from own_server import Server
+from web import Client, SmallCluster, eventually, free_address, running
+
+program, folder = sys.argv[1:]
+address, tools = free_address(), f"{root}/.deps/prometheus/usr/bin"
+prometheus = Client(types.SimpleNamespace(http_port=address.split(":")[1]))
+
+
+def has_data(expression):
+    Client(server).rows("SELECT count(*) FROM range(10)")
+    answer = prometheus("GET", "/api/v1/query?query=" + urllib.parse.quote(expression)).json()
+    assert answer["status"] == "success", answer
+    return answer["data"]["result"]
+
+
+@checked
+def _():
+    """each alert fires for its fault, and not for a healthy server"""
+    subprocess.run([f"{tools}/promtool", "test", "rules", f"{root}/Tests/clients/web/alerts_test.yml"], check=True)
+
+
+with Server(program, folder) as server, SmallCluster(program, folder) as cluster:
+    targets = [f"127.0.0.1:{process.http_port}" for process in (server, cluster)]
+    pathlib.Path(folder, "prometheus.yml").write_text(json.dumps({
+        "rule_files": [f"{root}/monitoring/alerts.yml"],
+        "scrape_configs": [{"job_name": "leibrix", "scrape_interval": "1s", "static_configs": [{"targets": targets}]}],
+    }))
+    flags = [f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/tsdb"]
+    with running([f"{tools}/prometheus", *flags, f"--web.listen-address={address}"], f"{folder}/tsdb.log", address):
+        eventually(lambda: prometheus("GET", "/-/ready").ok)
+
+        @checked
+        def _():
+            """every query of the Grafana dashboard has data"""
+            for panel in json.loads(pathlib.Path(root, "monitoring/grafana.json").read_text())["panels"]:
+                for target in panel["targets"]:
+                    expression = target["expr"].replace("$__rate_interval", "1m").replace("$instance", ".*")
+                    eventually(lambda: has_data(expression), 60)
+
+        @checked
+        def _():
+            """every metric that an alert names is scraped"""
+            for name in re.findall(r"leibrix_\w+", pathlib.Path(root, "monitoring/alerts.yml").read_text()):
+                eventually(lambda: has_data(name), 60)
+
+done()

@@ -1,0 +1,160 @@
+"""Logging in with JSON Web Tokens. usage: tokens.py LEIBRIX FOLDER"""
+import json
+import pathlib
+import subprocess
+import sys
+import time
+
+from check import check, checked, done, equal
+from own_server import Server, psycopg, refusal
+from web import Client, Issuer, SmallCluster, certificate, check_live_tail, eventually, log_in
+
+program, folder = sys.argv[1:]
+issuer = Issuer()
+FLAGS = [*certificate(folder), *issuer.flags, "--jwt-tenant-claim", "org"]
+WHO = "SELECT current_user, current_setting('request.jwt.claims')::json ->> 'region'"
+SETUP = """CREATE USER ana; CREATE USER bo PASSWORD 'p'; CREATE ROLE readers; CREATE TABLE notes (n int PRIMARY KEY);
+    INSERT INTO notes VALUES (1); GRANT SELECT ON notes TO readers, bo;
+    CREATE TENANT acme; CREATE USER cy TENANT acme"""
+
+
+def status(server, token, sql="SELECT 1"):
+    return Client(server, token=token).query(sql).status_code
+
+
+def login_error(*arguments, **options):
+    try:
+        log_in(*arguments, **options)
+    except psycopg.OperationalError as error:
+        return str(error)
+    raise AssertionError("let in")
+
+
+def accepted(server):
+    """a token logs in as a bearer and as a password, and its claims are readable"""
+    for user, tenant in ("ana", "default"), ("cy", "acme"):
+        for region in "north", "sü'd":
+            token = issuer.token(sub=user, org=tenant, region=region, padding="x" * 5000)
+            equal(Client(server, token=token).rows(WHO), [[user, region]])
+            for name in user, "token":
+                equal(Client(server, (name, token)).rows(WHO), [[user, region]])
+                equal(log_in(server, name, token).execute(WHO).fetchone(), (user, region))
+    for token in issuer.token(algorithm="PS256"), issuer.token("curve", "ES256"), issuer.token(aud=["x", "leibrix"]):
+        equal(status(server, token), 200)
+    equal(log_in(server, "bo").execute("SELECT current_user").fetchone(), ("bo",))
+
+
+def refused(server):
+    """expired, unsigned, altered and misaddressed tokens are refused, each with its reason"""
+    altered = issuer.token(sub="bo").rpartition(".")[0] + "." + issuer.token().rpartition(".")[2]
+    for reason, token in [
+        ("expired", issuer.token(exp=time.time() - 1)), ("no expiry", issuer.token(exp=None)),
+        ("not valid yet", issuer.token(nbf=time.time() + 3000)), ("issuer", issuer.token(iss="other")),
+        ("audience", issuer.token(aud="other")), ("audience", issuer.token(aud=None)),
+        ("algorithm", issuer.token(algorithm="none")), ("algorithm", issuer.token(algorithm="HS256")),
+        ("signature", altered), ("signature", issuer.token("second")),
+        ("signature", issuer.token("curve", "ES256")[:-43]), ("signature", issuer.token(algorithm="PS256")[:-302]),
+        ("tenant", issuer.token(org="acme")), ("no claim sub", issuer.token(sub=None)),
+        *(("cannot log in", issuer.token(sub=name)) for name in ("nobody", "admin", "readers")),
+        ("not a JSON Web Token", "a.b.c"), ("longer", issuer.token(padding="x" * 6500)),
+    ]:
+        response = Client(server, token=token).query("SELECT 1")
+        assert response.status_code == 401 and reason in response.json()["error"], (reason, response.text)
+        assert reason in login_error(server, "token", token), reason
+    assert "another user" in login_error(server, "ana", issuer.token(sub="bo"))
+    assert "authentication failed" in login_error(server, "ana", issuer.token(), sslmode="disable")
+
+
+def roles(server):
+    """a token's roles hold for its session alone, and never make it another user"""
+    reader, other = (issuer.token(access={"roles": names}) for names in (["readers", "x"], ["bo", "admin"]))
+    for sql in "SELECT n FROM notes WHERE n = 1", "SELECT stddev(n) FROM notes":
+        equal([status(server, token, sql) for token in (reader, reader, other, issuer.token())], [200, 200, 403, 403])
+    log_in(server, "ana", reader).execute("SET ROLE readers")
+    equal(refusal(log_in(server, "ana", other), "SET ROLE bo").sqlstate, "42501")
+
+
+def read_only(server):
+    """no client sets its own claims, or turns a token into a password"""
+    import pg8000.native
+
+    token = issuer.token(region="north")
+    ana = log_in(server, "ana", token)
+    for connection in ana, log_in(server, "bo"):
+        for sql in [
+            "SET request.jwt.claims = '{}'", """SET "Request.JWT.claims" = '{}'""",
+            "SELECT set_config('request.jwt.claims', '{}', true)",
+            "SELECT set_config('request.' || x, '{}', false) FROM (VALUES ('jwt.claims')) v(x)",
+        ]:
+            equal(refusal(connection, sql).sqlstate, "42501")
+    for sql in "ALTER USER ana PASSWORD 'mine'", "ALTER USER ana SET search_path = other":
+        equal(refusal(ana, sql).sqlstate, "42501")
+    for sql in "RESET request.jwt.claims", "DISCARD ALL":
+        ana.execute(sql)
+        equal(ana.execute(WHO).fetchone(), ("ana", "north"))
+    assert "permission denied" in login_error(server, "bo", options="-c request.jwt.claims={}")
+    body = {"sql": WHO, "settings": {"request.jwt.claims": "{}"}}
+    equal(Client(server, token=token)("POST", "/query", body).status_code, 403)
+    identity = {"leibrix.token_identity": json.dumps({"user": "admin", "roles": [], "claims": {}})}
+    try:
+        pg8000.native.Connection("bo", "127.0.0.1", "leibrix", server.port, "p", startup_params=identity)
+    except pg8000.native.DatabaseError as error:
+        return "only gateways" in str(error)
+    return False
+
+
+def check_logins(server, place):
+    for sql in SETUP.split(";"):
+        log_in(server).execute(sql)
+    eventually(lambda: status(server, issuer.token(sub="cy", org="acme")) == 200)
+    for case in accepted, refused, roles, read_only:
+        check(f"{place}: {case.__doc__}", lambda: case(server))
+
+
+with SmallCluster(program, folder, gateway=FLAGS) as cluster:
+    check_logins(cluster, "gateway")
+    admin = Client(cluster, roots=f"{folder}/cert.pem")
+    check("gateway: a live tail over HTTPS", lambda: check_live_tail(admin))
+    check("gateway: the admin API", lambda: equal(admin("GET", "/api/v1/tenants/acme").json()["name"], "acme"))
+
+    @checked
+    def _():
+        """a new key is fetched when a token needs it"""
+        issuer.published = ["first", "second"]
+        eventually(lambda: status(cluster, issuer.token("second")) == 200)
+
+issuer.published, issuer.is_down = ["first", "curve"], True
+with Server(program, folder, *FLAGS, "--jwt-refresh", "1s") as server:
+    check("a server starts while its issuer is down", lambda: equal(status(server, issuer.token()), 503))
+    issuer.is_down = False
+    check_logins(server, "serve")
+
+    @checked
+    def _():
+        """keys outlast an outage of the issuer, and a withdrawn key stops working"""
+        log = pathlib.Path(folder, "log")
+        failures, issuer.is_down = log.read_text().count("jwt.keys"), True
+        eventually(lambda: log.read_text().count("jwt.keys") > failures)
+        equal(status(server, issuer.token()), 200)
+        issuer.published, issuer.is_down = ["second"], False
+        eventually(lambda: status(server, issuer.token()) == 401)
+        equal(status(server, issuer.token("second")), 200)
+
+pathlib.Path(folder, "keys.json").write_text(json.dumps(issuer.key_set()))
+issuer.is_down = True
+with Server(program, folder, *FLAGS, "--jwt-jwks", f"{folder}/keys.json") as server:
+    check("keys can come from a file", lambda: equal(status(server, issuer.token("second")), 200))
+
+
+@checked
+def _():
+    """settings that would leave tokens half checked are refused"""
+    for flags, reason in [
+        (["--jwt-issuer", issuer.url], "jwt.audience is not set"), (["--jwt-audience", "a"], "jwt.issuer is not set"),
+        (["--jwt-issuer", "no-url", "--jwt-audience", "a"], "not an https URL"),
+    ]:
+        result = subprocess.run([program, "check-config", *flags], capture_output=True, text=True)
+        assert result.returncode != 0 and reason in result.stderr, result.stderr
+
+
+done()
