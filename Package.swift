@@ -55,6 +55,7 @@ let rooms: [Room] = [
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
+    Room(0, "Native/CRSA", .c, links: ["crypto"]),
     Room(0, "Native/CPostgresGrammar", .c, links: ["pg_query"], headers: ["postgres/include"]),
     // Floor 1: no engine yet.
     Room(1, "Core/Base"),
@@ -109,13 +110,25 @@ let rooms: [Room] = [
     ]),
     Room(5, "Protocols/PostgresClient", uses: ["Base", "Platform", "Reactor"]),
     Room(5, "Protocols/RPCDoor", uses: ["CHTTP2", "Base", "Platform", "Reactor"]),
+    Room(5, "Protocols/SessionLink", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "Doorway", "Catalog", "ValueFormats", "PostgresDoor",
+    ]),
+    Room(5, "Protocols/FlightDoor", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "Catalog", "ValueFormats", "RPCDoor",
+        "SessionLink",
+    ]),
+    Room(5, "Protocols/MySQLDoor", uses: [
+        "CRSA", "Base", "Platform", "Reactor", "Doorway", "ValueFormats", "SessionLink",
+    ]),
     Room(5, "Cluster/Gateway", uses: [
+        "SessionLink",
         "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Session", "PostgresDoor", "HTTPDoor", "PostgresClient",
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
+        "SessionLink", "FlightDoor", "MySQLDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
     ]),
     Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),

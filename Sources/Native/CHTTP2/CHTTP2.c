@@ -6,6 +6,8 @@
 // Bytes of one request's fields; a client that sends more is wrong.
 #define FIELDS_MAX (16 << 10)
 #define TRAILERS_MAX 8
+// Streams bound what waits, so the connection's window only has to stay out of their way.
+#define CONNECTION_WINDOW (16 << 20)
 
 typedef struct {
 	uint8_t *bytes;
@@ -103,6 +105,8 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
 }
 
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *bytes, size_t count, void *user) {
+	if (nghttp2_session_consume_connection(session, count))
+		return NGHTTP2_ERR_CALLBACK_FAILURE;
 	return tell(user, LBX_H2_DATA, stream, NULL, 0, bytes, count);
 }
 
@@ -169,10 +173,17 @@ lbx_h2 *lbx_h2_make(uint32_t streams_max) {
 	nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
 	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
 	nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
-	int failed = nghttp2_session_server_new(&h2->session, callbacks, h2);
+	nghttp2_option *option = NULL;
+	int failed = nghttp2_option_new(&option);
+	if (!failed) {
+		nghttp2_option_set_no_auto_window_update(option, 1);
+		failed = nghttp2_session_server_new2(&h2->session, callbacks, h2, option);
+		nghttp2_option_del(option);
+	}
 	nghttp2_session_callbacks_del(callbacks);
 	nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max}, {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, FIELDS_MAX}};
-	if (failed || nghttp2_submit_settings(h2->session, NGHTTP2_FLAG_NONE, settings, 2)) {
+	if (failed || nghttp2_submit_settings(h2->session, NGHTTP2_FLAG_NONE, settings, 2) ||
+	    nghttp2_session_set_local_window_size(h2->session, NGHTTP2_FLAG_NONE, 0, CONNECTION_WINDOW)) {
 		lbx_h2_free(h2);
 		return NULL;
 	}
@@ -210,7 +221,13 @@ ptrdiff_t lbx_h2_output(lbx_h2 *h2, const uint8_t **bytes) {
 	return nghttp2_session_mem_send(h2->session, bytes);
 }
 
-int lbx_h2_answer(lbx_h2 *h2, int32_t stream, int status) {
+void lbx_h2_consume(lbx_h2 *h2, int32_t stream, size_t count, int32_t window) {
+	nghttp2_session_consume_stream(h2->session, stream, count);
+	if (window)
+		nghttp2_session_set_local_window_size(h2->session, NGHTTP2_FLAG_NONE, stream, window);
+}
+
+int lbx_h2_answer(lbx_h2 *h2, int32_t stream, int status, const char *name, const char *value) {
 	exchange *exchange = nghttp2_session_get_stream_user_data(h2->session, stream);
 	if (!exchange)
 		return -1;
@@ -219,9 +236,10 @@ int lbx_h2_answer(lbx_h2 *h2, int32_t stream, int status) {
 		nghttp2_nv fields[] = {field(":status", 7, text, 3)};
 		return nghttp2_submit_response(h2->session, stream, fields, 1, NULL);
 	}
-	nghttp2_nv fields[] = {field(":status", 7, "200", 3), field("content-type", 12, "application/grpc", 16)};
+	nghttp2_nv fields[] = {field(":status", 7, "200", 3), field("content-type", 12, "application/grpc", 16),
+	                       field(name, strlen(name), value, strlen(value))};
 	nghttp2_data_provider body = {{.ptr = exchange}, on_wanted};
-	return nghttp2_submit_response(h2->session, stream, fields, 2, &body);
+	return nghttp2_submit_response(h2->session, stream, fields, *name ? 3 : 2, &body);
 }
 
 ptrdiff_t lbx_h2_write(lbx_h2 *h2, int32_t stream, const uint8_t *bytes, size_t count) {

@@ -15,6 +15,7 @@ public final class GatewayNode: Sendable {
     private let gateway: Gateway
     private let http: HTTPServer<RoleState>
     private let flight: RPCServer?
+    private let mysql: MySQLListener?
     public let postgres: ListenAddress
 
     public static func start(_ configuration: Configuration) async throws(LeibrixError) -> GatewayNode {
@@ -55,15 +56,21 @@ public final class GatewayNode: Sendable {
             forwarder: configuration.http.isLoopback || configuration.allowPlaintext ? gateway.requests : nil, allowedOrigins: configuration.httpOrigins)
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
         let web = ListenAddress(host: configuration.http.host, port: Int(http.localPort))
-        flight = try RPCListener.flight(configuration, group, postgres: postgres)
-        let addresses: [JSON.Member] = [.init("pg", .string(postgres.description)), .init("http", .string(web.description))]
+        flight = try RPCListener.flight(configuration, group, sessions: gateway.sessions)
+        mysql = try MySQLListener(configuration, group, sessions: gateway.sessions)
+        var addresses: [JSON.Member] = [
+            .init("pg", .string(postgres.description)), .init("http", .string(web.description)),
+        ]
+        if let mysql { addresses.append(mysql.member) }
         try ReadyFile.write(configuration, .object(addresses + RPCListener.member("flight", flight, configuration.flight)))
         Log.info("gateway.ready", .text("pg", postgres.description), .text("http", web.description), .text("version", Version.current))
     }
 
     /// No new clients; running statements finish until `drain_timeout`.
     public func stop() async {
+        async let mysqlClients: Void? = mysql?.shutdown(deadlineMS: configuration.drainTimeoutMS)
         await gateway.shutdown(deadlineMS: configuration.drainTimeoutMS)
+        await mysqlClients
         flight?.stop()
         http.stop()
         ReadyFile.remove(configuration)

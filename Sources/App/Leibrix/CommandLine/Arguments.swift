@@ -86,9 +86,6 @@ public struct Arguments: Sendable {
     }
 
     private static func unknown(_ word: String, _ flags: [Flag], _ settings: Bool) -> LeibrixError {
-        if settings, let reason = Configuration.later[String(word.dropFirst(2))] {
-            return LeibrixError(.notSupported, "\(word) is not supported yet", hint: reason)
-        }
         let known = flags.map { "--\($0.name)" } + (settings ? Setting.table.map(\.flag) : [])
         return LeibrixError(.configuration, "there is no flag \(word)", hint: suggestion(for: word, among: known, what: "flags") ?? "See --help.")
     }

@@ -40,6 +40,7 @@ public enum ClusterRole: String, Sendable, CaseIterable {
     /// Settings that this role has no use for.
     private func refuses(_ name: String) -> Bool {
         switch self {
+        case _ where name == "mysql": self != .gateway
         case .master:
             !(Self.common + [
                 "data", "rpc", "tls.cert", "tls.key", "tls.allow_plaintext", "cluster.name", "cluster.lease", "cluster.replicas", "cluster.placement", "cluster.patience",

@@ -48,11 +48,8 @@ extension Configuration {
     fileprivate static func unknown(_ name: String, _ place: String) -> LeibrixError {
         LeibrixError(
             .configuration, "there is no setting \(name)", detail: place,
-            hint: later[name] ?? suggestion(for: name, among: Setting.table.map(\.name), what: "settings"))
+            hint: suggestion(for: name, among: Setting.table.map(\.name), what: "settings"))
     }
-
-    /// Settings of parts that are not in this version, so that nobody looks for a typing mistake.
-    static let later = ["mysql": "The MySQL protocol is not served yet."]
 
     private func validate() throws(LeibrixError) {
         guard (tlsCertificate == nil) == (tlsKey == nil) else {

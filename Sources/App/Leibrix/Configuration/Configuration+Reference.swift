@@ -49,10 +49,6 @@ extension Configuration {
             loopback they are refused unless `tls.allow_plaintext` is on. `/health`, `/ready`, `/status` and `/metrics` ask nobody who they are: keep the
             listener where your monitoring is.
 
-            ## Not yet
-
-            `--mysql` is refused: that door is not in this version.
-
             """
         return text
     }

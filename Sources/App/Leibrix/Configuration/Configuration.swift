@@ -13,6 +13,7 @@ public struct Configuration: Sendable {
     /// Where gRPC is served; nil: nowhere.
     public var rpc: ListenAddress?
     public var flight: ListenAddress?
+    public var mysql: ListenAddress?
     /// Origins whose pages may send statements over HTTP.
     public var httpOrigins: [String] = []
     public var readyFile: String?

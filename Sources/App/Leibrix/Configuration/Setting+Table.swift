@@ -6,6 +6,9 @@ extension Setting {
         Setting("pg", \.postgres, .address, "Where the PostgreSQL protocol is served. Port 0 takes a free one."),
         Setting("http", \.http, .address, "Where REST (POST /query), /status, /health, /ready and /metrics are served. Port 0 takes a free one."),
         Setting("flight", \.flight, .optionalAddress, "Where Arrow Flight is served, by serve, workers and gateways. Without it, nowhere."),
+        Setting(
+            "mysql", \.mysql, .optionalAddress,
+            "Where the read-only MySQL protocol is served, by serve and gateways. Without it, nowhere."),
         Setting("rpc", \.rpc, .optionalAddress, "Where gRPC is served (proto/leibrix/v1), by serve and by masters. Without it, nowhere."),
         Setting("http_origins", \.httpOrigins, .origins, default: "none", "Origins of web pages that may send statements, with commas between them; * is all."),
         Setting("ready_file", \.readyFile, .path, "File written, with the addresses as JSON, once every listener listens."),

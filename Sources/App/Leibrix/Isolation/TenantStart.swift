@@ -8,7 +8,9 @@ struct TenantStart {
     var configuration: Configuration
 
     /// Settings that are the doors', which the server keeps.
-    private static let doors: Set<String> = ["pg", "http", "rpc", "flight", "ready_file", "tls.cert", "tls.key", "tls.allow_plaintext", "isolation"]
+    private static let doors: Set<String> = [
+        "pg", "http", "rpc", "flight", "mysql", "ready_file", "tls.cert", "tls.key", "tls.allow_plaintext", "isolation",
+    ]
 
     init(_ tenant: String, _ configuration: Configuration, secrets: [String: String]) {
         self.tenant = tenant

@@ -94,22 +94,6 @@ final class CallerStatements {
         do throws(ClientError) { return try connection.query(sql).map(\.textRows) } catch { throw error.asLeibrixError }
     }
 
-    /// A query's answer in one of COPY's formats, a message at a time. What `take` throws ends the statement.
-    func copy(_ query: String, format: String, take: @escaping ([UInt8]) throws(LeibrixError) -> Void) throws(LeibrixError) {
-        let query = String(query.reversed().drop { $0 == ";" || $0.isWhitespace }.reversed())
-        var failure: LeibrixError?
-        let streams = CopyStreams(take: { [call] message in
-            do throws(LeibrixError) { if failure == nil { try take(message) } } catch {
-                failure = error
-                call.end()
-            }
-        })
-        do throws(ClientError) { _ = try connection.query("COPY (\(query)\n) TO STDOUT (FORMAT \(format))", copying: streams) } catch {
-            failure = failure ?? error.asLeibrixError
-        }
-        if let failure { throw failure }
-    }
-
     /// Catalogs and datasets are made in the caller's own tenant: another one is refused.
     func expect(tenant: String) throws(LeibrixError) {
         guard !tenant.isEmpty else { return }

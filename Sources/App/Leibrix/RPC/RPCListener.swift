@@ -1,15 +1,22 @@
 internal import Base
+internal import FlightDoor
 internal import RPCDoor
 internal import Reactor
+internal import SessionLink
 
 /// The listeners that the settings `rpc` and `flight` name.
 enum RPCListener {
-    static func flight(_ configuration: Configuration, _ group: EventLoopGroup, postgres: ListenAddress) throws(LeibrixError) -> RPCServer? {
-        try make(configuration.flight, configuration, group, [FlightService(StatementDoor(postgres, isEncrypted: configuration.tlsCertificate != nil))])
+    static func flight(_ configuration: Configuration, _ group: EventLoopGroup, sessions: any SessionProvider)
+        throws(LeibrixError) -> RPCServer?
+    {
+        try make(
+            configuration.flight, configuration, group, [], async: [FlightService(sessions, version: Version.current)])
     }
 
-    static func make(_ address: ListenAddress?, _ configuration: Configuration, _ group: EventLoopGroup, _ services: [any RPCService]) throws(LeibrixError) -> RPCServer?
-    {
+    static func make(
+        _ address: ListenAddress?, _ configuration: Configuration, _ group: EventLoopGroup,
+        _ services: [any RPCService], async: [any AsyncRPCService] = []
+    ) throws(LeibrixError) -> RPCServer? {
         guard let address else { return nil }
         var tls: TLSContext?
         if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
@@ -17,7 +24,9 @@ enum RPCListener {
         }
         // Each call from elsewhere proves its user's password.
         try ListenPolicy.checkEncryption(address, configuration)
-        return try RPCServer(host: address.host, port: UInt16(address.port), tls: tls, group: group, services: services)
+        return try RPCServer(
+            host: address.host, port: UInt16(address.port), tls: tls, group: group, services: services,
+            asyncServices: async)
     }
 
     /// For a ready file: nothing, or the address with the port that was picked.

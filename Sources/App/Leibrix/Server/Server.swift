@@ -10,6 +10,7 @@ internal import PostgresDoor
 internal import RPCDoor
 internal import Reactor
 internal import Session
+internal import SessionLink
 
 public final class Server: Sendable {
     /// Where it listens, with the ports the system picked.
@@ -22,6 +23,7 @@ public final class Server: Sendable {
     private let httpServer: HTTPServer<ServerState>
     private let rpc: RPCServer?
     private let flight: RPCServer?
+    private let mysql: MySQLListener?
     private let state: ServerState
 
     /// Opens the data directory, maps what is READY, and listens. Sources are asked only after that. Throws
@@ -59,7 +61,9 @@ public final class Server: Sendable {
         http = ListenAddress(host: configuration.http.host, port: Int(httpServer.localPort))
         rpc = try RPCListener.make(
             configuration.rpc, configuration, group, [ManagementService(StatementDoor(postgres, isEncrypted: configuration.tlsCertificate != nil))])
-        flight = try RPCListener.flight(configuration, group, postgres: postgres)
+        let sessions = ServerSessions(parts.servers, door: postgresDoor)
+        flight = try RPCListener.flight(configuration, group, sessions: sessions)
+        mysql = try MySQLListener(configuration, group, sessions: sessions)
         // Passwords do not go over a network in plain text unless told so; the rest of the door tells nothing of tenants.
         let takesStatements = configuration.http.isLoopback || configuration.allowPlaintext
         state.started(takesStatements ? parts.servers : nil) { parts.reasonsNotReady() }
@@ -83,6 +87,7 @@ public final class Server: Sendable {
         guard let path = configuration.readyFile else { return }
         var addresses: [JSON.Member] = [.init("pg", .string(postgres.description)), .init("http", .string(http.description))]
         addresses += RPCListener.member("rpc", rpc, configuration.rpc) + RPCListener.member("flight", flight, configuration.flight)
+        if let mysql { addresses.append(mysql.member) }
         try Files.replace(Files.absolute(path), with: Array((JSON.object(addresses).text(indent: true) + "\n").utf8))
     }
 
@@ -95,7 +100,9 @@ public final class Server: Sendable {
         let (parts, drainMS) = (parts, configuration.drainTimeoutMS)
         // Those whose bytes are relayed end with the tenants' processes.
         async let others: Void? = try? BlockingPool(name: "stop-tenants", threads: 1).run { () throws(LeibrixError) in parts.closeProcesses(deadlineMS: drainMS) }
+        async let mysqlClients: Void? = mysql?.shutdown(deadlineMS: drainMS)
         await postgresDoor.shutdown(deadlineMS: drainMS)
+        await mysqlClients
         _ = await others
         flight?.stop()
         parts.sql.cancelAll()

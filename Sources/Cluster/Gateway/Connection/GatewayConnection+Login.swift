@@ -21,6 +21,20 @@ extension GatewayConnection {
         startup = Self.startup(parameters)
         let options = parameters.map(\.name).filter { $0.hasPrefix("_pq_.") }
         if minor > 0 || !options.isEmpty { output.negotiateProtocolVersion(unknown: options) }
+        return try await welcome()
+    }
+
+    /// As `login`, for a client who has proved its identity to another protocol of this process.
+    func admit(_ opening: SessionOpening) async throws(LeibrixError) -> Bool {
+        guard let user = directory.view.users[opening.user] else { throw Self.refused(opening.user) }
+        tenant = user.tenant
+        let named =
+            [(name: "user", value: opening.user), (name: "database", value: opening.database)] + opening.settings
+        startup = Self.startup(named.map { StartupParameter($0.name, $0.value) })
+        return try await welcome()
+    }
+
+    private func welcome() async throws(LeibrixError) -> Bool {
         let made = try await connected([], socket.loop.nowNanos &+ configuration.waitNanos)
         if let own = made.key { key = directory.renumber(key, as: own.processID) }
         output.authenticationOK()
@@ -78,7 +92,7 @@ extension GatewayConnection {
     }
 
     /// Sends it on to the worker that runs the client's statement. Keys of other gateways are nobody's here.
-    private func cancel(_ key: CancelKey) async {
+    func cancel(_ key: CancelKey) async {
         guard let place = directory.place(key) else { return }
         let deadline = socket.loop.nowNanos &+ GatewayLimits.loginNanos
         guard let worker = try? await WorkerConnection.connect(place.worker, configuration.workers, on: socket.loop, deadline: deadline) else { return }

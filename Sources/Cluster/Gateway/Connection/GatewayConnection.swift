@@ -35,9 +35,11 @@ final class GatewayConnection {
         spread = directory.nextTurn()
     }
 
-    func run() async {
+    /// With an `opening` the client has logged in by another protocol.
+    func run(_ opening: SessionOpening? = nil) async {
         do throws(LeibrixError) {
-            if try await login() { try await relay() }
+            let isOpen = if let opening { try await admit(opening) } else { try await login() }
+            if isOpen { try await relay() }
         } catch {
             if !isGone {
                 output.report(error, .fatal)

@@ -7,6 +7,7 @@ public import EtcdClient
 public import HTTPDoor
 internal import Platform
 public import Reactor
+package import SessionLink
 
 public final class Gateway: Sendable {
     private let listener: Listener
@@ -15,11 +16,14 @@ public final class Gateway: Sendable {
     private let follower: ClusterFollower
     /// For an HTTP door beside it.
     public let requests: any RequestForwarder
+    /// For Flight and MySQL beside it.
+    package let sessions: any SessionProvider
 
     /// Listens at once; clients that come before the cluster is known wait for it. Throws when the address cannot be had.
     public init(_ configuration: GatewayConfiguration, _ client: EtcdClient, keys: ClusterKeys = ClusterKeys(), group: EventLoopGroup) throws(LeibrixError) {
         let directory = GatewayDirectory()
         self.directory = directory
+        sessions = GatewaySessions(directory: directory, configuration: configuration, group: group)
         self.group = group
         requests = RequestRouter(directory: directory, configuration: configuration)
         follower = ClusterFollower(client, keys: keys) { directory.hear($0, keys) }

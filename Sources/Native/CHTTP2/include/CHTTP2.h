@@ -36,8 +36,12 @@ int lbx_h2_next(lbx_h2 *h2, lbx_h2_event *event);
 // Bytes for the client, there until the next call; 0 when there are none now, less when the connection is broken.
 ptrdiff_t lbx_h2_output(lbx_h2 *h2, const uint8_t **bytes);
 
-// Begins the answer on a stream: status 200 of gRPC, or another status without a body, which also ends it. 0 when it worked.
-int lbx_h2_answer(lbx_h2 *h2, int32_t stream, int status);
+// Begins the answer on a stream: status 200 of gRPC, or another status without a body, which also ends it. 0 when it
+// worked. With status 200, a `name` that is not empty adds one header.
+int lbx_h2_answer(lbx_h2 *h2, int32_t stream, int status, const char *name, const char *value);
+
+// Gives the client credit for bytes of a request's body. A `window` other than 0 sets how far it may be ahead.
+void lbx_h2_consume(lbx_h2 *h2, int32_t stream, size_t count, int32_t window);
 
 // Adds bytes to the body of an answer. How many wait by now, or less than 0 when the stream is no more.
 ptrdiff_t lbx_h2_write(lbx_h2 *h2, int32_t stream, const uint8_t *bytes, size_t count);

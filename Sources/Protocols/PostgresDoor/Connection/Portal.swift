@@ -10,6 +10,8 @@ final class Portal<Session: DoorSession> {
     /// One format a result column.
     let formats: [WireFormat]
 
+    /// The rows are sent as Arrow messages instead.
+    var arrow: CopyFormat.Arrow?
     var execution: Session.Execution?
     var encoder: RowEncoder?
     /// The batch that is being sent, and its next row.

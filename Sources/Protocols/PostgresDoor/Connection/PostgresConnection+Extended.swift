@@ -89,8 +89,11 @@ extension PostgresConnection {
         guard portals.count < DoorLimits.portalsMax else {
             throw LeibrixError(.limitExceeded, "too many open portals: \(portals.count)", hint: "Close those that are no longer used, or send Sync.")
         }
-        let formats = try WireFormat.expand(bind.resultFormats, count: statement.columns.count, of: "result")
+        let arrow = CopyFormat.Arrow(formatCodes: bind.resultFormats)
+        let formats = try WireFormat.expand(
+            arrow == nil ? bind.resultFormats : [], count: statement.columns.count, of: "result")
         portals[bind.portal] = Portal(statement: statement, parameters: parameters, formats: formats)
+        if arrow != nil { portals[bind.portal]?.arrow = arrow }
         if !bind.portal.isEmpty { session?.note(portal: bind.portal, statement) }
         output.bindComplete()
     }

@@ -15,6 +15,11 @@ extension PostgresConnection {
             try refuseRerun(portal)
             guard !portals.hasNamed || session.movement(portal.statement) == nil else { break }
             return try answer(portal, session, rowsMax: 0, describes: false)
+        case .rows(let columns) where portal.arrow != nil:
+            try refuseRerun(portal)
+            return .goesOn { [self] () async throws(LeibrixError) in
+                try await copyOut(portal, portal.arrow ?? .rows, columns)
+            }
         case .rows where portal.execution == nil && !portal.isFinished: return try answer(portal, session, rowsMax: rowsMax, describes: describes)
         default: break
         }
@@ -199,10 +204,18 @@ extension PostgresConnection {
         if arrow == .rows { _ = try await begin(portal) }
         output.copyResponse("H", binary: true, columns: columns.count)
         output.message("d") { $0.append(bytes: ArrowMessage.schema(columns)) }
+        let body = ByteBuffer()
+        // Twice what fitted last: wide rows are not measured again and again.
+        var rowsMax = Int.max
         while let batch = try await currentBatch(portal) {
-            let message = try ArrowMessage.rows(batch, as: columns, context)
-            output.message("d") { $0.append(bytes: message) }
-            (portal.batch, portal.rowsSent) = (nil, portal.rowsSent + batch.rowCount)
+            let wanted = (portal.row..<batch.rowCount).prefix(rowsMax)
+            let (head, rows) = try ArrowMessage.prefix(of: batch, wanted, as: columns, context, body: body)
+            output.message("d") { out in
+                out.append(bytes: head)
+                out.append(0..<body.count, of: body)
+            }
+            (portal.row, portal.rowsSent) = (portal.row + rows, portal.rowsSent + rows)
+            if portal.row == batch.rowCount { (portal.batch, rowsMax) = (nil, .max) } else { rowsMax = 2 * rows }
             try await flushIfFull()
         }
         output.message("d") { $0.append(bytes: ArrowMessage.end) }

@@ -15,6 +15,28 @@ struct Exchange {
     var method: ProtoSchema.Method?
     var service: (any RPCService)?
     var call: RPCCall?
+    /// Instead of the three above, for an `AsyncRPCService`.
+    var stream: RPCStream?
+    var hasSentHeaders = false
+
+    func end() {
+        call?.end()
+        stream?.end()
+    }
+
+    /// What the five bytes before a message say.
+    static func messageLength(_ head: ArraySlice<UInt8>, bytesMax: Int) throws(LeibrixError) -> Int {
+        guard head.first == 0 else {
+            throw LeibrixError(
+                .notSupported, "the message is compressed", hint: "Send it as it is: grpc-accept-encoding is identity.")
+        }
+        let length = head.reduce(0) { $0 << 8 | Int($1) }
+        guard length <= bytesMax else {
+            throw LeibrixError(
+                .limitExceeded, "a message of \(length) bytes; the most is \(bytesMax)", hint: "Send smaller messages.")
+        }
+        return length
+    }
 
     func field(_ name: String) -> String? { fields.first { $0.name == name }?.value }
 
@@ -23,13 +45,7 @@ struct Exchange {
         input += bytes
         var at = 0
         while input.count - at >= 5 {
-            guard input[at] == 0 else {
-                throw LeibrixError(.notSupported, "the message is compressed", hint: "Send it as it is: grpc-accept-encoding is identity.")
-            }
-            let length = input[at + 1..<at + 5].reduce(0) { $0 << 8 | Int($1) }
-            guard length <= RPCLimits.requestBytesMax else {
-                throw LeibrixError(.limitExceeded, "a message of \(length) bytes; the most is \(RPCLimits.requestBytesMax)")
-            }
+            let length = try Self.messageLength(input[at..<at + 5], bytesMax: RPCLimits.requestBytesMax)
             guard input.count - at - 5 >= length else { break }
             messages.append(input[at + 5..<at + 5 + length])
             at += 5 + length

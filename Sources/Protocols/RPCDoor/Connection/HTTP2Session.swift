@@ -49,16 +49,25 @@ final class HTTP2Session {
             var bytes: UnsafePointer<UInt8>?
             let count = unsafe lbx_h2_output(handle, &bytes)
             guard count > 0 else { return count == 0 }
-            unsafe buffer.append(bytes: Array(UnsafeBufferPointer(start: bytes, count: count)))
+            let frame = unsafe UnsafeBufferPointer(start: bytes, count: count)
+            unsafe buffer.append(bytes: frame.span)
         }
         return true
     }
 
-    func answer(_ stream: Int32, status: Int = 200) { _ = unsafe lbx_h2_answer(handle, stream, Int32(status)) }
+    func answer(_ stream: Int32, status: Int = 200, header: (name: String, value: String) = ("", "")) {
+        _ = unsafe lbx_h2_answer(handle, stream, Int32(status), header.name, header.value)
+    }
+
+    func consume(_ stream: Int32, bytes: Int, window: Int32 = 0) {
+        unsafe lbx_h2_consume(handle, stream, bytes, window)
+    }
 
     /// Bytes that wait by now; nil when the stream is no more.
-    func write(_ stream: Int32, _ bytes: [UInt8]) -> Int? {
-        let waiting = unsafe lbx_h2_write(handle, stream, bytes, bytes.count)
+    func write(_ stream: Int32, _ bytes: ArraySlice<UInt8>) -> Int? {
+        let waiting = unsafe bytes.withUnsafeBufferPointer {
+            unsafe lbx_h2_write(handle, stream, $0.baseAddress, $0.count)
+        }
         return waiting < 0 ? nil : waiting
     }
 

@@ -29,7 +29,7 @@ final class RPCConnection {
         do throws(LeibrixError) {
             if try await begin() { try await serve() }
         } catch { Log.debug("rpc.connection", .text("peer", socket.peer.description), .text("reason", error.message)) }
-        for exchange in exchanges.values { exchange.call?.end() }
+        for exchange in exchanges.values { exchange.end() }
     }
 
     /// False for a client that does not come as it must.
@@ -53,8 +53,12 @@ final class RPCConnection {
                 guard isFull else { break }
             } while true
             if session.isOver { return }
-            for (stream, exchange) in exchanges where exchange.isWorking { exchange.call?.clientTook(bytes: exchange.writtenBytes - (session.write(stream, []) ?? 0)) }
-            let deadline = exchanges.isEmpty ? socket.loop.nowNanos &+ RPCLimits.idleNanos : UInt64.max
+            for (stream, exchange) in exchanges where exchange.isWorking {
+                exchange.stream?.clientTook(bytes: exchange.writtenBytes - (session.write(stream, []) ?? 0))
+            }
+            let deadline =
+                (exchanges.values.compactMap { $0.stream?.waitingSinceNanos }.min() ?? socket.loop.nowNanos)
+                &+ RPCLimits.idleNanos
             switch try await socket.read(into: input, max: RPCLimits.readBytes, deadline: deadline, interruptible: true) {
             case .bytes(let count):
                 let isSound = session.receive(input.bytes(at: 0, count: count))
@@ -62,9 +66,18 @@ final class RPCConnection {
                 while let event = session.next() { hear(event) }
                 if !isSound { return try await leave() }
             case .interrupted: if socket.isInterrupted { return try await leave() }
-            case .timedOut: return try await leave()
+            case .timedOut where exchanges.isEmpty: return try await leave()
+            case .timedOut: endStalledCalls()
             case .end: return
             }
+        }
+    }
+
+    private func endStalledCalls() {
+        for (id, exchange) in exchanges {
+            guard let since = exchange.stream?.waitingSinceNanos, since + RPCLimits.idleNanos <= socket.loop.nowNanos
+            else { continue }
+            finish(id, LeibrixError(.idleTimeout, "the client has stopped sending or reading", hint: "Call again."))
         }
     }
 
@@ -83,13 +96,16 @@ final class RPCConnection {
         case .field(let stream, let name, let value): exchanges[stream, default: Exchange()].fields.append((name, value))
         case .begun(let stream): open(stream)
         case .data(let stream, let bytes):
+            if let reader = exchanges[stream]?.stream { return reader.received(bytes) }
+            session.consume(stream, bytes: bytes.count)
             guard exchanges[stream]?.isFinished == false else { return }
             do throws(LeibrixError) { try exchanges[stream]?.take(bytes) } catch { return finish(stream, error) }
             work(stream)
         case .ended(let stream):
             exchanges[stream]?.hasEnded = true
+            exchanges[stream]?.stream?.inputEnded()
             work(stream)
-        case .closed(let stream): exchanges.removeValue(forKey: stream)?.call?.end()
+        case .closed(let stream): exchanges.removeValue(forKey: stream)?.end()
         }
     }
 
@@ -99,14 +115,32 @@ final class RPCConnection {
             exchanges[stream]?.isFinished = true
             return session.answer(stream, status: 415)
         }
-        session.answer(stream)
         let path = (exchange.field(":path") ?? "").split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+        if path.count == 3, let service = server.asyncServices.first(where: { $0.name == path[1] }),
+            ProtoSchema.own.services[path[1]]?.contains(where: { $0.name == path[2] }) == true
+        {
+            return start(service, method: path[2], stream, exchange.fields)
+        }
+        sendHeaders(stream)
         guard path.count == 3, path[0].isEmpty, let service = server.services[path[1]],
             let method = ProtoSchema.own.services[path[1]]?.first(where: { $0.name == path[2] })
         else { return finish(stream, LeibrixError(.notSupported, "there is no method \(exchange.field(":path") ?? "")", hint: "Reflection lists those there are.")) }
         exchanges[stream]?.service = service
         exchanges[stream]?.method = method
         exchanges[stream]?.call = RPCCall(stream, exchange.fields, output: method.output, outbox, peer: socket.peer)
+    }
+
+    private func start(
+        _ service: any AsyncRPCService, method: String, _ id: Int32, _ fields: [(name: String, value: String)]
+    ) {
+        let stream = RPCStream(id, fields, socket, outbox)
+        exchanges[id]?.stream = stream
+        exchanges[id]?.isWorking = true
+        Task(executorPreference: socket.loop) { [outbox] in
+            var failure: LeibrixError?
+            do throws(LeibrixError) { try await service.serve(method, stream) } catch { failure = error }
+            outbox.put(.done(id, failure))
+        }
     }
 
     /// Has the next message answered, or ends a call that has all its answers.
@@ -125,25 +159,41 @@ final class RPCConnection {
 
     // MARK: What is answered
 
+    private func sendHeaders(_ stream: Int32, with header: (name: String, value: String) = ("", "")) {
+        guard exchanges[stream]?.hasSentHeaders == false else { return }
+        exchanges[stream]?.hasSentHeaders = true
+        session.answer(stream, header: header)
+    }
+
     private func deliver(_ item: Outbox.Item) {
         switch item {
-        case .message(let stream, let message):
+        case .header(let stream, let name, let value): sendHeaders(stream, with: (name, value))
+        case .consumed(let stream, let bytes): session.consume(stream, bytes: bytes, window: RPCLimits.windowBytes)
+        case .message(let stream, let message, let tail):
             guard exchanges[stream]?.isFinished == false else { return }
-            let head = [0] + (0..<4).map { UInt8(truncatingIfNeeded: message.count >> (24 - $0 * 8)) }
-            exchanges[stream]?.writtenBytes += message.count
-            guard let waiting = session.write(stream, head + message), waiting - message.count > RPCLimits.waitingBytesMax else { return }
+            sendHeaders(stream)
+            let length = message.count + tail.count
+            let head = [0] + (0..<4).map { UInt8(truncatingIfNeeded: length >> (24 - $0 * 8)) }
+            exchanges[stream]?.writtenBytes += length
+            _ = session.write(stream, (head + message)[...])
+            guard let waiting = session.write(stream, tail), waiting - length > RPCLimits.waitingBytesMax else {
+                return
+            }
             finish(stream, LeibrixError(.limitExceeded, "\(waiting) bytes wait for a client that does not take them"))
         case .done(let stream, let error):
             guard exchanges[stream]?.isFinished == false else { return }
             exchanges[stream]?.isWorking = false
-            if let error { finish(stream, error) } else { work(stream) }
+            if error != nil || exchanges[stream]?.stream != nil { finish(stream, error) } else { work(stream) }
         }
     }
 
     private func finish(_ stream: Int32, _ error: LeibrixError?) {
         guard exchanges[stream]?.isFinished == false else { return }
         exchanges[stream]?.isFinished = true
-        exchanges[stream]?.call?.end()
+        exchanges[stream]?.end()
+        // What the client still sends is discarded, so it must not wait for credit.
+        if let unread = exchanges[stream]?.stream.take()?.unreadBytes { session.consume(stream, bytes: unread) }
+        sendHeaders(stream)
         var fields = [(name: "grpc-status", value: String(error?.code.grpcStatus ?? 0))]
         if let error {
             fields.append(("grpc-message", Self.escaped(error.message)))

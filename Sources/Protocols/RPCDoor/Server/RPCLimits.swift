@@ -8,6 +8,8 @@ enum RPCLimits {
     static let waitingBytesMax = 64 << 20
     /// How far bulk data may be ahead of its client.
     static let aheadBytes = 2 << 20
+    /// How far a client may be ahead of a service that has begun to read its stream.
+    static let windowBytes: Int32 = 1 << 20
     static let readBytes = 64 << 10
     /// Calls of all clients that are answered at a time, and those that go on until their client ends them.
     static let threads = 16

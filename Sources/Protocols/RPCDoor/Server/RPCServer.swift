@@ -1,11 +1,12 @@
 // gRPC (grpc.io, "gRPC over HTTP2") for services of proto/: a listener whose connections are a task each, and threads for what answers, which may block.
 // Every server also has health and reflection.
-public import Base
+package import Base
 internal import Platform
-public import Reactor
+package import Reactor
 
 public final class RPCServer: Sendable {
     let services: [String: any RPCService]
+    let asyncServices: [any AsyncRPCService]
     let tls: TLSContext?
     private let workers = BlockingPool(name: "rpc", threads: RPCLimits.threads)
     private let watchers = BlockingPool(name: "rpc-watch", threads: RPCLimits.watchersMax)
@@ -16,10 +17,15 @@ public final class RPCServer: Sendable {
     public let localPort: UInt16
 
     /// With `tls`, which must offer `h2`, connections from elsewhere have to use it.
-    public init(host: String, port: UInt16, tls: TLSContext? = nil, group: EventLoopGroup, services: [any RPCService]) throws(LeibrixError) {
-        let names = services.map(\.name) + [HealthService.serviceName] + ReflectionService.names
+    package init(
+        host: String, port: UInt16, tls: TLSContext? = nil, group: EventLoopGroup, services: [any RPCService],
+        asyncServices: [any AsyncRPCService] = []
+    ) throws(LeibrixError) {
+        let names =
+            services.map(\.name) + asyncServices.map(\.name) + [HealthService.serviceName] + ReflectionService.names
         let all = services + [HealthService(names)] + ReflectionService.names.map { ReflectionService($0, names) }
         self.services = Dictionary(all.map { ($0.name, $0) }) { $1 }
+        self.asyncServices = asyncServices
         self.tls = tls
         let box = Lock<RPCServer?>(nil)
         let made = try Listener(host: host, port: port, group: group) { socket in
@@ -41,6 +47,7 @@ public final class RPCServer: Sendable {
         Task(executorPreference: socket.loop) {
             if let connection = RPCConnection(socket, self) { await connection.run() }
             socket.close()
+            for service in self.asyncServices { service.disconnected(socket) }
             self.sockets.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(socket)) }
         }
     }

@@ -22,9 +22,6 @@ public final class RPCCall: Sendable {
 
     private struct State {
         var isOver = false
-        /// Of messages that were sent, and of those that the client has taken.
-        var sentBytes = 0
-        var takenBytes = 0
         var ended: (@Sendable () -> Void)?
     }
 
@@ -40,31 +37,9 @@ public final class RPCCall: Sendable {
     public var isOver: Bool { state.withLock { $0.isOver } }
 
     /// Throws `cancelled` once the call is over.
-    public func send(_ message: JSON) throws(LeibrixError) { try send(encoded: ProtoSchema.own.encode(message, as: output)) }
-
-    /// A message of byte fields by their numbers, for bulk data: it waits while the client is behind.
-    public func send(fields: KeyValuePairs<Int, ArraySlice<UInt8>>) throws(LeibrixError) {
-        let deadline = Clock.system.monotonicNanos() + RPCLimits.idleNanos
-        while state.withLock({ $0.sentBytes - $0.takenBytes > RPCLimits.aheadBytes }), pause(milliseconds: 1_000) {
-            guard Clock.system.monotonicNanos() < deadline else { throw LeibrixError(.idleTimeout, "the client takes no more of its answer", hint: "Call again.") }
-        }
-        var writer = WireWriter()
-        for (number, bytes) in fields { writer.bytes(number, bytes) }
-        try send(encoded: writer.bytes)
-    }
-
-    private func send(encoded message: [UInt8]) throws(LeibrixError) {
+    public func send(_ message: JSON) throws(LeibrixError) {
         guard !isOver else { throw LeibrixError(.cancelled, "the client has ended the call") }
-        state.withLock { $0.sentBytes += message.count }
-        outbox.put(.message(stream, message))
-    }
-
-    func clientTook(bytes: Int) {
-        let wasBehind = state.withLock { state in
-            defer { state.takenBytes = bytes }
-            return state.sentBytes - state.takenBytes > RPCLimits.aheadBytes
-        }
-        if wasBehind { bell.ring() }
+        outbox.put(.message(stream, ProtoSchema.own.encode(message, as: output)))
     }
 
     /// Waits so long, or until the call is over. Whether it goes on.
@@ -97,7 +72,10 @@ public final class RPCCall: Sendable {
 /// What threads have to say to the client; the connection's own task takes it.
 final class Outbox: Sendable {
     enum Item: Sendable {
-        case message(Int32, [UInt8])
+        case message(Int32, [UInt8], tail: ArraySlice<UInt8> = [])
+        case header(Int32, name: String, value: String)
+        /// The service has read so much of the request.
+        case consumed(Int32, bytes: Int)
         /// One message of the client is answered.
         case done(Int32, LeibrixError?)
     }

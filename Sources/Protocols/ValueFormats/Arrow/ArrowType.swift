@@ -5,7 +5,7 @@ struct ArrowType {
     /// The numbers of the union `Type` in Arrow's Schema.fbs.
     enum Kind: Int {
         case integer = 2
-        case float, binary, text, boolean, decimal, date, time, timestamp, interval, list, structure
+        case float, binary, text, boolean, decimal, date, time, timestamp, interval, list, structure, union
         case map = 17
     }
 
@@ -13,7 +13,7 @@ struct ArrowType {
     private let fields: [FlatBuffer?]
     private let children: [FlatBuffer]
 
-    private init(_ kind: Kind, _ numbers: Int..., zone: String? = nil, children: [FlatBuffer] = []) {
+    init(_ kind: Kind, _ numbers: Int..., zone: String? = nil, children: [FlatBuffer] = []) {
         (self.kind, self.children) = (kind, children)
         fields = numbers.map { .number($0) } + [zone.map { .text($0) }]
     }

@@ -21,6 +21,13 @@ package struct ByteReader {
         return byte
     }
 
+    /// The text up to a zero byte or the end. Invalid UTF-8 is repaired.
+    package mutating func cString() -> String {
+        let text = rest.prefix { $0 != 0 }
+        rest = rest.dropFirst(text.count + 1)
+        return String(decoding: text, as: UTF8.self)
+    }
+
     /// In network order.
     package mutating func unsigned32() throws(LeibrixError) -> UInt32 {
         try slice(4).reduce(0) { $0 << 8 | UInt32($1) }

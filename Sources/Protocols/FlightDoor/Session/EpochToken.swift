@@ -1,7 +1,7 @@
 // `x-epoch-token: orders=7,lineitem=12`: the snapshots that a caller wants to read, as leibrix.datasets and WatchEpochs name them. Whoever serves another one
 // refuses the call, so that answers of several workers, or of several calls, are of one state of the source.
 internal import Base
-internal import DuckDBKit
+internal import SessionLink
 
 struct EpochToken {
     private let snapshots: [(dataset: String, snapshot: String)]
@@ -16,13 +16,16 @@ struct EpochToken {
         }
     }
 
-    /// Leaves the connection in a transaction that reads these snapshots.
-    func pin(_ statements: CallerStatements) throws(LeibrixError) {
+    /// Replaces the session's empty transaction by one that reads these snapshots.
+    func pin(_ session: RelayedSession) async throws(LeibrixError) {
         // What is served before and after the transaction has taken its snapshot is what it has taken. One text, so that a gateway sends it all to one worker.
         let served = "SELECT dataset, snapshot_id FROM leibrix.datasets WHERE state = 'READY' AND tenant = (SELECT tenant FROM leibrix.users WHERE name = current_user)"
         let reads = snapshots.map { "SELECT 1 FROM \(sqlIdentifier($0.dataset)) LIMIT 0" }
-        let results = try statements.results(of: (["BEGIN", served, "COMMIT", "BEGIN ISOLATION LEVEL REPEATABLE READ"] + reads + [served]).joined(separator: "; "))
-        for rows in [results[1], results[results.count - 1]] { try check(rows) }
+        try await session.query("COMMIT")
+        let results = try await session.results(
+            of: (["BEGIN", served, "COMMIT", "BEGIN ISOLATION LEVEL REPEATABLE READ"] + reads + [served]).joined(
+                separator: "; "))
+        for rows in [results[0], results[results.count - 1]] { try check(rows) }
     }
 
     private func check(_ served: [[String?]]) throws(LeibrixError) {

@@ -1,0 +1,26 @@
+internal import Base
+internal import MySQLDoor
+internal import Reactor
+internal import SessionLink
+
+/// The listener that the setting `mysql` names.
+struct MySQLListener {
+    private let server: MySQLServer
+    /// For the ready file: the address with the port that was picked.
+    let member: JSON.Member
+
+    init?(_ configuration: Configuration, _ group: EventLoopGroup, sessions: any SessionProvider) throws(LeibrixError) {
+        guard let address = configuration.mysql else { return nil }
+        try ListenPolicy.checkEncryption(address, configuration)
+        var tls: TLSContext?
+        if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
+            tls = try TLSContext(certificateFile: certificate, keyFile: key)
+        }
+        server = try MySQLServer(
+            host: address.host, port: UInt16(address.port), tls: tls, connectionsMax: configuration.maxConnections,
+            sessions: sessions, group: group)
+        member = .init("mysql", .string(ListenAddress(host: address.host, port: Int(server.localPort)).description))
+    }
+
+    func shutdown(deadlineMS: Int) async { await server.shutdown(deadlineMS: deadlineMS) }
+}

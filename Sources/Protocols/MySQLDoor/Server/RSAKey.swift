@@ -1,0 +1,32 @@
+internal import Base
+internal import CRSA
+internal import Platform
+
+/// The key with which clients encrypt their password where there is no TLS. Each start of the server makes a new one.
+@safe
+final class RSAKey: @unchecked Sendable {
+    let publicPEM: [UInt8]
+    private let handle: OpaquePointer
+    private let pool = BlockingPool(name: "mysql-rsa", threads: 1)
+
+    init() throws(LeibrixError) {
+        guard let made = unsafe lbx_rsa_generate(2_048) else {
+            throw LeibrixError(.internal, "cannot generate an RSA key")
+        }
+        unsafe handle = made
+        var text = [UInt8](repeating: 0, count: 1_024)
+        let count = unsafe lbx_rsa_public_pem(made, &text, 1_024)
+        publicPEM = Array(text.prefix(count))
+    }
+
+    deinit { unsafe lbx_rsa_free(handle) }
+
+    /// Empty for bytes that this key has not encrypted, which then fail like any wrong password.
+    func decrypt(_ bytes: [UInt8]) async throws(LeibrixError) -> [UInt8] {
+        try await pool.run { [self] in
+            var plain = [UInt8](repeating: 0, count: 256)
+            let count = unsafe lbx_rsa_decrypt_oaep(handle, bytes, bytes.count, &plain, 256)
+            return Array(plain.prefix(count))
+        }
+    }
+}
