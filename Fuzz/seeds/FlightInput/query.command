@@ -1,0 +1,3 @@
+
+Ctype.googleapis.com/arrow.flight.protocol.sql.CommandStatementQuery
+SELECT ?, a ? 'b' WHERE c=?

@@ -1,0 +1,264 @@
+"""Flight SQL by ADBC, and by pyarrow for the calls that ADBC does not make.
+
+flight_sql.py EXECUTABLE serve|tenant|gateway
+"""
+
+import atexit
+import datetime as dt
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
+
+import pyarrow as pa
+from check import checked, done, equal
+from deployment import PASSWORD, Deployment, eventually, failure, refused
+from pyarrow import flight
+
+server = Deployment(*sys.argv[1:])
+atexit.register(server.close)
+server.execute("CREATE TABLE parent (id int PRIMARY KEY, name text)")
+server.execute("CREATE TABLE child (id int PRIMARY KEY, parent int REFERENCES parent ON DELETE CASCADE)")
+connection = server.adbc()
+client = flight.connect(f"grpc://127.0.0.1:{server.ports['flight']}")
+ENDLESS = "SELECT sum(hash(i)) AS endless FROM range(1000000000000) t(i)"
+
+
+def rows(sql, parameters=None, on=connection):
+    with on.cursor() as cursor:
+        cursor.execute(sql, parameters)
+        return cursor.fetchall()
+
+
+def log_in(user):
+    return flight.FlightCallOptions(headers=[client.authenticate_basic_token(user, PASSWORD)])
+
+
+def message(*fields):
+    """Fields 1, 2 … of a protocol buffer: small numbers, short texts, or None."""
+    out = b""
+    for number, value in enumerate(fields, 1):
+        if isinstance(value, int):
+            out += bytes([number << 3, value])
+        elif value is not None:
+            data = value.encode() if isinstance(value, str) else value
+            out += bytes([number << 3 | 2, len(data) & 127 | 128, len(data) >> 7]) + data
+    return out
+
+
+def describe(name, *fields):
+    command = message("type.googleapis.com/arrow.flight.protocol.sql.Command" + name, message(*fields))
+    return client.get_flight_info(flight.FlightDescriptor.for_command(command), ana)
+
+
+def fetch(name, *fields):
+    info = describe(name, *fields)
+    table = client.do_get(info.endpoints[0].ticket, ana).read_all()
+    table.validate(full=True)
+    equal(table.schema, info.schema)
+    return [tuple(row.values()) for row in table.to_pylist()]
+
+
+def act(name, *fields):
+    return b"".join(result.body.to_pybytes() for result in client.do_action((name, message(*fields)), ana))
+
+
+ana = log_in("ana")
+
+
+@checked
+def logins():
+    """a password over TLS; wrong passwords and tokens are refused"""
+    with server.adbc(tls=True) as secure:
+        equal(rows("SELECT current_user", on=secure), [("ana",)])
+    refused("authentication failed", server.adbc, password="wrong")
+    forged = flight.FlightCallOptions(headers=[(b"authorization", b"Bearer abc")])
+    refused("Unauthenticated", client.list_actions, forged)
+
+
+@checked
+def rights():
+    """a token has its user's rights, and ends with the password"""
+    server.add_user("bob")
+    bob = log_in("bob")
+    refused("permission denied", lambda: client.do_get(flight.Ticket("SELECT * FROM parent"), bob).read_all())
+    server.admin("ALTER USER bob PASSWORD 'other'")
+    eventually(lambda: not server.accepts("bob"))
+    refused("Unauthenticated", client.list_actions, bob)
+
+
+@checked
+def parameters():
+    """prepared statements take $n and ?"""
+    values = (7, 1.5, "it's é", True, dt.date(2024, 2, 29), dt.datetime(2024, 1, 1, 1, 2, 3, 4), b"\0\xff", None)
+    equal(rows("SELECT ?, ?, ?, ?, ?, ?, ?, ?", values), [values])
+    equal(rows("SELECT substr('hello', $1), 2 = ANY($2)", (3, [1, 2])), [("llo", True)])
+    equal(rows("""SELECT '{"a":1}'::jsonb ? 'a', '?' WHERE 1=?""", (1,)), [(True, "?")])
+    equal(rows("SELECT $1::int * 2", pa.record_batch({"n": [1, 2]})), [(2,), (4,)])
+    refused("2 parameters", rows, "SELECT $1, $2", (1,))
+    with connection.cursor() as cursor:
+        equal(cursor.adbc_prepare("SELECT * FROM parent WHERE id = $1").types, [pa.int32()])
+        equal(cursor.adbc_execute_schema("SELECT * FROM parent").names, ["id", "name"])
+
+
+@checked
+def updates():
+    """changes run once, fetched or not, and a batch is atomic"""
+    with connection.cursor() as cursor:
+        cursor.executemany("INSERT INTO parent VALUES (?, ?)", [(1, "a"), (2, None)])
+        equal(cursor.rowcount, 2)
+        refused("duplicate", cursor.executemany, "INSERT INTO parent (id) VALUES (?)", [(9,), (1,)])
+        cursor.execute("INSERT INTO parent VALUES (3, 'c')")
+        cursor.execute("INSERT INTO parent VALUES (?, 'd') RETURNING id", (4,))
+    equal(rows("DELETE FROM parent WHERE id = 2 RETURNING id"), [(2,)])
+    equal(rows("SELECT id FROM parent ORDER BY 1"), [(1,), (3,), (4,)])
+
+
+@checked
+def reads_by_key():
+    """rows by key and of RETURNING have the types that were announced"""
+    rows("CREATE TABLE typed (id int PRIMARY KEY, d numeric(9, 2), s smallint, r real, a int[], t timestamp(3))")
+    wanted = [(1, Decimal("1.50"), 2, 0.5, [1], dt.datetime(2024, 1, 1))]
+    equal(rows("INSERT INTO typed VALUES (?, ?, ?, ?, ?, ?) RETURNING *", wanted[0]), wanted)
+    equal(rows("SELECT * FROM typed WHERE id = ?", (1,)), wanted)
+    for columns in "d * 2, s + 1, r * 2, 1.50, NULL", "count(*), sum(d), sum(s), max(d), avg(r)", "d + 10.125, 1.5":
+        sql = f"SELECT {columns} FROM typed WHERE id = 1"
+        equal([*map(str, rows(sql)[0])], [*map(str, server.execute(sql).fetchone())])
+
+
+@checked
+def transactions():
+    """commit, rollback, a dropped result, an error, a disconnect"""
+    with server.adbc(autocommit=False) as own, own.cursor() as cursor:
+        for number, end in (1, own.commit), (2, own.rollback), (3, own.commit):
+            cursor.execute("INSERT INTO child (id) VALUES (?)", (number,))
+            with own.cursor() as reader:
+                reader.execute("SELECT * FROM range(1000000000000)")
+                equal(reader.fetchone(), (0,))
+            equal(rows("SELECT id FROM child WHERE id = ?", (number,)), [])
+            end()
+        failure(cursor.execute, "INSERT INTO child (id) VALUES (1)")
+        refused("aborted", own.commit)
+        own.rollback()
+        cursor.execute("INSERT INTO child (id) VALUES (4)")
+    server.execute("INSERT INTO child (id) VALUES (4)")
+    equal(rows("SELECT id FROM child ORDER BY 1"), [(1,), (3,), (4,)])
+
+
+@checked
+def savepoints():
+    """savepoints"""
+    transaction = act("BeginTransaction")[-32:]
+    describe("StatementQuery", "DELETE FROM child WHERE id = 1", transaction)
+    savepoint = act("BeginSavepoint", transaction, "s")[-65:]
+    describe("StatementQuery", "DELETE FROM child", transaction)
+    act("EndSavepoint", savepoint, 2)
+    act("EndTransaction", transaction, 1)
+    equal(fetch("StatementQuery", "SELECT count(*) FROM child"), [(2,)])
+    refused("transaction is unknown", describe, "StatementQuery", "SELECT 1", transaction)
+
+
+@checked
+def ingest():
+    """bulk ingest keeps every value, in each mode"""
+    moment = dt.datetime(1969, 12, 31, 23, 59, 58, 5000)
+    samples = [
+        (-128, pa.int8()), (2**32 - 1, pa.uint32()), (2**64 - 1, pa.uint64()), (-(2**63), pa.int64()),
+        (1.5, pa.float32()), (0.1, pa.float64()), (float("inf"), pa.float64()), (True, pa.bool_()),
+        ("a\tb\n\\N\r", pa.string()), ("", pa.large_string()), ("longer than a view", pa.string_view()),
+        (b"\0\\", pa.binary()), (b"ab", pa.binary(2)), (Decimal("-1.05"), pa.decimal128(20, 2)),
+        (moment.date(), pa.date32()), (moment.date(), pa.date64()), (moment.time(), pa.time32("ms")),
+        (moment, pa.timestamp("ms")), (moment.replace(tzinfo=dt.UTC), pa.timestamp("us", "UTC")),
+        (pa.MonthDayNano([1, -2, 3000]), pa.month_day_nano_interval()), (None, pa.null()),
+        (['"{', None, "NULL"], pa.list_(pa.string())), ([1, 2], pa.list_(pa.int32(), 2)),
+        ("label", pa.dictionary(pa.int8(), pa.string())),
+    ]  # fmt: skip
+    table = pa.table({f'C"{n}': pa.array([value, None], kind) for n, (value, kind) in enumerate(samples)})
+    with connection.cursor() as cursor:
+        equal(cursor.adbc_ingest("All Types", table), 2)
+        equal(rows('SELECT * FROM "All Types" ORDER BY 1'), [tuple(row.values()) for row in table.to_pylist()])
+        refused("already exists", cursor.adbc_ingest, "All Types", table)
+        refused("does not exist", cursor.adbc_ingest, "missing", table, mode="append")
+        refused("not supported", cursor.adbc_ingest, "nested", pa.table({"s": [{"a": 1}]}))
+        for mode, count in ("append", 4), ("create_append", 6), ("replace", 2):
+            cursor.adbc_ingest("All Types", table, mode=mode)
+            equal(rows('SELECT count(*) FROM "All Types"'), [(count,)])
+        large = pa.Table.from_batches([pa.record_batch({"s": ["x" * 1000] * 400})] * 4)
+        equal(cursor.adbc_ingest("large", large, temporary=True), 1600)
+        equal(rows("SELECT count(*) FROM large"), [(1600,)])
+    with connection.cursor() as cursor:
+        refused("duplicate", cursor.adbc_ingest, "child", pa.table({"id": [70, 70]}), mode="append")
+    equal(rows("SELECT id FROM child WHERE id = 70"), [])
+
+
+@checked
+def catalog():
+    """catalog calls"""
+    equal(connection.adbc_get_info()["vendor_name"], "Leibrix")
+    assert "TABLE" in connection.adbc_get_table_types()
+    equal(connection.adbc_get_table_schema("parent").types, [pa.int32(), pa.string()])
+    [found] = connection.adbc_get_objects(db_schema_filter="pub%", table_name_filter="ch%").read_all().to_pylist()
+    [table] = found["catalog_db_schemas"][0]["db_schema_tables"]
+    equal([column["column_name"] for column in table["table_columns"]], ["id", "parent"])
+    equal(fetch("GetPrimaryKeys", None, "public", "child"), [("leibrix", "public", "child", "id", 1, "child_pkey")])
+    sides = ("leibrix", "public", "parent", "id", "leibrix", "public", "child", "parent")
+    key = [(*sides, 1, "child_parent_fkey", "parent_pkey", 3, 0)]
+    equal(fetch("GetImportedKeys", None, None, "child"), key)
+    equal(fetch("GetExportedKeys", None, None, "parent"), key)
+    equal(fetch("GetCrossReference", None, None, "parent", None, None, "child"), key)
+    equal(fetch("GetTables", None, None, "x' OR true --"), [])
+    equal(fetch("GetXdbcTypeInfo", 3)[0][:6], ("numeric", 3, 38, None, None, ["precision", "scale"]))
+    assert "ILIKE" in dict(fetch("GetSqlInfo"))[508]
+
+
+@checked
+def settings():
+    """settings hold for all of a session's concurrent calls"""
+    with server.adbc() as own, own.cursor() as busy:
+        rows("SET TimeZone = 'Asia/Tokyo'", on=own)
+        own.adbc_connection.set_options(**{"adbc.flight.sql.session.option.schema": "leibrix"})
+        equal(own.adbc_connection.get_option("adbc.flight.sql.session.option.schema"), "leibrix")
+        refused("invalid name", own.adbc_connection.set_options, **{"adbc.flight.sql.session.option.nothing": "1"})
+        busy.execute("SELECT * FROM range(1000000000000)")
+        busy.fetchone()
+        equal(rows("SHOW TimeZone", on=own), [("Asia/Tokyo",)])
+
+
+@checked
+def wide_rows():
+    """batches are limited by bytes"""
+    ticket = flight.Ticket("SELECT i, repeat('x', 9000) || i FROM generate_series(1, 3000) g(i)")
+    table = client.do_get(ticket, ana).read_all()
+    assert max(batch.nbytes for batch in table.to_batches()) <= 2 << 20
+    equal([int(text[9000:]) for text in table[1].to_pylist()], list(range(1, 3001)))
+    equal(len(rows("SELECT repeat('x', 3000000)")[0][0]), 3000000)
+
+
+@checked
+def cancellation():
+    """CancelFlightInfo and a cancelled call stop the statement"""
+    info = describe("StatementQuery", ENDLESS)
+    with ThreadPoolExecutor() as pool, connection.cursor() as cursor:
+        for read, cancel in (
+            (
+                lambda: list(client.do_get(info.endpoints[0].ticket, ana)),
+                lambda: act("CancelFlightInfo", info.serialize()),
+            ),
+            (lambda: (cursor.execute(ENDLESS), cursor.fetchall()), cursor.adbc_cancel),
+        ):
+            reading = pool.submit(failure, read)
+            eventually(lambda: server.is_running("endless"))
+            cancel()
+            assert "cancel" in reading.result().lower()
+            eventually(lambda: not server.is_running("endless"))
+
+
+@checked
+def quota():
+    """the tenant's quotas apply"""
+    server.admin(f"ALTER TENANT {server.tenant} SET (max_result_rows = 100)")
+    with server.adbc() as own:
+        refused("100", rows, "SELECT * FROM range(5000)", on=own)
+
+
+connection.close()
+done()
