@@ -27,10 +27,12 @@ enum Kernel {
         state.store(Int64(1), at: flagOffset(kind))
     }
 
-    /// Gives back a state's text.
+    /// Releases a state's text and marks the slot empty, so that clearing it again releases nothing.
     @inline(__always)
     static func clear(_ kind: LaneKind, _ state: Memory, _ heap: TextHeap) {
-        if kind == .text && state.load(16, as: Int64.self) == 1 { heap.release(state.load(0, as: TextRef.self)) }
+        guard kind == .text && state.load(16, as: Int64.self) == 1 else { return }
+        heap.release(state.load(0, as: TextRef.self))
+        state.store(Int64(0), at: 16)
     }
 
     /// Whether the row's value is less (or greater) than the state's.

@@ -258,6 +258,7 @@ final class SessionOperator: Operator {
             let (start, end, waiting) = (try reader.word(), try reader.word(), try reader.word())
             guard row.belongs(partition, reader) else {
                 try sessions.loadStates(sessions.table.trash, &reader, scratch)
+                sessions.releaseTexts(sessions.table.trash)
                 continue
             }
             rowOfOne[0] = 0
