@@ -11,7 +11,7 @@ enum SQLCommand: Command {
     static let flags = [
         Arguments.Flag("command", short: "c", placeholder: "STATEMENTS", repeats: true, "Run these and end; may be given more than once."),
         Arguments.Flag("file", short: "f", placeholder: "FILE", repeats: true, "Run a file and end; '-' is standard input."),
-        Arguments.Flag("format", placeholder: "FORMAT", "table, csv or json. [table]"),
+        Arguments.Flag("format", placeholder: "FORMAT", "table, csv, spreadsheet or json. [table]"),
         Arguments.Flag("timing", "Show how long each statement took."),
     ]
     static let more = """
@@ -28,7 +28,9 @@ enum SQLCommand: Command {
         }
         let uri = if let text = arguments.operands.first { try ConnectionURI(parsing: text) } else { ConnectionURI() }
         guard let format = OutputFormat(rawValue: arguments.value("format") ?? "table") else {
-            throw LeibrixError(.configuration, "there is no format \(arguments.value("format") ?? "")", hint: "Choose table, csv or json.")
+            throw LeibrixError(
+                .configuration, "there is no format \(arguments.value("format") ?? "")",
+                hint: "Choose table, csv, spreadsheet or json.")
         }
         let shell = Shell(try connect(uri), format: format)
         defer { shell.connection.close() }

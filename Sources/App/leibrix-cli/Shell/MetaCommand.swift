@@ -28,7 +28,7 @@ enum MetaCommand: Equatable {
           \\copy TABLE from 'FILE' csv header   rows from a file of this machine; (QUERY) to 'FILE' writes one
           \\timing [on|off]   show how long statements take
           \\x [on|off]        one column a line
-          \\format [table|csv|json]
+          \\format [table|csv|spreadsheet|json]
           \\o [FILE]          results into a file, or back here      \\i FILE  run a file
           \\q                 leave (also exit, quit, ^D)
         A statement ends with ';' and may take several lines. ^C drops the line, or ends the running statement. Tab completes.

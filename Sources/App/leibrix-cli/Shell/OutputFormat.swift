@@ -4,11 +4,13 @@ internal import PostgresClient
 
 enum OutputFormat: String, CaseIterable {
     case table, csv, json
+    /// CSV in which no text is taken for a formula.
+    case spreadsheet
 
     func text(_ result: StatementResult, expanded: Bool) -> String {
         switch self {
         case .table: expanded ? ExpandedText.text(result) : TableText.text(result)
-        case .csv: CSVText.text(result)
+        case .csv, .spreadsheet: CSVText.text(result, guardsFormulas: self == .spreadsheet)
         case .json: JSONText.text(result)
         }
     }
@@ -25,12 +27,15 @@ enum TableText {
     static let null = ""
 
     static func text(_ result: StatementResult) -> String {
-        let rows = result.textRows.map { row in row.map { ($0 ?? null).split(separator: "\n", omittingEmptySubsequences: false).map(String.init) } }
-        var widths = result.fields.map(\.name.count)
+        let rows = result.textRows.map { row in row.map { TerminalText.lines($0 ?? null) } }
+        let names = result.fields.map { TerminalText.escaped($0.name) }
+        var widths = names.map(TerminalText.width)
         for row in rows {
-            for (column, lines) in row.enumerated() { widths[column] = max(widths[column], lines.map(\.count).max() ?? 0) }
+            for (column, lines) in row.enumerated() {
+                widths[column] = max(widths[column], lines.map(TerminalText.width).max() ?? 0)
+            }
         }
-        let header = zip(result.fields, widths).map { " " + centred($0.name, $1) + " " }.joined(separator: "|")
+        let header = zip(names, widths).map { " " + centred($0, $1) + " " }.joined(separator: "|")
         let rule = widths.map { String(repeating: "-", count: $0 + 2) }.joined(separator: "+")
         let numeric = result.fields.map { ResultType.numbers.contains($0.typeOID) }
         var out = header + "\n" + rule + "\n"
@@ -44,7 +49,7 @@ enum TableText {
         for line in 0..<max(1, height) {
             for (column, cell) in row.enumerated() {
                 let text = line < cell.count ? cell[line] : ""
-                let space = String(repeating: " ", count: widths[column] - text.count)
+                let space = String(repeating: " ", count: widths[column] - TerminalText.width(text))
                 out += (column > 0 ? "| " : " ") + (numeric[column] ? space + text : text + space) + (line + 1 < cell.count ? "+" : " ")
             }
             while out.last == " " { out.removeLast() }
@@ -53,20 +58,21 @@ enum TableText {
     }
 
     private static func centred(_ text: String, _ width: Int) -> String {
-        let space = width - text.count
+        let space = width - TerminalText.width(text)
         return String(repeating: " ", count: space / 2) + text + String(repeating: " ", count: space - space / 2)
     }
 }
 
 enum ExpandedText {
     static func text(_ result: StatementResult) -> String {
-        let width = result.fields.map(\.name.count).max() ?? 0
+        let names = result.fields.map { TerminalText.escaped($0.name) }
+        let width = names.map(TerminalText.width).max() ?? 0
         var out = ""
         for (index, row) in result.textRows.enumerated() {
             out += "-[ RECORD \(index + 1) ]" + String(repeating: "-", count: max(0, width - 8)) + "\n"
-            for (field, value) in zip(result.fields, row) {
-                let name = field.name + String(repeating: " ", count: width - field.name.count)
-                let lines = (value ?? TableText.null).split(separator: "\n", omittingEmptySubsequences: false)
+            for (field, value) in zip(names, row) {
+                let name = field + String(repeating: " ", count: width - TerminalText.width(field))
+                let lines = TerminalText.lines(value ?? TableText.null)
                 out += name + " | " + lines.joined(separator: "+\n" + String(repeating: " ", count: width) + " | ") + "\n"
             }
         }
@@ -75,15 +81,23 @@ enum ExpandedText {
 }
 
 enum CSVText {
-    static func text(_ result: StatementResult) -> String {
-        var out = result.fields.map { cell($0.name) }.joined(separator: ",") + "\n"
-        for row in result.textRows { out += row.map { $0.map(cell) ?? "" }.joined(separator: ",") + "\n" }
+    static func text(_ result: StatementResult, guardsFormulas: Bool) -> String {
+        let guarded = result.fields.map { guardsFormulas && !ResultType.numbers.contains($0.typeOID) }
+        var out = result.fields.map { cell($0.name, isGuarded: guardsFormulas) }.joined(separator: ",") + "\n"
+        for row in result.textRows { out += zip(row, guarded).map(cell).joined(separator: ",") + "\n" }
         return out
     }
 
-    /// An empty string is quoted, so that it differs from NULL.
-    private static func cell(_ text: String) -> String {
-        text.isEmpty || text.unicodeScalars.contains { ",\"\n\r".unicodeScalars.contains($0) } ? text.enclosed(in: "\"") : text
+    /// An empty string is quoted, so that it differs from NULL, and so is `\.`, which would end a COPY.
+    private static func cell(_ text: String?, isGuarded: Bool) -> String {
+        guard let text else { return "" }
+        if isGuarded {
+            // Always quoted: a spreadsheet may split at semicolons or tabs, too.
+            let isFormula = text.utf8.first { $0 != 32 }.map { "=+-@\t\r\n".utf8.contains($0) } ?? false
+            return ((isFormula ? "'" : "") + text).enclosed(in: "\"")
+        }
+        let isQuoted = text.isEmpty || text == "\\." || text.utf8.contains { ",\"\n\r".utf8.contains($0) }
+        return isQuoted ? text.enclosed(in: "\"") : text
     }
 }
 

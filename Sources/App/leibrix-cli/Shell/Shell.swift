@@ -131,7 +131,8 @@ extension Shell {
         case .format(nil): Console.line(format.rawValue)
         case .format(let name?):
             guard let chosen = OutputFormat(rawValue: name) else {
-                throw LeibrixError(.invalidOption, "there is no format \(name)", hint: "Choose table, csv or json.")
+                throw LeibrixError(
+                    .invalidOption, "there is no format \(name)", hint: "Choose table, csv, spreadsheet or json.")
             }
             format = chosen
         case .connect(let words): try connect(words)

@@ -23,7 +23,8 @@ import Testing
         (["worker"], "cluster.store is not set"), (["serve", "--cluster-name", "a"], "no setting of serve"), (["backup"], "the backup's directory is missing"),
         (["restore", "x"], "--data is missing"), (["check-config", "--threads", "0"], "1 to 1024"),
         (["check-config", "--threads", "2", "--threads=3"], "--threads stands twice"), (["sql", "--timing", "--timing"], "stands twice"),
-        (["check-config", "extra"], "what is 'extra'?"), (["generate", "zsh"], "generate man"), (["sql", "--format", "xml"], "Choose table, csv or json."), ([], "Usage:"),
+        (["check-config", "extra"], "what is 'extra'?"), (["generate", "zsh"], "generate man"),
+        (["sql", "--format", "xml"], "Choose table, csv, spreadsheet or json."), ([], "Usage:"),
     ])
     func mistakesEndWithTwo(arguments: [String], text: String) throws {
         let result = try CommandResult.run(BuiltExecutable.leibrix, arguments, seconds: 600)
