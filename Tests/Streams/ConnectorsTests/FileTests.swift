@@ -71,18 +71,6 @@ internal import Testing
         ])
     }
 
-    @Test func aFileThatShrinksStopsTheSource() throws {
-        let folder = try folder("shrink")
-        defer { try? Files.removeTree(folder) }
-        try append(folder + "/in.jsonl", record(1, 10) + record(2, 20))
-        let life = try Life(folder, source: source(folder + "/in.jsonl"), sink: [SpecOption("path", .string(folder + "/out.jsonl"))])
-        life.run()
-        try Files.replace(folder + "/in.jsonl", with: Array(record(3, 30).utf8))
-        #expect(life.runner.step() == .done)
-        #expect(life.runner.statistics.state == .failed)
-        #expect(life.runner.statistics.lastError?.code == .streamSourceFailed)
-    }
-
     @Test func badRecordsAreBuriedOnce() throws {
         let folder = try folder("bad")
         defer { try? Files.removeTree(folder) }

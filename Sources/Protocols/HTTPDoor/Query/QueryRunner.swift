@@ -113,8 +113,10 @@ final class QueryRunner<Service: HTTPService> {
         _ request: HTTPRequest, _ sessions: Service.Sessions, _ user: String, _ fields: [(name: String, value: String)]
     ) async throws(LeibrixError) {
         let rows = try RowsRequest(request)
-        let (count, ignored) = try await withSession(sessions, user) { (session) throws(LeibrixError) in try await rows.push(into: session) }
-        let names = ignored.isEmpty ? "" : ", \"ignored\": \(JSON.array(ignored.map { .string($0) }).text())"
+        let (count, members) = try await withSession(sessions, user) { (session) throws(LeibrixError) in
+            try await rows.push(into: session)
+        }
+        let names = members.map { ", \"\($0.name)\": \($0.value.text())" }.joined()
         var response = HTTPResponse(202, "{\"rows\": \(count)\(names)}\n", contentType: "application/json")
         response.fields = fields
         let out = ByteBuffer()

@@ -79,11 +79,15 @@ struct RowsRequest {
         return String(validating: bytes, as: UTF8.self)
     }
 
-    /// Pushes the rows; they are durable when it returns their number, and the names that are no column.
-    func push<Session: DoorSession>(into session: Session) async throws(LeibrixError) -> (rows: Int, ignored: [String]) {
+    /// Pushes the rows; they are durable when it returns their number, with the names that are no column
+    /// ("ignored") and the columns that a CSV header lacks ("missing"), if there are any.
+    func push<Session: DoorSession>(into session: Session) async throws(LeibrixError) -> (
+        rows: Int, names: [JSON.Member]
+    ) {
         let statement = try await session.prepare(StatementText(sql: "COPY \(sqlIdentifier(name)) FROM STDIN"), parameterTypes: [])
         guard case .copyIn(_, let columns) = statement.outcome else { throw LeibrixError(.notSupported, "\"\(name)\" takes no rows") }
-        let (batches, ignored) = try rows(columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) })
+        let (batches, names) = try rows(
+            columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) })
         let execution = try await session.execute(statement, parameters: []).finished()
         do throws(LeibrixError) {
             for batch in batches { try await execution.copy(try Self.values(batch, columns)) }
@@ -94,7 +98,7 @@ struct RowsRequest {
         }
         await execution.close().finished()
         try await session.endImplicitTransaction(failed: false).finished()
-        return (batches.reduce(0) { $0 + $1.rowCount }, ignored)
+        return (batches.reduce(0) { $0 + $1.rowCount }, names)
     }
 
     /// Tables have more types than sources. Those were read as texts, and are now what they would be as parameters.
@@ -110,7 +114,7 @@ struct RowsRequest {
         return rows
     }
 
-    private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (batches: [Batch], ignored: [String]) {
+    private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (batches: [Batch], names: [JSON.Member]) {
         let decoder = try RecordDecoder(format, columns, ignoresUnknown: ignoresUnknown)
         let builder = try BatchBuilder(columns.map(\.type))
         var batches: [Batch] = []
@@ -129,6 +133,7 @@ struct RowsRequest {
                 .invalidValue, "records of the body do not read, and none was taken", detail: bad.joined(separator: "\n"),
                 hint: "Mend or leave out those records, and send the rest again.")
         }
-        return (batches, decoder.extra)
+        let names = [("ignored", decoder.extra), ("missing", decoder.missing)].filter { !$1.isEmpty }
+        return (batches, names.map { JSON.Member($0, .array($1.map(JSON.string))) })
     }
 }

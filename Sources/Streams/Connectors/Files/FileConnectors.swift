@@ -5,7 +5,8 @@ internal import Platform
 internal import PostgresInput
 
 enum FileConnectors {
-    static let sourceOptions = ["path", "follow", "encoding", "unknown"] + RecordFormat.options + RecordFormat.inputOptions
+    static let sourceOptions =
+        ["path", "follow", "encoding", "unknown", "quiet_time"] + RecordFormat.options + RecordFormat.inputOptions
     static let sinkOptions = ["path", "delivery"] + RecordFormat.options
 
     static func makeSource(
@@ -17,11 +18,13 @@ enum FileConnectors {
         var settings = FileSource.Settings(
             path: path, format: format, isFollowing: try options.boolean("follow") ?? true, batchRows: runner.batchRows,
             checkPlace: context.checkPlace)
+        settings.clock = context.clock
         if case .table = format {
         } else {
             settings.encoding = try options.text("encoding")
             if let name = settings.encoding { _ = try TextEncoding.named(name) }
             settings.ignoresUnknown = try ignoresUnknown(&options)
+            settings.quietMS = try RunnerSettings.milliseconds("quiet_time", &options) ?? settings.quietMS
         }
         return try FileSource(settings, schema: spec.columns, readers: context.tableFormats)
     }

@@ -3,20 +3,28 @@
 internal import Base
 
 struct FileProgressTable {
-    private var files: [String: FileProgress] = [:]
+    private(set) var files: [String: FileProgress] = [:]
     private var moving: String?
     /// Text of all files but `moving`.
     private var others = ""
 
-    init() {}
+    init(files: [String: FileProgress] = [:]) {
+        self.files = files
+        others = joined(except: nil)
+    }
 
-    /// `[["path",bytes,rows,whole,skipping],…]`
+    /// `[["path",bytes,rows,whole,skipping,unterminated,inode,fingerprint],…]`. Earlier releases wrote the first five.
     init(_ text: String) throws(LeibrixError) {
         for entry in try JSON.parse(text).array ?? [] {
-            guard let parts = entry.array, parts.count == 5, let path = parts[0].string, let bytes = parts[1].integer, let rows = parts[2].integer,
+            guard let parts = entry.array, parts.count >= 5, let path = parts[0].string, let bytes = parts[1].integer,
+                let rows = parts[2].integer,
                 let isWhole = parts[3].bool, let isSkipping = parts[4].bool
             else { throw LeibrixError(.streamCheckpointCorrupt, "a position of files does not read", detail: String(text.prefix(200))) }
             files[path] = FileProgress(bytes: Int(bytes), rows: Int(rows), isWhole: isWhole, isSkipping: isSkipping)
+            guard parts.count == 8 else { continue }
+            files[path]?.isUnterminated = parts[5] == .bool(true)
+            files[path]?.inode = UInt64(bitPattern: parts[6].integer ?? 0)
+            files[path]?.fingerprint = parts[7].integer.map { UInt64(bitPattern: $0) }
         }
         others = joined(except: nil)
     }
@@ -30,15 +38,6 @@ struct FileProgressTable {
         others = joined(except: path)
     }
 
-    /// Forgets files that are gone.
-    mutating func keep(_ paths: Set<String>) {
-        let gone = files.keys.filter { !paths.contains($0) }
-        if gone.isEmpty { return }
-        for path in gone { files[path] = nil }
-        moving = nil
-        others = joined(except: nil)
-    }
-
     private func joined(except path: String?) -> String {
         files.filter { $0.key != path }.sorted { $0.key < $1.key }.map { Self.entry($0.key, $0.value) }.joined(separator: ",")
     }
@@ -46,6 +45,8 @@ struct FileProgressTable {
     private static func entry(_ path: String, _ progress: FileProgress) -> String {
         JSON.array([
             .string(path), .integer(Int64(progress.bytes)), .integer(Int64(progress.rows)), .bool(progress.isWhole), .bool(progress.isSkipping),
+            .bool(progress.isUnterminated), .integer(Int64(bitPattern: progress.inode)),
+            progress.fingerprint.map { .integer(Int64(bitPattern: $0)) } ?? .null,
         ]).text()
     }
 

@@ -22,12 +22,12 @@ struct FileSet: Sendable {
 
     /// The files there are now, with their sizes, in the order of their names. Hidden files, and those whose name begins with
     /// an underscore, are being written by somebody and are left out.
-    func list() throws(LeibrixError) -> [(path: String, size: Int)] {
-        var found: [(path: String, size: Int)] = []
+    func list() throws(LeibrixError) -> [ListedFile] {
+        var found: [ListedFile] = []
         // A folder may be made after its source.
         switch kind == .one && Files.status(path)?.isDirectory == true ? .folder : kind {
         case .one:
-            if let status = Files.status(path) { found.append((path, status.size)) }
+            add(path, &found)
         case .folder:
             guard Files.exists(path) else { return [] }
             for entry in try Files.list(path) where !entry.isDirectory && Self.isVisible(entry.name) { add(path + "/" + entry.name, &found) }
@@ -47,11 +47,11 @@ struct FileSet: Sendable {
 
     private static func isVisible(_ name: String) -> Bool { !name.hasPrefix(".") && !name.hasPrefix("_") }
 
-    private func add(_ path: String, _ found: inout [(path: String, size: Int)]) {
-        if let status = Files.status(path), !status.isDirectory { found.append((path, status.size)) }
+    private func add(_ path: String, _ found: inout [ListedFile]) {
+        if let file = ListedFile(path) { found.append(file) }
     }
 
-    private func match(_ base: String, _ parts: [[Unicode.Scalar]], _ found: inout [(path: String, size: Int)]) throws(LeibrixError) {
+    private func match(_ base: String, _ parts: [[Unicode.Scalar]], _ found: inout [ListedFile]) throws(LeibrixError) {
         guard let part = parts.first else { return }
         let rest = Array(parts.dropFirst())
         guard part.contains(where: { $0 == "*" || $0 == "?" || $0 == "[" }) else {

@@ -18,6 +18,16 @@ final class FileSource: SourceConnector {
         var ignoresUnknown = false
         /// What cannot be read of it is the source's failure, and not one file's of many.
         var isOneFile = false
+        var quietMS = ConnectorLimits.quietMS
+        var clock = Clock.system
+    }
+
+    /// A file as it was last seen, and since when it has been so.
+    private struct Sighting {
+        let file: ListedFile
+        let sinceNanos: UInt64
+        /// It has been read to its very end.
+        var isFinished = false
     }
 
     let schema: [DataType.Field]
@@ -26,7 +36,13 @@ final class FileSource: SourceConnector {
     private let readers: [String: any TableFileFormat]
     private let builder: BatchBuilder
     private var progress = FileProgressTable()
-    private var queue: [String] = []
+    private var queue: ArraySlice<(file: ListedFile, end: RecordFileReader.End)> = []
+    private var sightings: [String: Sighting] = [:]
+    /// The readers that were used last, oldest first, and those of them whose files have gone.
+    private var recent: [RecordFileReader] = []
+    private var orphans: [RecordFileReader] = []
+    /// The position has changed without a row.
+    private var hasMoved = false
     private var hasListed = false
     private var current: (any FileReading)?
 
@@ -49,6 +65,7 @@ final class FileSource: SourceConnector {
     private func begin() {
         current = nil
         queue = []
+        (sightings, recent, orphans) = ([:], [], [])
         hasListed = false
     }
 
@@ -63,69 +80,102 @@ final class FileSource: SourceConnector {
     func poll(_ rowsMax: Int) throws(LeibrixError) -> SourcePoll {
         var mayList = true
         while true {
-            if current == nil {
-                if queue.isEmpty, mayList {
+            if current == nil, orphans.isEmpty {
+                if let (file, end) = queue.popFirst() {
+                    current = try reader(of: file, end)
+                } else if mayList {
                     try list()
                     mayList = false
+                } else {
+                    defer { hasMoved = false }
+                    return hasMoved ? .rows(SourceRows(nil)) : settings.isFollowing ? .idle : .end
                 }
-                guard let next = try nextReader() else { return settings.isFollowing ? .idle : .end }
-                current = next
             }
-            guard let reader = current else { return .idle }
+            guard let reader = current ?? orphans.last else { continue }
             let read = try reader.read(min(rowsMax, settings.batchRows))
-            progress.update(reader.path, reader.progress)
-            if read.isAtEnd { current = nil }
-            if read.rows.batch != nil || !read.rows.bad.isEmpty { return .rows(read.rows) }
+            if current != nil { progress.update(reader.path, reader.progress) }
+            if read.isAtEnd { if current == nil { orphans.removeLast() } else { current = nil } }
+            guard read.rows.batch != nil || !read.rows.bad.isEmpty else { continue }
+            hasMoved = false
+            return .rows(read.rows)
         }
     }
 
     /// Looks what is there. A source that does not follow looks once.
     private func list() throws(LeibrixError) {
         if hasListed && !settings.isFollowing { return }
-        let found = try files.list()
-        if found.isEmpty, files.kind == .one, !settings.isFollowing {
+        let followed = try files.list()
+        if followed.isEmpty, files.kind == .one, !settings.isFollowing {
             throw LeibrixError(.sourceUnavailable, "there is no file \(settings.path)")
         }
-        progress.keep(Set(found.map(\.path)))
-        for (path, size) in found {
-            let known = progress[path]
-            if let known, size < known.bytes {
-                throw LeibrixError(
-                    .streamSourceFailed, "\(path) has \(size) bytes, and \(known.bytes) of it were read",
-                    hint: "A followed file only grows. Write new records to a file of another name, or make the source again.")
-            }
-            if known == nil || (size > known!.bytes && !known!.isWhole) { queue.append(path) }
+        let (known, rotated) = rotatedFiles(beside: followed)
+        let matching = try FileMatching(known, rotated + followed, readsRecords: tableFormat == nil) {
+            sightings[$0.path]?.file == $0
         }
+        if matching.progress != progress.files {
+            progress = FileProgressTable(files: matching.progress)
+            hasMoved = true
+        }
+        orphans = recent.filter { matching.lost.contains($0.path) && !$0.progress.isWhole }
+        for orphan in orphans { orphan.readToEnd() }
+        recent.removeAll { progress[$0.path] != $0.progress }
+        // Older records first.
+        schedule(matching.moved + rotated.filter { progress[$0.path] != nil } + followed, moved: matching.moved.count)
         hasListed = true
     }
 
-    private func nextReader() throws(LeibrixError) -> (any FileReading)? {
-        guard !queue.isEmpty else { return nil }
-        let path = queue.removeFirst()
-        // A link may lead elsewhere.
-        try settings.checkPlace?(.file(path))
-        let from = progress[path] ?? FileProgress()
-        switch settings.format {
-        case .table(let name):
-            guard let format = readers[name] else { return nil }
-            return try WholeFileReader(path, from: from, format, schema)
-        default:
-            // Known only now: a path that was not there may have become a folder.
-            settings.isOneFile = path == files.path
-            return try RecordFileReader(path, from: from, settings, schema, builder)
+    /// Files that were rotated to a name which is not followed. Their writer may still have them open, so they stay
+    /// known until they are quiet.
+    private func rotatedFiles(beside followed: [ListedFile]) -> (known: [String: FileProgress], [ListedFile]) {
+        var known = progress.files
+        var rotated: [ListedFile] = []
+        for file in Set(known.keys).subtracting(followed.map(\.path)).sorted().compactMap(ListedFile.init) {
+            let seen = sightings[file.path]
+            if seen?.file == file, seen?.isFinished == true { known[file.path] = nil } else { rotated.append(file) }
+        }
+        return (known, rotated)
+    }
+
+    /// Queues the files that have changed or have become quiet. The first `moved` of them were just rotated.
+    private func schedule(_ found: [ListedFile], moved: Int) {
+        let now = settings.clock.monotonicNanos()
+        let before = sightings
+        sightings = [:]
+        for (index, file) in found.enumerated() where sightings[file.path] == nil {
+            let same = before[file.path].flatMap { $0.file == file ? $0 : nil }
+            var sighting = same ?? Sighting(file: file, sinceNanos: now)
+            sighting.isFinished = (now &- sighting.sinceNanos) / 1_000_000 >= settings.quietMS
+            sightings[file.path] = sighting
+            let known = progress[file.path] ?? FileProgress()
+            guard same?.isFinished != sighting.isFinished || index < moved, !known.isWhole,
+                file.size > (tableFormat == nil ? known.bytes : 0)
+            else { continue }
+            let isComplete = index < moved || !settings.isFollowing
+            queue.append((file, isComplete ? .complete : sighting.isFinished ? .quiet : .growing))
         }
     }
-}
 
-/// How far a file was read.
-struct FileProgress: Hashable {
-    var bytes = 0
-    /// Rows given, of a file that is read by rows.
-    var rows = 0
-    /// Read to its end, where the format has one.
-    var isWhole = false
-    /// Inside a record that was too long.
-    var isSkipping = false
+    private var tableFormat: (any TableFileFormat)? {
+        if case .table(let name) = settings.format { readers[name] } else { nil }
+    }
+
+    /// nil for a file that has been replaced since it was listed: the next listing finds out by what.
+    private func reader(of file: ListedFile, _ end: RecordFileReader.End) throws(LeibrixError) -> (any FileReading)? {
+        // A link may lead elsewhere.
+        try settings.checkPlace?(.file(file.path))
+        let from = progress[file.path] ?? FileProgress(inode: file.inode)
+        guard let now = ListedFile(file.path), now.inode == file.inode, try from.isContinued(by: now) else {
+            sightings[file.path] = nil
+            return nil
+        }
+        if let tableFormat { return try WholeFileReader(file.path, from: from, tableFormat, schema) }
+        // Known only now: a path that was not there may have become a folder.
+        settings.isOneFile = file.path == files.path
+        let reader = try RecordFileReader(file.path, from: from, settings, schema, builder)
+        reader.ending = end == .quiet && now != file ? .growing : end
+        recent = recent.filter { $0.path != file.path }.suffix(ConnectorLimits.openFilesMax - 1) + [reader]
+        return reader
+    }
 }
 
 /// A file that is being read.

@@ -23,6 +23,8 @@ final class FolderSink: SinkConnector, @unchecked Sendable {
         self.table = table
     }
 
+    var preferredRows: Int? { table == nil ? nil : ConnectorLimits.wholeFileRows }
+
     func open() throws(LeibrixError) {
         try Files.createDirectory(folder)
         try Files.syncDirectory(of: folder)

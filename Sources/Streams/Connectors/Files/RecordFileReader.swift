@@ -6,6 +6,16 @@ internal import Platform
 internal import PostgresInput
 
 final class RecordFileReader: FileReading {
+    /// What the end of the file means for a last line without a line end.
+    enum End {
+        /// The rest of the line is on its way.
+        case growing
+        /// It is a record, unless it is plainly unfinished.
+        case quiet
+        case complete
+    }
+
+    var ending = End.growing
     let path: String
     private(set) var progress: FileProgress
     private let file: File
@@ -20,6 +30,9 @@ final class RecordFileReader: FileReading {
     /// Where in the file the text that was read ends.
     private var end: Int
     private var isDrained = false
+    /// The file's own bytes, for fingerprints: its first, and those from somewhat before `start` up to `end`.
+    private var head: [UInt8]
+    private var raw: [UInt8]
     /// Lines before `start`, when the file was read from its beginning.
     private var lines: Int?
 
@@ -36,8 +49,26 @@ final class RecordFileReader: FileReading {
         lines = progress.bytes == 0 ? 0 : nil
         start = max(progress.bytes, encoding.mark)
         end = start
+        let count = min(start, ConnectorLimits.fingerprintBytes)
+        head = try file.read(count, at: 0)
+        raw = try file.read(count, at: start - count)
         if progress.bytes > 0 { try readHead() }
         decoder.isSkipping = progress.isSkipping
+        (decoder.tracksLineEnds, decoder.isUnterminated) = (true, progress.isUnterminated)
+    }
+
+    /// The file was deleted or replaced: reads what the open descriptor still has.
+    func readToEnd() { (ending, isDrained) = (.complete, false) }
+
+    private var isLast: Bool {
+        isDrained && (ending == .complete || ending == .quiet && decoder.mayBeRecord(block, from: next))
+    }
+
+    private func advance(to bytes: Int) {
+        let count = min(bytes, ConnectorLimits.fingerprintBytes)
+        let tail = raw.dropLast(end - bytes).suffix(count)
+        progress.bytes = bytes
+        progress.fingerprint = FileProgress.fingerprint(head: head.prefix(count), tail: tail)
     }
 
     /// What stands before that which was read, as far as it tells how to go on.
@@ -56,7 +87,8 @@ final class RecordFileReader: FileReading {
             }
             // No more of it can be read. Other files can.
             _ = builder.take()
-            progress = FileProgress(bytes: 0, rows: 0, isWhole: true)
+            progress.isWhole = true
+            advance(to: end)
             let reason = [error.message, error.detail, error.hint].compactMap { $0 }.joined(separator: ". ")
             return (SourceRows(nil, bad: [BadRecord(reason: "the file is passed over: \(reason)", place: path, raw: [])]), true)
         }
@@ -66,21 +98,27 @@ final class RecordFileReader: FileReading {
         var bad: [BadRecord] = []
         while !builder.isFull, builder.count < rowsMax, bad.count < ConnectorLimits.batchRows {
             let before = next
-            next = try decoder.decode(block, from: next, isLast: isDrained && !settings.isFollowing, rowsMax: rowsMax, into: builder) { index, reason, raw in
+            next = try decoder.decode(block, from: next, isLast: isLast, rowsMax: rowsMax, into: builder) {
+                index, reason, raw in
                 bad.append(BadRecord(reason: reason, place: place(of: index), raw: Array(raw)))
             }
             if builder.isFull || builder.count >= rowsMax { break }
-            if isDrained && (settings.isFollowing || next == before || next == block.count) { break }
-            try fill()
+            if isDrained && (next == before || next == block.count) { break }
+            if !isDrained { try fill() }
         }
         let isAtEnd = isDrained && !builder.isFull && builder.count < rowsMax && bad.count < ConnectorLimits.batchRows
         if isAtEnd { try decoder.requireHeader() }
-        progress.bytes = start + encoding.count(of: block[..<next])
+        advance(to: start + encoding.count(of: block[..<next]))
+        progress.rows += builder.count
+        progress.isUnterminated = decoder.isUnterminated
         progress.isSkipping = decoder.isSkipping
         return (SourceRows(builder.take(), bad: bad, notice: notice), isAtEnd)
     }
 
     private var notice: String? {
+        if !decoder.missing.isEmpty {
+            return "\(path): columns that the file lacks are NULL: \(TableHeader.listed(decoder.missing))"
+        }
         guard !decoder.extra.isEmpty, !settings.ignoresUnknown else { return nil }
         return "\(path): names of no column are passed over: \(decoder.extra.prefix(5).map { "\"\($0)\"" }.joined(separator: ", "))"
     }
@@ -93,12 +131,20 @@ final class RecordFileReader: FileReading {
     private func fill() throws(LeibrixError) {
         let left = block.count - next
         let more = try file.read(max(ConnectorLimits.blockBytes, left), at: end)
+        // A file that was truncated and written again has other records at this offset.
+        let last = raw.suffix(ConnectorLimits.fingerprintBytes)
+        guard try file.read(last.count, at: end - last.count)[...] == last else {
+            isDrained = true
+            return
+        }
         lines = lines.map { $0 + decoder.lines(block[..<next]) }
         start += encoding.count(of: block[..<next])
         block.removeFirst(next)
         next = 0
         let used = try encoding.decode(more[...], into: &block)
         end += used
+        head += more.prefix(min(used, ConnectorLimits.fingerprintBytes - head.count))
+        raw = Array((raw + more[..<used]).suffix(end - start + ConnectorLimits.fingerprintBytes))
         // What is left of a letter at the end of the file is none yet.
         if used == 0 { isDrained = true }
     }
@@ -109,19 +155,19 @@ final class WholeFileReader: FileReading {
     let path: String
     private(set) var progress: FileProgress
     private let reader: any TableFileReader
-    private let size: Int
 
     init(_ path: String, from progress: FileProgress, _ format: any TableFileFormat, _ schema: [DataType.Field]) throws(LeibrixError) {
         self.path = path
         self.progress = progress
-        size = Files.status(path)?.size ?? 0
+        let size = Files.status(path)?.size ?? 0
+        self.progress.bytes = size
+        self.progress.fingerprint = try FileProgress.fingerprint(of: path, bytes: size)
         reader = try format.open(path, columns: schema, skip: progress.rows)
     }
 
     func read(_ rowsMax: Int) throws(LeibrixError) -> (rows: SourceRows, isAtEnd: Bool) {
         guard let batch = try reader.next() else {
             progress.isWhole = true
-            progress.bytes = size
             return (SourceRows(nil), true)
         }
         progress.rows += batch.rowCount

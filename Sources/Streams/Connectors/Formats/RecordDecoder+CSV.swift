@@ -30,6 +30,7 @@ extension RecordDecoder {
             }
             header = found.places.map { $0 ?? -1 }
             extra = found.unknown
+            missing = found.missing
             return
         }
         if csv.linesAbove == 0 { csv.firstLine = String(decoding: bytes[range].prefix(200), as: UTF8.self) }
@@ -72,7 +73,7 @@ extension RecordDecoder {
 
     private func set(_ column: Int, _ text: ArraySlice<UInt8>, _ builder: BatchBuilder) throws(RecordFault) {
         var value = Array(text)
-        let type = fields[column].type.base
+        let type = fields[column].type.followed.base
         if type != .varchar {
             value = Array(text.drop { $0 == 32 })
             while value.last == 32 { value.removeLast() }

@@ -15,6 +15,14 @@ public final class RecordDecoder {
     public internal(set) var extra: [String] = []
     /// Members that are no column are passed over even where a column has none: they may be the misspelt names of columns.
     public let ignoresUnknown: Bool
+    /// Columns that a CSV header does not name. They are NULL.
+    public internal(set) var missing: [String] = []
+    /// The last CSV line was decoded without its line end. Part of a position.
+    var isUnterminated = false
+    /// The input may go on after it was decoded with `isLast`.
+    var tracksLineEnds = false
+    /// Whether JSON records are the elements of an array; nil until the input has told.
+    var isArray: Bool?
     var scratch: [UInt8] = []
     let names: ColumnNames
     var csv = CSVReading(RecordFormat.CSVStyle())
@@ -44,6 +52,10 @@ public final class RecordDecoder {
         _ bytes: [UInt8], from start: Int, isLast: Bool, rowsMax: Int = .max, into builder: BatchBuilder,
         bad: (Int, String, ArraySlice<UInt8>) -> Void
     ) throws(LeibrixError) -> Int {
+        detectArray(bytes[start...])
+        if isArray == true { return try decodeElements(bytes, start, isLast: isLast, rowsMax: rowsMax, builder, bad) }
+        // A lone "[" is no record yet.
+        if isArray == nil, !isLast, bytes.count - start <= ConnectorLimits.recordBytesMax { return start }
         var at = start
         if isSkipping { at = skip(bytes, from: at) }
         while at < bytes.count, !builder.isFull, builder.count < rowsMax, !isSkipping {
@@ -53,11 +65,14 @@ public final class RecordDecoder {
                 isSkipping = true
                 return skip(bytes, from: at)
             }
-            if end - at > ConnectorLimits.recordBytesMax {
+            if isUnterminated, !isBlank(bytes[DelimitedText.trimmed(at..<end, of: bytes)]) {
+                bad(at, "this continues a line that was read without its line end: raise quiet_time", bytes[at..<end])
+            } else if end - at > ConnectorLimits.recordBytesMax {
                 tooLong(bytes, at, bad)
             } else {
                 try decodeRecord(bytes, DelimitedText.trimmed(at..<end, of: bytes), at, builder, bad)
             }
+            isUnterminated = tracksLineEnds && end == bytes.count && format != .json
             at = min(end + 1, bytes.count)
         }
         if isLast, at == bytes.count { try requireHeader() }
@@ -66,6 +81,7 @@ public final class RecordDecoder {
 
     /// Learns from the beginning of a file what the rest of it is read by: its line ends and, in CSV, its names. `head` may end anywhere.
     func learn(_ head: [UInt8]) throws(LeibrixError) {
+        detectArray(head[...])
         var at = 0
         while at < head.count, splitter.lineEnd == nil || isHeaderDue, let end = recordEnd(head, from: at, isLast: true) {
             let line = DelimitedText.trimmed(at..<end, of: head)
@@ -73,6 +89,17 @@ public final class RecordDecoder {
             csv.line += 1
             at = min(end + 1, head.count)
         }
+    }
+
+    /// False where the rest of the bytes plainly is only the beginning of a record.
+    func mayBeRecord(_ bytes: [UInt8], from start: Int) -> Bool {
+        if format == .json { return isArray == false && JSONLineReader.isValue(bytes, start..<bytes.count) }
+        var (at, count) = (start, 0)
+        while at <= bytes.count {
+            guard splitter.field(bytes, &at, bytes.count, scratch: &scratch) != nil else { return false }
+            count += 1
+        }
+        return count >= header?.count ?? .max
     }
 
     private var isHeaderDue: Bool {
@@ -104,7 +131,7 @@ public final class RecordDecoder {
         return splitter.end(ofLineIn: bytes, &search, isLast: isLast) ?? (isLast ? bytes.count : nil)
     }
 
-    private func decodeRecord(
+    func decodeRecord(
         _ bytes: [UInt8], _ range: Range<Int>, _ start: Int, _ builder: BatchBuilder, _ bad: (Int, String, ArraySlice<UInt8>) -> Void
     ) throws(LeibrixError) {
         if isHeaderDue { csv.line += 1 }

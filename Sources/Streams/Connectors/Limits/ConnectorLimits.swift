@@ -9,6 +9,12 @@ public enum ConnectorLimits {
     static let blockBytes = 256 << 10
     /// A longer record is a bad one.
     public static let recordBytesMax = 1 << 20
+    /// Bytes at each end of what was read by which a file is recognized.
+    static let fingerprintBytes = 1_024
+    /// How long a file must stay unchanged before a last line without a line end is read, unless the source says.
+    static let quietMS = 5_000
+    /// Files that are kept open, so that their last records can be read after they were deleted or replaced.
+    static let openFilesMax = 16
     /// Files a source follows.
     public static let filesMax = 65_536
     /// Bytes of bad records kept, unless the source says otherwise; then the source stops.

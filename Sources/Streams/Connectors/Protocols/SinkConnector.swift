@@ -41,6 +41,9 @@ public final class ConnectedSink: StreamSink, @unchecked Sendable {
         builder = try BatchBuilder(columns.map(\.type))
     }
 
+    /// Rows worth collecting before a commit, where each commit makes a columnar file; otherwise nil.
+    package var preferredRows: Int? { (connector as? FolderSink)?.preferredRows }
+
     deinit { if isOpen { connector.close() } }
 
     private func ready() throws(LeibrixError) {

@@ -34,7 +34,7 @@ public final class BatchBuilder {
 
     /// Throws for a column whose values have a form that only a cast gives them, as jsonb and inet have.
     static func checkRead(_ columns: [DataType.Field]) throws(LeibrixError) {
-        for column in columns where column.type != column.type.base && column.type != .json {
+        for column in columns where ![column.type.base, .json, .numeric].contains(column.type) {
             throw LeibrixError(
                 .streamNotSupported, "this connector cannot read column \"\(column.name)\" as \(column.type)",
                 hint: "Declare it as JSON or VARCHAR, and cast it in the stream.")
@@ -128,6 +128,7 @@ extension BatchBuilder {
     public func set(_ index: Int, _ value: Int128) throws(Misfit) {
         switch columns[index].type {
         case .hugeInt: columns[index].store(value, count)
+        case .varchar: try set(index, String(value))
         case .unsignedBigInt: columns[index].store(try Self.narrow(value, UInt64.self), count)
         case .decimal(let width, let scale): try setDigits(index, value, from: 0, width: width, scale: scale)
         default: try set(index, try Self.narrow(value, Int64.self))
@@ -201,6 +202,7 @@ extension BatchBuilder {
     private func setDecimal(_ index: Int, _ digits: Int128, _ from: UInt8) throws(Misfit) {
         switch columns[index].type {
         case .decimal(let width, let scale): try setDigits(index, digits, from: from, width: width, scale: scale)
+        case .varchar where columns[index].isNumeric: try set(index, Value.decimalText(digits, scale: from))
         case .double, .real: try set(index, Double(digits) / Self.powers[Int(from)])
         default:
             let power = ValueText.power(Int(from))

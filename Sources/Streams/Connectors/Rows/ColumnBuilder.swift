@@ -15,6 +15,7 @@ final class ColumnBuilder {
     let type: DataType
     let width: Int
     let isJSON: Bool
+    let isNumeric: Bool
     private let capacity: Int
     private var values: UnsafeMutableRawPointer
     private var validity: UnsafeMutablePointer<UInt64>
@@ -27,6 +28,7 @@ final class ColumnBuilder {
         self.capacity = capacity
         width = type.physicalWidth
         isJSON = type == .json
+        isNumeric = type == .numeric
         (unsafe values, unsafe validity) = unsafe Self.allocate(width, capacity)
     }
 
@@ -79,7 +81,8 @@ final class ColumnBuilder {
         let memory = unsafe ColumnMemory(values, validity, heap)
         if !heap.isEmpty { memory.placeTexts(count) }
         let column = unsafe Column(
-            type: isJSON ? .json : type, count: count, validity: hasNulls ? UnsafePointer(validity) : nil, data: UnsafeRawPointer(values))
+            type: isJSON ? .json : isNumeric ? .numeric : type, count: count,
+            validity: hasNulls ? UnsafePointer(validity) : nil, data: UnsafeRawPointer(values))
         heap = []
         hasNulls = false
         (unsafe values, unsafe validity) = unsafe Self.allocate(width, capacity)

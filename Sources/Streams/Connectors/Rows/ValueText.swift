@@ -92,6 +92,10 @@ extension BatchBuilder {
     func set(_ index: Int, text bytes: [UInt8], _ range: Range<Int>) throws(Misfit) {
         let column = columns[index]
         switch column.type {
+        case .varchar where column.isNumeric:
+            let text = String(decoding: bytes[range], as: UTF8.self)
+            guard case .string(let canonical)? = try? ValueInput(zone: .utc).value(text, .numeric) else { throw .type }
+            column.store(Array(canonical.utf8), 0..<canonical.utf8.count, count)
         case .varchar:
             guard !column.isJSON || JSONLineReader.isValue(bytes, range) else { throw .type }
             column.store(bytes, range, count)

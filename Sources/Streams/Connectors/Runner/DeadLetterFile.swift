@@ -1,15 +1,15 @@
 // Bad records as JSON lines: what is behind the length that the source's position remembers is of a life that ended before its
 // checkpoint, and is cut off.
-internal import Base
+package import Base
 internal import Platform
 
-final class DeadLetterFile {
+package final class DeadLetterFile {
     let path: String
     private let file: File
     private(set) var length: Int
     private let bytesMax: Int64
 
-    init(path: String, bytesMax: Int64) throws(LeibrixError) {
+    package init(path: String, bytesMax: Int64) throws(LeibrixError) {
         self.path = path
         self.bytesMax = bytesMax
         if !Files.exists(path) {
@@ -33,7 +33,7 @@ final class DeadLetterFile {
     }
 
     /// Durable when it returns.
-    func write(_ records: [BadRecord], source: String) throws(LeibrixError) {
+    package func write(_ records: [BadRecord], source: String) throws(LeibrixError) {
         var bytes: [UInt8] = []
         for record in records {
             let line = JSON.object([

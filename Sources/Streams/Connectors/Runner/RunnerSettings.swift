@@ -57,7 +57,7 @@ public struct RunnerSettings: Sendable, Hashable {
         return settings
     }
 
-    private static func milliseconds(_ name: String, _ options: inout OptionReader) throws(LeibrixError) -> Int? {
+    static func milliseconds(_ name: String, _ options: inout OptionReader) throws(LeibrixError) -> Int? {
         guard let duration = try options.duration(name) else { return nil }
         guard duration.months == 0, (1...86_400_000).contains(duration.milliseconds) else {
             throw LeibrixError(.streamConnector, "option \"\(name)\" is at most a day")
