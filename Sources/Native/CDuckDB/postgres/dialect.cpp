@@ -132,6 +132,11 @@ private:
 		}
 		case ExpressionClass::WINDOW: {
 			auto &call = expression->Cast<WindowExpression>();
+			// DuckDB's count(*) is the frame's end less its start, which is negative for some empty frames.
+			if (call.start == call.end && call.start_expr && call.children.empty() && !call.filter_expr &&
+			    (call.function_name == "count" || call.function_name == "count_star")) {
+				call.filter_expr = make_uniq<ConstantExpression>(Value::BOOLEAN(true));
+			}
 			Direct(call.function_name, call.catalog, call.schema);
 			break;
 		}

@@ -24,6 +24,7 @@ extension AggregateState {
             into.store(into.load(0, as: Int64.self) + from.load(0, as: Int64.self), at: 0)
             for place in [8, 16, 24, 32] { into.store(into.load(place, as: Double.self) + from.load(place, as: Double.self), at: place) }
         case .comoments: mergeComoments(from, into)
+        case .powerSums: mergePowerSums(primitive.sums, from, into)
         case .allTrue, .anyTrue, .bitAnd, .bitOr, .bitXor, .product: mergeFlagged(primitive, from, into)
         // Sessions, which alone merge, have no trees.
         case .tree: break

@@ -102,6 +102,7 @@ extension AggregateState {
                 Kernel.powers(state, vector.doubles[row], weight)
             }
         case .sumOpen: applyOpenSums(primitive, records, selection, count, hasWeights ? weights : nil)
+        case .powerSums: applyPowerSums(primitive, records, selection, count, hasWeights ? weights : nil)
         case .comoments: applyPairs(primitive, records, selection, count, weights, hasWeights)
         case .tree: applyTree(primitive, records, selection, count, weights, hasWeights)
         default: applyValues(primitive, records, selection, count)

@@ -103,7 +103,7 @@ final class AggregateState {
             let primitive = primitives[index]
             let state = record.advanced(by: Int(primitive.offset))
             switch primitive.code {
-            case .least, .greatest, .first, .last: Kernel.clear(primitive.kind, state, heap)
+            case .least, .greatest, .first, .last, .powerSums: Kernel.clear(primitive.kind, state, heap)
             case .atLeast, .atGreatest, .sumOpen:
                 Kernel.clear(primitive.kind, state, heap)
                 Kernel.clear(primitive.byKind, state.advanced(by: Kernel.flagOffset(primitive.kind) + 8), heap)

@@ -20,6 +20,8 @@ struct Primitive: Hashable, Sendable {
         case powers
         /// Count, both means, co-moment, both second moments.
         case comoments
+        /// What the primitive in front of it is recomputed from when a row is retracted.
+        case powerSums(PowerSums.Kind)
         case allTrue, anyTrue
         case bitAnd, bitOr, bitXor
         case product
@@ -45,7 +47,7 @@ struct Primitive: Hashable, Sendable {
         case .atLeast(let kind, let by), .atGreatest(let kind, let by): max(kind.width, 8) + max(by.width, 8) + 16
         case .sumOpen: 48
         case .sumExact: ExactSum.stateBytes
-        case .moments: 24
+        case .moments, .powerSums: 24
         case .powers: 40
         case .comoments: 48
         case .distinctSketch: 1_024
@@ -55,7 +57,7 @@ struct Primitive: Hashable, Sendable {
     /// Whether its bytes are saved as they lie in the record.
     var isFlat: Bool {
         switch operation {
-        case .least, .greatest, .first, .last, .atLeast, .atGreatest, .tree, .pairTree, .sumOpen: false
+        case .least, .greatest, .first, .last, .atLeast, .atGreatest, .tree, .pairTree, .sumOpen, .powerSums: false
         default: true
         }
     }
@@ -72,6 +74,7 @@ struct Primitive: Hashable, Sendable {
     var isInvertible: Bool {
         switch operation {
         case .rows, .count, .sumInt, .sumHuge, .sumDouble, .sumExact, .sumOpen, .moments, .powers, .comoments, .tree, .pairTree: true
+        case .powerSums: true
         default: false
         }
     }
@@ -82,11 +85,13 @@ struct PlacedPrimitive: BitwiseCopyable, Sendable {
     enum Code: UInt8, BitwiseCopyable {
         case rows, count, sumInt, sumHuge, sumDouble, least, greatest, first, last, atLeast, atGreatest
         case moments, powers, comoments, allTrue, anyTrue, bitAnd, bitOr, bitXor, product, distinctSketch, tree, sumExact, sumOpen
+        case powerSums
     }
 
     var code: Code
     var kind: LaneKind
     var byKind: LaneKind
+    var sums = PowerSums.Kind.moments
     var argument: Int32
     var second: Int32
     var distinctSet: Int32
@@ -113,6 +118,7 @@ struct PlacedPrimitive: BitwiseCopyable, Sendable {
         case .moments: code = .moments
         case .powers: code = .powers
         case .comoments: code = .comoments
+        case .powerSums(let of): (code, kinds.0, sums) = (.powerSums, .text, of)
         case .allTrue: code = .allTrue
         case .anyTrue: code = .anyTrue
         case .bitAnd: code = .bitAnd

@@ -43,7 +43,7 @@ struct AggregateBinder {
 
     /// The number of the call's result, and its type. Equal calls have one.
     mutating func add(_ written: FunctionCall, _ expression: Expression) throws(LeibrixError) -> (index: Int, type: DataType) {
-        let call = Self.plain(written)
+        let call = Self.plain(withConstantFraction(written))
         var bare = expression
         bare.alias = nil
         bare.location = nil
@@ -149,6 +149,17 @@ struct AggregateBinder {
         default: return nil
         }
         return .choose([.init(.call(.isNotNull, [value], .boolean), value)], otherwise: .constant(end, value.type), value.type)
+    }
+
+    /// Folds the fraction of a quantile, such as `1 - 0.25`, into a constant.
+    private func withConstantFraction(_ written: FunctionCall) -> FunctionCall {
+        guard written.name.contains("quantile") || written.name.contains("percentile"),
+            let last = written.arguments.last, Self.constantFraction(last) == nil,
+            case .constant(let value, _)? = try? binder.foreign(Expression(.cast(last, .double, isTry: false)))
+        else { return written }
+        var call = written
+        call.arguments[call.arguments.count - 1].kind = .constant(value, .double)
+        return call
     }
 
     /// quantile_cont(fraction) WITHIN GROUP (ORDER BY value) as quantile_cont(value, fraction); names that other engines have.
@@ -386,16 +397,25 @@ struct AggregateBinder {
         }
     }
 
+    private mutating func moments(_ kind: PowerSums.Kind, _ first: Scalar, second: Scalar? = nil) -> Int {
+        let offset = place(kind.operation, first, second: second)
+        if isExact, binder.scope.planVersion != .first { _ = place(.powerSums(kind), first, second: second) }
+        return offset
+    }
+
     private mutating func statistic(_ call: FunctionCall, _ bound: [Scalar]) -> (Final, DataType)? {
         guard bound.allSatisfy({ $0.type.isNumeric }), let first = Typing.cast(bound[0], to: .double) else { return nil }
         if call.name == "skewness" || call.name == "kurtosis" {
             guard bound.count == 1 else { return nil }
-            return (Final(call.name == "skewness" ? .skewness : .kurtosis, place(.powers, first)), .double)
+            return (Final(call.name == "skewness" ? .skewness : .kurtosis, moments(.powers, first)), .double)
         }
         guard let (kind, pairs) = Self.simple[call.name], bound.count == (pairs ? 2 : 1) else { return nil }
-        if !pairs { return (Final(kind, place(.moments, first)), .double) }
+        if !pairs { return (Final(kind, moments(.moments, first)), .double) }
         guard let second = Typing.cast(bound[1], to: .double) else { return nil }
         let meant = call.isPostgres ? [.correlation: .correlationOrNull, .slope: .slopeOrNull][kind] ?? kind : kind
-        return (Final(meant, place(.comoments, first, second: second)), kind == .regressionCount ? .unsignedInteger : .double)
+        return (
+            Final(meant, moments(.comoments, first, second: second)),
+            kind == .regressionCount ? .unsignedInteger : .double
+        )
     }
 }

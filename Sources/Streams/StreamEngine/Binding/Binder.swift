@@ -61,7 +61,7 @@ struct Binder {
             if let marked = try marked(call, expression) { return marked }
             let made = try bindCall(call, expression)
             if scope.hasOwnZone, Self.asksZone(made) { throw Self.unsupported("\(call.name)() of a TIMESTAMPTZ", expression) }
-            return made
+            return scope.planVersion == .first ? made : Self.withSimpleCase(made)
         case .window where scope.elements[expression] != nil: return scope.elements[expression]!
         case .element(let base, let place):
             guard let scalar = Self.moreText("array_extract", [try bind(base), try bind(place)]) else { throw Self.unsupported("an element of a list", expression) }
@@ -84,6 +84,17 @@ struct Binder {
             return result!
         default:
             throw Self.unsupported("this expression (\(Self.name(expression)))", expression)
+        }
+    }
+
+    /// Also inside of ILIKE, which lowers both its sides.
+    private static func withSimpleCase(_ scalar: Scalar) -> Scalar {
+        switch scalar {
+        case .call(.upper, let text, let type): .call(.simpleUpper, text, type)
+        case .call(.lower, let text, let type): .call(.simpleLower, text, type)
+        case .call(let function, let arguments, let type) where function == .like || function == .not:
+            .call(function, arguments.map(withSimpleCase), type)
+        default: scalar
         }
     }
 

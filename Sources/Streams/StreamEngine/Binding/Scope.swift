@@ -21,6 +21,7 @@ struct Scope: Sendable {
     var library: (any FunctionLibrary)?
     /// Whether TIMESTAMPTZ is of another zone than UTC.
     var hasOwnZone: Bool { library?.hasOwnZone ?? false }
+    var planVersion: StreamPlanVersion { library?.planVersion ?? .current }
     /// What subqueries have been answered by.
     var answers: [Subquery: Scalar] = [:]
     /// The elements of lists, by the unnest() that asks for them.

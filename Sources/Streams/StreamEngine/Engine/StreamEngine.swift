@@ -9,6 +9,7 @@ public final class StreamEngine: @unchecked Sendable {
     let clock: Clock
     /// What evaluates expressions that the engine has no instructions for; set before streams are made.
     public var library: (any FunctionLibrary)?
+    package let budget = StateBudget()
     private let gate = EngineGate()
     /// What system tables were told last.
     let reported = Lock(StreamEngineReport())
@@ -98,7 +99,8 @@ public final class StreamEngine: @unchecked Sendable {
                 if let onLate { _ = late?.outlet.subscribe(onLate) }
                 lates[lateName.lowercased()] = late
             }
-            let pipeline = StreamPipeline(name, query, options, planned, late: late?.outlet, cores: cores)
+            let pipeline = StreamPipeline(
+                name, query, options, planned, late: late?.outlet, cores: cores, budget: budget)
             streams[name.lowercased()] = pipeline
             order.append(name.lowercased())
             for (input, head) in pipeline.heads { attach(head, to: input) }

@@ -9,13 +9,21 @@ final class StreamPipeline {
     let options: StreamOptions
     let relation: PlannedRelation
     let outlet: Outlet
+    private let account: StateAccount
     let heads: [(input: String, head: Operator)]
     /// Set where rows may still be on their way when a push has returned.
     private let spread: WindowSpread?
     /// A core's operators, from the end to the inputs.
     let cores: [[Operator]]
 
-    init(_ name: String, _ query: Query, _ options: StreamOptions, _ relation: PlannedRelation, late: Operator?, cores coreCount: Int) {
+    deinit { account.budget.close(account) }
+
+    init(
+        _ name: String, _ query: Query, _ options: StreamOptions, _ relation: PlannedRelation, late: Operator?,
+        cores coreCount: Int, budget: StateBudget = StateBudget()
+    ) {
+        let account = budget.open(name.lowercased(), inputs: StreamEngine.inputs(relation.node))
+        self.account = account
         self.name = name
         self.query = query
         self.options = options
@@ -25,7 +33,7 @@ final class StreamPipeline {
         let isSpread = late == nil && Partitioning.split(relation.node) != nil
         let split = coreCount > 1 && late == nil ? Partitioning.split(relation.node) : nil
         if coreCount > 1, late == nil, let plan = WindowSpread.Plan(relation.node, split) {
-            let spread = plan.build(outlet, cores: coreCount) { Self.build($0, options, nil, $1) }
+            let spread = plan.build(outlet, cores: coreCount) { Self.build($0, options, account, nil, $1) }
             self.spread = spread.head
             heads = [(spread.input, spread.head)]
             cores = spread.cores
@@ -34,7 +42,9 @@ final class StreamPipeline {
         spread = nil
         guard let split else {
             let end = if let late { LateTail(outlet, late: late) } else { outlet as Operator }
-            let builder = Self.build(relation.node, options, late, end, shared: isSpread || late != nil ? nil : SharedParts(relation.node))
+            let builder = Self.build(
+                relation.node, options, account, late, end,
+                shared: isSpread || late != nil ? nil : SharedParts(relation.node))
             heads = builder.heads
             cores = [builder.operators]
             return
@@ -42,7 +52,9 @@ final class StreamPipeline {
         let node = Partitioning.marked(relation.node, split)
         let direct = DirectOutput(outlet)
         let outputs = (1..<coreCount).map { _ in OutputBuffer(node.kinds) }
-        let built = [Self.build(node, options, nil, direct)] + outputs.map { Self.build(node, options, nil, $0) }
+        let built =
+            [Self.build(node, options, account, nil, direct)]
+            + outputs.map { Self.build(node, options, account, nil, $0) }
         let group = CoreGroup(
             columns: split.columns, kinds: Self.inputKinds(node), heads: built.map { $0.heads.map(\.head) }, direct: direct, outputs: outputs, outlet: outlet)
         heads = built[0].heads.enumerated().map { ($0.element.input, Router(group, $0.offset)) }
@@ -50,9 +62,10 @@ final class StreamPipeline {
     }
 
     private static func build(
-        _ node: PlanNode, _ options: StreamOptions, _ late: Operator?, _ next: Operator, shared: SharedParts? = nil
+        _ node: PlanNode, _ options: StreamOptions, _ account: StateAccount, _ late: Operator?, _ next: Operator,
+        shared: SharedParts? = nil
     ) -> PipelineBuilder {
-        var builder = PipelineBuilder(keysMax: options.keysMax, lateOutput: late, shared: shared)
+        var builder = PipelineBuilder(keysMax: options.keysMax, lateOutput: late, shared: shared, account: account)
         builder.build(node, next: next, needed: Set(node.types.indices))
         return builder
     }

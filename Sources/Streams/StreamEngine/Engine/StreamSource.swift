@@ -35,7 +35,9 @@ final class StreamSource: @unchecked Sendable {
         guard !types.isEmpty, types.count <= StreamLimits.columnsMax else {
             throw LeibrixError(.streamConfiguration, "a source has 1 to \(StreamLimits.columnsMax) columns")
         }
-        for column in definition.columns where column.type.laneKind == nil || !Self.isHeld(column.type) || column.type.isOpaque && !definition.isChanges {
+        for column in definition.columns where column.type != .numeric {
+            let type = column.type
+            guard type.laneKind == nil || !Self.isHeld(type) || type.isOpaque && !definition.isChanges else { continue }
             throw LeibrixError(
                 .streamNotSupported, "a source's column \"\(column.name)\" cannot be of type \(column.type)",
                 hint: "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, JSON, DATE, TIME, TIMESTAMP and TIMESTAMPTZ can; a list as JSON: CAST(column AS INTEGER[]) in the stream.")

@@ -14,6 +14,9 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// Whether sums and products of decimals get room for all the digits that they may have.
     var provesDigits: Bool { get }
 
+    /// The rules that the stream is planned by.
+    var planVersion: StreamPlanVersion { get }
+
     /// `sql` over the columns c0, c1, … of these types. `functions` are the names it calls. Throws what it is refused with.
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression
 
@@ -25,6 +28,7 @@ extension FunctionLibrary {
     public var hasOwnZone: Bool { false }
     public var isExact: Bool { false }
     public var provesDigits: Bool { false }
+    public var planVersion: StreamPlanVersion { .current }
 }
 
 /// One expression of a library. Several threads may evaluate it.

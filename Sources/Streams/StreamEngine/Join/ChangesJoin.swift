@@ -71,8 +71,10 @@ final class ChangesJoin: Operator {
     private let right: Side
     private let isHalf: Bool
     private let out: RowBuffer
-    private let candidate: RowBuffer
-    private let residual: Program?
+    private let residual: PairTests?
+    /// Where the pairs of each row of the chunk begin in `residual`, and the next pair of the row at hand.
+    private var firstPairs = [Int](repeating: 0, count: StreamLimits.chunkRowsMax)
+    private var nextPair = 0
     private let limit: Int
     private var outRows = 0
     private var mark = Int64.min
@@ -89,8 +91,7 @@ final class ChangesJoin: Operator {
             ProgramCompiler.compile(plan.rightKeys, inputTypes: rightNode.types), kinds: rightNode.kinds,
             isKept: plan.kind == .right || plan.kind == .full, limit: limit)
         out = RowBuffer(leftNode.kinds + (isHalf ? [] : rightNode.kinds))
-        candidate = RowBuffer(leftNode.kinds + rightNode.kinds)
-        residual = plan.residual.map { ProgramCompiler.compile([$0], inputTypes: leftNode.types + rightNode.types) }
+        residual = plan.residual.map { PairTests($0, left: leftNode, right: rightNode) }
         super.init("join of changes", next: next)
     }
 
@@ -110,7 +111,12 @@ final class ChangesJoin: Operator {
         right.settle()
         side.bind(chunk)
         counts.rowsIn += chunk.count
+        var tested = 0
         for row in 0..<chunk.count {
+            if let residual {
+                if row == tested { tested = test(row..<chunk.count, residual, isLeft) }
+                nextPair = firstPairs[row]
+            }
             if side.program.failed && side.program.errors[row] != 0 {
                 counts.fail(1, 9_000 + UInt16(side.program.errors[row]))
             } else {
@@ -166,7 +172,8 @@ final class ChangesJoin: Operator {
         if root == 0 { return 0 }
         let node = Memory(address: root)
         var count = meet(node.left, row, weight, isLeft)
-        if isPair(row, node, isLeft) {
+        nextPair += 1
+        if residual?.matches[nextPair - 1] ?? true {
             count += node.copies
             let other = isLeft ? right : left
             let before = node.load(other.partnersOffset, as: Int64.self)
@@ -183,17 +190,29 @@ final class ChangesJoin: Operator {
         return count + meet(node.right, row, weight, isLeft)
     }
 
-    /// Whether the rest of the condition is true of a row at hand and one kept.
-    private func isPair(_ row: Int, _ node: Memory, _ isLeft: Bool) -> Bool {
-        guard let residual else { return true }
+    /// Tests rows against their partners, which a chunk of this side does not change, in the order that `meet` visits
+    /// them. Stops at about a chunk of pairs, and returns the first row that is not tested.
+    private func test(_ rows: Range<Int>, _ tests: PairTests, _ isLeft: Bool) -> Int {
         let (side, other) = isLeft ? (left, right) : (right, left)
         let (first, second) = isLeft ? (0, left.columnCount) : (left.columnCount, 0)
-        for column in 0..<side.columnCount {
-            copyValue(candidate.kinds[first + column], side.staged[column], row, candidate.columns[first + column], 0)
+        let pairs = tests.pairs
+        tests.reset()
+        defer { tests.evaluate() }
+        for row in rows {
+            if tests.count >= StreamLimits.chunkRowsMax { return row }
+            firstPairs[row] = tests.count
+            if side.program.failed && side.program.errors[row] != 0 { continue }
+            guard side.hasKeys(row), let key = other.directory.find(side.keys, row) else { continue }
+            other.tree.each(other.root(key)) { node in
+                for column in first..<first + side.columnCount {
+                    copyValue(
+                        pairs.kinds[column], side.staged[column - first], row, pairs.columns[column], tests.staged)
+                }
+                other.tree.store.read(node, other.columnCount, into: pairs.columns, first: second, row: tests.staged)
+                tests.addStaged()
+            }
         }
-        other.tree.store.read(node, other.columnCount, into: candidate.columns, first: second, row: 0)
-        residual.run(candidate.chunk(1, mark: .min))
-        return !residual.failed && !residual.result(0).isNull(0) && residual.result(0).bools[0] != 0
+        return rows.upperBound
     }
 
     // MARK: output
@@ -310,6 +329,7 @@ final class ChangesPort: Operator {
     }
 
     override var measured: OperatorCounts { join.counts }
+    override var stateOwner: Operator { join }
     override func push(_ chunk: Chunk) { join.push(chunk, isLeft: isLeft) }
     override func advance(_ watermark: Int64) { join.advance(watermark, isLeft: isLeft) }
     override func tick(_ now: Int64) { if isLeft { join.tick(now) } }

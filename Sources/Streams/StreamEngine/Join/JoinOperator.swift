@@ -256,6 +256,7 @@ final class JoinPort: Operator {
     }
 
     override var measured: OperatorCounts { join.counts }
+    override var stateOwner: Operator { join }
     override func push(_ chunk: Chunk) { join.push(chunk, isLeft: isLeft) }
     override func advance(_ watermark: Int64) { join.advance(watermark, isLeft: isLeft) }
     override func tick(_ now: Int64) { if isLeft { join.tick(now) } }

@@ -1,4 +1,5 @@
-// Each row with what a lookup has for its key when the row is worked on: a chunk's keys are asked in one call. Nothing is kept.
+// Each row with what a lookup has for its key when the row is worked on: a chunk's keys are asked in one call.
+// Nothing is kept, unless rows may be retracted: see LookupHistory.
 internal import Base
 internal import Columnar
 
@@ -12,6 +13,7 @@ final class LookupJoin: Operator {
     private let out: RowBuffer
     private let candidate: RowBuffer
     private let leftCount: Int
+    private let history: LookupHistory?
     private let selection: Lane<Int32>
     private var outRows = 0
     private var hasWeights = false
@@ -28,19 +30,26 @@ final class LookupJoin: Operator {
         keys = arena.lane(Vector.self, count: plan.keys.count)
         leftCount = child.kinds.count
         let kinds = child.kinds + types.map { $0.laneKind ?? .int }
+        history = plan.keepsAnswers ? LookupHistory(left: child.kinds, right: Array(kinds[leftCount...])) : nil
         out = RowBuffer(kinds)
         candidate = RowBuffer(kinds)
         selection = arena.lane(Int32.self, count: StreamLimits.chunkRowsMax)
         super.init(plan.title, next: next)
     }
 
+    override var stateBytes: Int { history?.byteCount ?? 0 }
+    override var stateKeys: Int { history?.count ?? 0 }
+    override func save(_ writer: inout StateWriter) { history?.save(&writer) }
+    override func load(_ reader: inout StateReader) throws(LeibrixError) { try history?.load(&reader) }
+
     override func push(_ chunk: Chunk) {
+        history?.settle()
         program.run(chunk)
         counts.rowsIn += chunk.count
         mark = chunk.mark
         for key in 0..<plan.keys.count { keys[key] = program.result(key) }
         var count = 0
-        for row in 0..<chunk.count where isAsked(row) {
+        for row in 0..<chunk.count where isAsked(row) && (history == nil || chunk.weight(row) > 0) {
             selection[count] = Int32(row)
             count += 1
         }
@@ -92,6 +101,20 @@ final class LookupJoin: Operator {
                 asked += 1
                 continue
             }
+            if let history, chunk.weight(row) < 0 {
+                history.retract(chunk, row, into: out) {
+                    append(chunk, row, nil)
+                    return outRows - 1
+                }
+                counts.emitted += 1
+                continue
+            }
+            guard history?.insert(chunk, row) ?? true else {
+                if isAsked { asked += 1 }
+                while place < answer.keyRows.count && Int(answer.keyRows[place]) < asked { place += 1 }
+                counts.fail(1, HotPathError.stateFull.rawValue)
+                continue
+            }
             var found = false
             while isAsked && place < answer.keyRows.count && Int(answer.keyRows[place]) == asked {
                 if !read.contains(place) {
@@ -132,6 +155,7 @@ final class LookupJoin: Operator {
     private func append(_ chunk: Chunk, _ row: Int, _ other: Int?) {
         if outRows == StreamLimits.chunkRowsMax { flush() }
         fill(out, chunk, row, other, outRows)
+        if chunk.weight(row) > 0 { history?.record(out, outRows) }
         out.marks[outRows] = chunk.mark(row)
         out.weights[outRows] = chunk.weight(row)
         hasWeights = hasWeights || chunk.hasWeights

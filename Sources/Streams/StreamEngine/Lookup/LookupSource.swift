@@ -39,6 +39,8 @@ struct LookupPlan: Sendable {
     var isLeft: Bool
     /// Over the input's columns and the lookup's behind them.
     var residual: Scalar?
+    /// Rows may be retracted, and the lookup may have changed by then.
+    var keepsAnswers = false
     /// Rows whose keys are NULL are asked for too.
     var asksNulls = false
     /// What the operator is called in leibrix.operators.

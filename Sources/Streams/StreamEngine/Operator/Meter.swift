@@ -14,6 +14,12 @@ final class Stopwatch {
     /// Nanoseconds taken by operators further down since the one at work began.
     fileprivate var below = 0
 
+    /// What their state counts against. It is updated with the chunks that are measured, and all large ones.
+    fileprivate let account: StateAccount?
+    fileprivate var isStopped = false
+
+    init(_ account: StateAccount?) { self.account = account }
+
     fileprivate static var now: Int { Int(truncatingIfNeeded: Clock.system.monotonicNanos()) }
 }
 
@@ -34,9 +40,13 @@ final class Meter: Operator {
     override var chunksHeldMax: Int { next!.chunksHeldMax }
 
     override func push(_ chunk: Chunk) {
+        if watch.isStopped { return }
         if isFirst { choose(chunk.count) }
-        if watch.weight == 0 { return next!.push(chunk) }
+        if watch.weight == 0 && chunk.count < Stopwatch.measuredRows { return next!.push(chunk) }
         measure { next!.push(chunk) }
+        guard let account = watch.account else { return }
+        next!.stateOwner.charge(account)
+        watch.isStopped = account.isStopped
     }
 
     override func advance(_ watermark: Int64) {

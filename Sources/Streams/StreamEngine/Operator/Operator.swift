@@ -11,6 +11,7 @@ class Operator {
     final let name: String
     final let next: Operator?
     final let counts: OperatorCounts
+    private var chargedBytes = 0
 
     init(_ name: String, next: Operator?) {
         self.name = name
@@ -47,6 +48,16 @@ class Operator {
 
     /// Bytes of state held now.
     var stateBytes: Int { 0 }
+
+    /// The operator that keeps the rows pushed here.
+    var stateOwner: Operator { self }
+
+    /// Brings the account up to the state held now.
+    final func charge(_ account: StateAccount) {
+        let bytes = stateBytes
+        account.charge(bytes - chargedBytes)
+        chargedBytes = bytes
+    }
 
     /// Groups, rows or sessions held now.
     var stateKeys: Int { 0 }

@@ -18,6 +18,8 @@ public final class RowSet: @unchecked Sendable {
     private let all: Lane<Int32>
     private let probe: KeyRow
     private let limit: Int
+    /// How many rows there are for each value of some columns, once `rows(matching:in:)` has asked.
+    private var keyCounts: [[Int]: RowSet] = [:]
     private let arena = Arena()
     /// All rows, copies counted.
     public private(set) var count = 0
@@ -36,7 +38,7 @@ public final class RowSet: @unchecked Sendable {
         for row in 0..<StreamLimits.chunkRowsMax { all[row] = Int32(row) }
     }
 
-    public var byteCount: Int { table.byteCount }
+    public var byteCount: Int { keyCounts.values.reduce(table.byteCount) { $0 + $1.byteCount } }
     public var distinctCount: Int { table.count }
 
     /// Makes room for so many different rows at once.
@@ -45,6 +47,7 @@ public final class RowSet: @unchecked Sendable {
     /// Adds a batch's rows (+1), or takes them back (-1). O(rows).
     public func change(_ batch: Batch, weight: (Int) -> Int) {
         table.heap.settle()
+        if !keyCounts.isEmpty { for (key, counts) in keyCounts { counts.change(batch.selecting(key), weight: weight) } }
         for start in stride(from: 0, to: batch.rowCount, by: StreamLimits.chunkRowsMax) {
             let rows = min(StreamLimits.chunkRowsMax, batch.rowCount - start)
             reader.read(batch, start..<start + rows)
@@ -116,6 +119,33 @@ public final class RowSet: @unchecked Sendable {
         return Batch(rowCount: records.count, columns: columns, owner: memory)
     }
 
+    /// The rows whose columns `key` equal a row of `keys`. O(keys) if there is none, which is the usual answer, and
+    /// O(rows) otherwise. Valid until the next change.
+    package func rows(matching keys: Batch, in key: [Int]) -> Batch? {
+        let counts = keyCounts[key] ?? countRows(by: key)
+        let wanted = RowSet(counts.types, limit: limit)
+        wanted.change(keys) { _ in 1 }
+        if counts.with(wanted).counts.isEmpty { return nil }
+        let probe = wanted.probe.vectors
+        var records: [Memory] = []
+        for number in 0..<table.used {
+            let record = table.record(number)
+            guard table.isLive(record), copies(record) > 0 else { continue }
+            for (index, column) in key.enumerated() { table.readKey(record, column, into: probe[index], 0) }
+            if wanted.table.find(probe, 0) != nil { records.append(record) }
+        }
+        return batch(records)
+    }
+
+    private func countRows(by key: [Int]) -> RowSet {
+        let counts = RowSet(key.map { types[$0] }, limit: limit)
+        for segment in 0..<segmentCount {
+            for batch in batches(segment: segment) { counts.change(batch.selecting(key)) { _ in 1 } }
+        }
+        keyCounts[key] = counts
+        return counts
+    }
+
     /// What these rows would be with others besides: numbers of copies that differ, by record, and the others that are not here at all.
     public func with(_ others: RowSet) -> (counts: [Int: Int], missing: [Batch]) {
         var counts: [Int: Int] = [:]
@@ -129,5 +159,11 @@ public final class RowSet: @unchecked Sendable {
             known[number] = 0
         }
         return (counts, (0..<others.segmentCount).flatMap { others.batches(segment: $0, counts: known) })
+    }
+}
+
+extension Batch {
+    fileprivate func selecting(_ places: [Int]) -> Batch {
+        Batch(rowCount: rowCount, columns: places.map { columns[$0] }, owner: self)
     }
 }

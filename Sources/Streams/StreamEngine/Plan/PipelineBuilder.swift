@@ -9,11 +9,12 @@ struct PipelineBuilder {
     private(set) var operators: [Operator] = []
     let keysMax: Int
     let lateOutput: Operator?
-    private let watch = Stopwatch()
+    private let watch: Stopwatch
     private var shared: SharedParts?
 
     /// With `shared` what stands in the plan twice is built once; for plans that are not spread over cores.
-    init(keysMax: Int, lateOutput: Operator?, shared: SharedParts? = nil) {
+    init(keysMax: Int, lateOutput: Operator?, shared: SharedParts? = nil, account: StateAccount? = nil) {
+        watch = Stopwatch(account)
         self.keysMax = keysMax
         self.lateOutput = lateOutput
         self.shared = shared

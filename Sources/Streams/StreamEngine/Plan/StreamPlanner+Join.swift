@@ -11,11 +11,14 @@ extension StreamPlanner {
         if let made = try lookup(join, tables, &filters, position) { return made }
         if let made = try temporal(join, tables, position) { return made }
         if let made = try unnested(join, tables, position) { return made }
+        if let made = try reordered(reference, tables, &filters) { return made }
         var none: [Expression] = []
         let takes = join.kind == .inner && !join.isASOF
         var sides = self
         sides.isInJoin = true
-        var left = takes ? try sides.from(join.left, tables, &filters) : try sides.from(join.left, tables, &none)
+        // A LEFT JOIN keeps every left row, so WHERE may filter and join those first.
+        let filtersLeft = takes || join.kind == .left && !join.isASOF && library?.planVersion != .first
+        var left = try filtersLeft ? sides.from(join.left, tables, &filters) : sides.from(join.left, tables, &none)
         var right = takes ? try sides.from(join.right, tables, &filters) : try sides.from(join.right, tables, &none)
         for side in [left, right] where side.changes == .upsert { throw overUpdates("a join", side.columns.first?.relation) }
         let isOfChanges = left.changes == .retract || right.changes == .retract
@@ -60,7 +63,7 @@ extension StreamPlanner {
         filters = rest
     }
 
-    private static func isQualified(_ expression: Expression) -> Bool {
+    static func isQualified(_ expression: Expression) -> Bool {
         if case .column(let names) = expression.kind { return names.count > 1 }
         return expression.children.allSatisfy(isQualified)
     }
@@ -200,7 +203,9 @@ struct JoinConditions {
         case .between(let operand, let low, let high):
             try add(Expression(.comparison(.greaterOrEqual, operand, low), location: expression.location))
             try add(Expression(.comparison(.lessOrEqual, operand, high), location: expression.location))
-        default: addPart(try binder.boolean(expression))
+        default:
+            for equality in binder.impliedEqualities(expression) { addPart(equality) }
+            addPart(try binder.boolean(expression))
         }
     }
 

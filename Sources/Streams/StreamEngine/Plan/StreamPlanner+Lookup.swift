@@ -29,14 +29,15 @@ extension StreamPlanner {
         sides.isInJoin = true
         var none: [Expression] = []
         let left = kind == .inner ? try sides.from(join.left, tables, &filters) : try sides.from(join.left, tables, &none)
-        guard left.changes == .append else {
+        guard left.changes == .append || left.changes == .retract && table.at != nil else {
             throw LeibrixError(
                 .streamOverChanges, "a lookup may answer otherwise when a row is taken back", hint: "Join a stream over the table's changes instead of a lookup.", position: position)
         }
         var right = renamed(relation, reference.name, reference.columnAliases)
         var parts = JoinConditions(left, right, findsTimes: false)
         try add(join, &parts, left, &right, position)
-        let plan = try lookupPlan(definition, parts, left, isLeft: kind == .left, position)
+        var plan = try lookupPlan(definition, parts, left, isLeft: kind == .left, position)
+        plan.keepsAnswers = left.changes == .retract
         var result = left
         result.columns = left.columns + right.columns
         result.node = PlanNode(kind: .lookup(left.node, plan), types: left.node.types + right.node.types)

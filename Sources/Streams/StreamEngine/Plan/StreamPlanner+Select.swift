@@ -5,6 +5,7 @@ internal import SQLPlanning
 
 extension StreamPlanner {
     func plan(_ select: Select, _ query: Query, _ tables: [String: PlannedRelation]) throws(LeibrixError) -> PlannedRelation {
+        var select = select
         var filters = Self.conjuncts(select.filter)
         let asking = filters.filter(Self.hasSubquery)
         filters.removeAll(where: Self.hasSubquery)
@@ -12,6 +13,7 @@ extension StreamPlanner {
         var relation = try reader.from(select.from, tables, &filters)
         if select.sample != nil { throw refusal("USING SAMPLE", nil) }
         if relation.changes == .retract, relation.times.isEmpty, let plain = select.withPlainWindow { return try plan(plain, query, tables) }
+        try expandWindows(&select, &relation)
         relation = try valid(relation, &filters)
         var rest = select
         rest.filter = Self.all(filters + asking)
@@ -129,7 +131,9 @@ extension StreamPlanner {
         return result
     }
 
-    private static func isWindow(_ key: Expression) -> Bool { if case .call(let call) = key.kind { WindowFunctions.names.contains(call.name) } else { false } }
+    static func isWindow(_ key: Expression) -> Bool {
+        if case .call(let call) = key.kind { WindowFunctions.names.contains(call.name) } else { false }
+    }
 
     private func grouped(
         _ select: Select, _ keys: [Expression], _ absent: [Expression], _ list: [Expression], _ relation: PlannedRelation, _ tables: [String: PlannedRelation]

@@ -18,6 +18,8 @@ public struct StreamOptions: Sendable, Hashable {
     public var hasPlainSums = false
     /// Its rows are kept and looked at: an aggregate without GROUP BY has a row before the first that it reads.
     public var isView = false
+    /// Numerics of any size are read as DECIMAL(38,10).
+    package var roundsNumerics = false
 
     public init(emit: EmitMode? = nil, latenessMicros: Int64 = 0, keysMax: Int = StreamLimits.keysMax) {
         self.emit = emit
@@ -181,6 +183,14 @@ struct StreamPlanner {
             }
             var found = renamed(relation, reference.name, reference.columnAliases)
             found.library = library
+            if options.roundsNumerics {
+                let columns = found.node.types.enumerated().map { place, type -> Scalar in
+                    type == .numeric
+                        ? .cast(.column(place, .varchar), type.followed, isTry: false) : .column(place, type)
+                }
+                found.node = PlanNode(kind: .project(found.node, columns), types: columns.map(\.type))
+                for place in columns.indices { found.columns[place].type = columns[place].type }
+            }
             return found
         case .subquery(let query):
             var planner = self

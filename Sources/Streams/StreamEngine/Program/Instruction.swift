@@ -48,7 +48,9 @@ enum MoreText: UInt8, BitwiseCopyable, Hashable, Sendable {
     case reverse, repeated, padLeft, padRight, code, unicode, char, bytes, trimSet, translate, glob, hex, levenshtein, timeText
 }
 enum TextFunction: UInt8, BitwiseCopyable {
-    case concat, lower, upper, length, substring, trim, trimLeft, trimRight, contains, startsWith, endsWith, like, replace, splitPart, position, json, hash
+    case concat, lower, upper, simpleLower, simpleUpper, length
+    case substring, trim, trimLeft, trimRight, contains, startsWith, endsWith, like, replace, splitPart, position, json,
+        hash
 }
 enum TimeFunction: UInt8, BitwiseCopyable {
     case floorMultiple, truncateMonths, truncateWeek, part, addMonths, hash, finite, infinite

@@ -4,6 +4,7 @@ internal import Glibc
 extension Program {
     func runText(_ function: TextFunction, _ instruction: Instruction, _ count: Int) {
         switch function {
+        case .simpleLower, .simpleUpper: copyNulls(instruction, count)
         case .lower, .upper, .length, .trim, .trimLeft, .trimRight: copyNulls(instruction, count)
         case .hash: return hashTexts(instruction, count)
         case .json: return runJSON(instruction, count)
@@ -20,6 +21,8 @@ extension Program {
             case .concat: out.texts[row] = joined(text, b.texts[row])
             case .lower: out.texts[row] = cased(text, upper: false)
             case .upper: out.texts[row] = cased(text, upper: true)
+            case .simpleLower: out.texts[row] = cased(text, upper: false, isSimple: true)
+            case .simpleUpper: out.texts[row] = cased(text, upper: true, isSimple: true)
             case .trim: out.texts[row] = trimmed(text, left: true, right: true)
             case .trimLeft: out.texts[row] = trimmed(text, left: true, right: false)
             case .trimRight: out.texts[row] = trimmed(text, left: false, right: true)
@@ -74,10 +77,10 @@ extension Program {
     }
 
     /// Letters of ASCII here, eight at a time, all others the long way.
-    private func cased(_ text: TextRef, upper: Bool) -> TextRef {
+    private func cased(_ text: TextRef, upper: Bool, isSimple: Bool = false) -> TextRef {
         let others: UInt64 = 0x8080_8080_8080_8080
         if text.isInline {
-            if (text.head >> 32 | text.tail) & others != 0 { return long(text, upper) }
+            if (text.head >> 32 | text.tail) & others != 0 { return long(text, upper, isSimple) }
             let length = text.head & 0xFFFF_FFFF
             return TextRef(head: length | Self.cased(text.head & ~0xFFFF_FFFF, upper), tail: Self.cased(text.tail, upper))
         }
@@ -88,14 +91,23 @@ extension Program {
         while index < count {
             let at = min(index, count - 8)
             let word = bytes.word(at, as: UInt64.self)
-            if word & others != 0 { return long(text, upper) }
+            if word & others != 0 { return long(text, upper, isSimple) }
             place.store(Self.cased(word, upper), at: at)
             index += 8
         }
         return TextRef.over(place, count: count)
     }
 
-    private func long(_ text: TextRef, _ upper: Bool) -> TextRef { scratch.text(upper ? text.string.uppercased() : text.string.lowercased()) }
+    /// Simple case mapping is that of a SELECT: one character for one. The full mapping makes "SS" of "ß".
+    private func long(_ text: TextRef, _ upper: Bool, _ isSimple: Bool) -> TextRef {
+        guard isSimple else { return scratch.text(upper ? text.string.uppercased() : text.string.lowercased()) }
+        var mapped = String.UnicodeScalarView()
+        for scalar in text.string.unicodeScalars {
+            let full = (upper ? scalar.properties.uppercaseMapping : scalar.properties.lowercaseMapping).unicodeScalars
+            if full.count == 1 { mapped += full } else { mapped.append(scalar == "ß" ? "ẞ" : scalar) }
+        }
+        return scratch.text(String(mapped))
+    }
 
     /// Eight bytes of ASCII: the high bit of a byte tells whether it is a letter of the other case, which 32 is added to or taken from.
     @inline(__always)

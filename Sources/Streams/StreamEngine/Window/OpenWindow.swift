@@ -77,6 +77,14 @@ final class WindowList {
         for _ in 0..<count { open.removeLast() }
     }
 
-    var byteCount: Int { (open + spare).reduce(0) { $0 + $1.state.byteCount } }
+    var byteCount: Int {
+        var bytes = 0
+        var index = 0
+        while index < open.count + spare.count {
+            bytes += (index < open.count ? open[index] : spare[index - open.count]).state.byteCount
+            index += 1
+        }
+        return bytes
+    }
     var keyCount: Int { open.reduce(0) { $0 + $1.state.table.count } }
 }
