@@ -89,6 +89,7 @@ let rooms: [Room] = [
     Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
+        "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
     Room(4, "SQL/Session", uses: [

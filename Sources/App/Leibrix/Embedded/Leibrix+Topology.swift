@@ -26,7 +26,7 @@ extension Leibrix {
     /// Who reads whom: everything that CREATE SOURCE, STREAM, MATERIALIZED VIEW and SINK made, in the order it was made, so that what is read stands
     /// before what reads it.
     public func topology() -> [TopologyNode] {
-        streams.objects.map { TopologyNode(name: $0.name, kind: Self.kind($0.kind), inputs: streams.reads($0)) }
+        streams.namedObjects.map { TopologyNode(name: $0.name, kind: Self.kind($0.kind), inputs: streams.reads($0)) }
     }
 
     private static func kind(_ kind: StreamObject.Kind) -> TopologyNode.Kind {

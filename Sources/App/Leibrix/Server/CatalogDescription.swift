@@ -80,7 +80,7 @@ final class CatalogDescription: Sendable {
     func snapshot() -> CatalogSnapshot { snapshot(tables.catalog) }
 
     /// With the definitions of a transaction.
-    func snapshot(_ catalog: TableCatalog) -> CatalogSnapshot {
+    func snapshot(_ catalog: TableCatalog, hiding hidden: [String] = []) -> CatalogSnapshot {
         let system = systemTables.map { table in
             CatalogSnapshot.Relation(
                 schema: table.schema, name: table.name, kind: .view, columns: table.columns.map { .init($0.name, $0.type) })
@@ -92,7 +92,8 @@ final class CatalogDescription: Sendable {
         let described = TableDescription(catalog)
         var snapshot = CatalogSnapshot(
             database: database, owner: UserRecord.adminName, schemas: ["leibrix"] + catalog.schemas.map(\.name),
-            relations: datasets + system + described.relations + streamRelations, roles: roles)
+            relations: datasets + system + described.relations + streamRelations.filter { !hidden.contains($0.name) },
+            roles: roles)
         snapshot.databases = [SQLServerConfiguration.firstDatabase: UserRecord.adminName]
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
         snapshot.schemaAccess = described.schemaAccess
@@ -108,7 +109,7 @@ final class CatalogDescription: Sendable {
     /// Sources and streams are foreign tables, their rows being elsewhere; views hold theirs.
     private var streamRelations: [CatalogSnapshot.Relation] {
         guard let streams else { return [] }
-        return streams.objects.filter { $0.kind != .sink }.map { object in
+        return streams.namedObjects.filter { $0.kind != .sink }.map { object in
             var relation = CatalogSnapshot.Relation(
                 schema: "public", name: object.name, kind: object.kind == .view ? .materialized : .foreign,
                 columns: (streams.columns(of: object.name) ?? []).map { column in

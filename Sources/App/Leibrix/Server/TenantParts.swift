@@ -78,11 +78,17 @@ final class TenantParts: Sendable {
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)
         if name == nil { try datasets.attach(relations, tenant: tenant.name) }
-        try tables.attach(relations) { tables, token in catalog.overlay(token: token) { description.snapshot(tables) } }
+        try tables.attach(relations) { tables, token, hidden in
+            catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
+        }
         // Streams are made again with the functions that CREATE had: all are installed by now.
+        if let streams {
+            StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
+        }
         try streams?.open()
         try streams?.attach(relations)
         sql.renewViews()
+        if let streams { ViewMaintenance(streams).recover() }
         tables.startMaintenance()
         streams?.start()
     }
@@ -189,6 +195,9 @@ final class TenantParts: Sendable {
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory, database: database)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? defaults.threads
         tables.memoryMax = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.tableMemory, database: database)
+        if let streams {
+            StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
+        }
         try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")
     }
 }

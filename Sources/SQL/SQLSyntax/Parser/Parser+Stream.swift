@@ -57,11 +57,13 @@ extension Parser {
     mutating func sourceColumn() throws(LeibrixError) -> CreateSource.Column {
         let name = try identifier("a column")
         let type = try typeName()
-        if isAt("not", "null") || isAt("primary", "key") || isAt("default") || isAt("unique") || isAt("check") || isAt("references") {
+        let isNotNull = accept("not", "null")
+        if !isNotNull { _ = accept("null") }
+        if isAt("primary", "key") || isAt("default") || isAt("unique") || isAt("check") || isAt("references") {
             throw refusal(
                 of: "a constraint on a source's column", "Rows of a source are taken as they come: filter them in a stream.", at: position)
         }
-        return CreateSource.Column(name: name, type: type)
+        return CreateSource.Column(name: name, type: type, isNotNull: isNotNull)
     }
 
     /// WATERMARK FOR c [AS c [- INTERVAL …]]

@@ -48,6 +48,7 @@ public struct CreateSource: Sendable, Hashable {
     public struct Column: Sendable, Hashable {
         public var name: Identifier
         public var type: TypeName
+        public var isNotNull = false
     }
 
     /// WATERMARK FOR column [AS column - INTERVAL …]

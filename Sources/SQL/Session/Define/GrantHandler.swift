@@ -120,7 +120,8 @@ struct GrantHandler: StatementWork {
         for name in schemas where !context.tableCatalog.hasSchema(name.name) { throw undefinedSchema(name) }
         let wanted = Set(schemas.isEmpty ? ["public"] : schemas.map(\.name))
         if areSequences { return context.tableCatalog.sequences.filter { wanted.contains($0.schema) }.map { .sequence($0.id) } }
-        let streams = wanted.contains("public") ? (context.server.streams?.objects ?? []).filter { $0.kind != .sink } : []
+        let streams =
+            wanted.contains("public") ? (context.server.streams?.namedObjects ?? []).filter { $0.kind != .sink } : []
         return context.tableCatalog.tables.filter { wanted.contains($0.schema) }.map { .table($0.id) }
             + context.tableCatalog.views.filter { wanted.contains($0.schema) }.map { .view($0.id) } + streams.map { .stream($0) }
     }

@@ -26,6 +26,6 @@ extension Names {
     /// The source, stream or view of a name; nil where it is something else, or nothing.
     func streamObject(_ name: SQLSyntax.ObjectName) -> StreamObject? {
         guard let streams = context.server.streams, let last = plainName(name) else { return nil }
-        return streams.object(last.name)
+        return context.work.views.dropped[last.name] == nil ? streams.object(last.name) : nil
     }
 }

@@ -38,7 +38,9 @@ extension Privileges {
         }
         guard let host = context.server.streams else { return }
         let names = named.relations.filter { ["public", "main"].contains($0.schema) }.map(\.name)
-        for object in functions.isEmpty ? names.compactMap({ host.object($0) }) : host.objects { try require(.select, on: object) }
+        for object in functions.isEmpty ? names.compactMap({ host.object($0) }) : host.namedObjects {
+            try require(.select, on: object)
+        }
     }
 
     private func relations(_ named: AskedNames) -> [TableID] {
@@ -48,7 +50,7 @@ extension Privileges {
     }
 
     /// A view shows what its owner may read now, not what they might when they made it.
-    private func requireOwnersRights(behind first: ViewDefinition) throws(LeibrixError) {
+    func requireOwnersRights(behind first: ViewDefinition) throws(LeibrixError) {
         let catalog = context.tableCatalog
         var (open, seen) = ([first], Set([first.id]))
         while let view = open.popLast() {

@@ -21,6 +21,10 @@ extension Privileges {
     }
 
     func requireReadable(stream name: String, _ host: StreamHost) throws(LeibrixError) {
+        if let view = host.object(name)?.backedView.flatMap(context.tableCatalog.view) {
+            try require(.select, on: view)
+            return context.user.isAdministrator ? () : try requireOwnersRights(behind: view)
+        }
         if let object = host.object(name) ?? host.object(name.lowercased()) { try require(.select, on: object) }
     }
 

@@ -61,10 +61,14 @@ extension SQLSession {
 
     /// Makes what was written last, and visible.
     func commitTables() async throws(LeibrixError) {
+        var views: MaterializedViewHandler.Commit?
         do throws(LeibrixError) {
             if !work.deferred.values.isEmpty, tables != nil { try await ConstraintChecks(context).checkDeferred() }
             if !work.onCommit.isEmpty, tables != nil { try await TemporaryRelations(context).applyOnCommit() }
             if !work.notifications.sent.isEmpty { try server.notifications.requireRoom(work.notifications.sent) }
+            if !work.views.isEmpty || tables?.hasDefined == true {
+                views = try await MaterializedViewHandler(context).prepareCommit()
+            }
         } catch {
             work.pendingRows = []
             rollBackTables()
@@ -85,9 +89,11 @@ extension SQLSession {
         } catch {
             rollBackTables()
             if let drafted { await EngineNames(context).withdraw(drafted) }
+            await views?.finish(isCommitted: false)
             throw error
         }
         endTransactionLocks()
+        await views?.finish(isCommitted: true)
         try await SourceInsertHandler(context).pushPending()
         announceNotifications()
     }
@@ -95,6 +101,7 @@ extension SQLSession {
     func rollBackTables() {
         work.pendingRows = []
         work.userChanges = []
+        work.views = ViewChanges()
         work.drafts = nil
         work.notifications = PendingNotifications()
         endTransactionLocks()

@@ -1,6 +1,7 @@
 internal import Base
 internal import Platform
 internal import SQLSyntax
+internal import StreamHost
 internal import TableEngine
 
 extension SQLSession {
@@ -94,7 +95,8 @@ extension SQLSession {
         let mark = server.tables == nil ? nil : try tableTransaction().mark()
         try transaction.save(
             TransactionState.Savepoint(
-                name: name.name, settings: settings.layers, cursors: Set(cursors.keys), mark: mark, pendingCount: work.pendingRows.count,
+                name: name.name, settings: settings.layers, cursors: Set(cursors.keys), views: work.views, mark: mark,
+                pendingCount: work.pendingRows.count,
                 notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, userChangeCount: work.userChanges.count,
                 constraints: work.deferred.chosen))
         return SQLExecution(tag: .fixed("SAVEPOINT"))
@@ -119,6 +121,7 @@ extension SQLSession {
                 try? await EngineNames(context).follow(from: undone)
             }
         }
+        if work.views != savepoint.views { try MaterializedViewHandler(context).show(savepoint.views) }
         await closeCursors(Set(cursors.keys).subtracting(savepoint.cursors))
         noteState("idle in transaction")
         return SQLExecution(tag: .fixed("ROLLBACK"))

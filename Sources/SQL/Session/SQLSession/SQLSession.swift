@@ -7,6 +7,7 @@ public import Columnar
 internal import ControlStore
 internal import Platform
 internal import SQLSyntax
+internal import StreamHost
 internal import TableEngine
 
 public final class SQLSession: DoorSession, @unchecked Sendable {
@@ -146,7 +147,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// Ends a transaction that has nothing to commit; false, with nothing done, for any other.
     private func endReading() -> Bool {
         guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty,
-            work.userChanges.isEmpty
+            work.userChanges.isEmpty, work.views.isEmpty
         else { return false }
         guard let running = tables else { return true }
         guard running.endReading() else { return false }

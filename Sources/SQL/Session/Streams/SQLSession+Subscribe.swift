@@ -1,4 +1,5 @@
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import Platform
 internal import SQLSyntax
@@ -97,11 +98,25 @@ extension StreamHandler {
         do throws(LeibrixError) { return try planned(parsed, inner, subscribe, tag) } catch { throw error.inStreams }
     }
 
+    /// The name of the stream, which for a materialized view of the catalog is not the view's.
+    private func subscribedName(_ name: SQLSyntax.ObjectName, _ host: StreamHost) throws(LeibrixError) -> Identifier {
+        guard let view = try ComputedViewHandler(context).computedView(name) else {
+            return try context.names.streamName(name)
+        }
+        if let stream = CatalogViews(host).stream(of: view.id) {
+            return Identifier(stream.name, position: name.position)
+        }
+        throw LeibrixError(
+            .streamNotSupported,
+            "materialized view \"\(view.name)\" is computed whenever it is read: it has no changes to subscribe to",
+            hint: "SELECT from it; leibrix.materialized_views says why it is computed.", position: name.position)
+    }
+
     private func planned(_ parsed: ParsedQuery, _ inner: ParsedQuery, _ subscribe: Subscribe, _ tag: String) throws(LeibrixError) -> SubscribePlan {
         let host = try context.requireStreams()
-        let name = try context.names.streamName(subscribe.name)
+        let name = try subscribedName(subscribe.name, host)
         guard let object = host.object(name.name), object.kind != .sink else {
-            let names = host.objects.filter { [.stream, .view, .late].contains($0.kind) }.map(\.name)
+            let names = host.namedObjects.filter { [.stream, .view, .late].contains($0.kind) }.map(\.name)
             throw LeibrixError(
                 .streamUndefined, "stream \"\(name.name)\" does not exist",
                 hint: suggestion(for: name.name, among: names, what: "streams") ?? "SHOW STREAMS lists what there is.", position: name.position)

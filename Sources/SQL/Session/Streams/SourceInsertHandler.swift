@@ -20,7 +20,11 @@ extension TableDefinition {
     private static var sourceID: TableID { TableID(0) }
 
     init(source: StreamObject) {
-        let columns = source.columns.enumerated().map { TableColumn(attributeNumber: Int16($0 + 1), name: $1.name, type: $1.type) }
+        let columns = source.columns.enumerated().map { place, field in
+            var column = TableColumn(attributeNumber: Int16(place + 1), name: field.name, type: field.type)
+            column.modifier = source.rules.lengths[field.name].map(TypeModifier.length)
+            return column
+        }
         self.init(id: Self.sourceID, schema: "public", name: source.name, columns: columns, owner: source.owner)
     }
 }
@@ -65,6 +69,7 @@ struct SourceInsertHandler: StatementWork {
                 .notSupported, "cached plan must not change result type", hint: "The source has changed its columns: prepare the statement again.")
         }
         try context.privileges.requirePrivileges(plan)
+        let earlier = context.work.pendingRows.count
         let count = try await context.recorded(plan.parsed, route: "stream") { (control) async throws(LeibrixError) -> Int in
             var count = 0
             for step in plan.steps {
@@ -74,11 +79,14 @@ struct SourceInsertHandler: StatementWork {
             }
             return count
         }
-        return SQLExecution(tag: .fixed("INSERT 0 \(count)"))
+        let warning = SourceScreen(host, object).warning(
+            for: context.work.pendingRows.dropFirst(earlier).flatMap(\.batches))
+        return SQLExecution(tag: .fixed("INSERT 0 \(count)"), notices: warning.map { context.wanted([$0]) } ?? [])
     }
 
     /// Remembers rows for the commit.
     func keep(_ batches: [Batch], for source: String) throws(LeibrixError) {
+        for batch in batches { try context.server.streams?.object(source)?.checkConstraints(batch) }
         let bytes = batches.reduce(0) { $0 + $1.compactBytes }
         let waiting = context.work.pendingRows.reduce(0) { $0 + $1.bytes }
         guard waiting + bytes <= SessionLimits.changeBytesMax / 4 else {

@@ -21,7 +21,8 @@ extension StreamHandler {
         switch action {
         case .addColumn(let column):
             position = column.name.position
-            changes = [.addColumn(try field(column, parsed))]
+            var rules = object.rules
+            changes = [.addColumn(try sourceField(column, parsed, object.connector, &rules)), .rules(rules)]
         case .set(let options):
             position = options[0].name.position
             changes = try self.changes(options, of: object)
@@ -37,8 +38,10 @@ extension StreamHandler {
     }
 
     /// A view is kept up to date by itself; one that has lost its tables' changes begins anew.
-    func refresh(_ name: SQLSyntax.ObjectName, _ host: StreamHost) async throws(LeibrixError) {
-        if let view = try ComputedViewHandler(context).computedView(name) { return try context.privileges.requireOwner(view.owner, "materialized view", view.name) }
+    func refresh(_ name: SQLSyntax.ObjectName, _ host: StreamHost) async throws(LeibrixError) -> [LeibrixError] {
+        if let view = try ComputedViewHandler(context).computedView(name) {
+            return try ComputedViewHandler(context).refresh(view)
+        }
         let last = try context.names.streamName(name)
         guard let object = host.object(last.name), object.kind == .view else {
             throw LeibrixError(
@@ -47,7 +50,11 @@ extension StreamHandler {
                     ?? "SHOW MATERIALIZED VIEWS lists what there is.", position: last.position)
         }
         try context.privileges.requireOwner(object.owner, "materialized view", object.name)
-        try await host.pool.run { () throws(LeibrixError) in try host.refresh(object) }
+        try await host.pool.run { () throws(LeibrixError) in
+            defer { ViewMaintenance(host).finish() }
+            try host.refresh(object)
+        }
+        return try await MaterializedViewHandler(context).showOwnWrites(in: object)
     }
 
     /// RESTORE FROM CHECKPOINT: the streams go back to it.
@@ -71,6 +78,11 @@ extension StreamHandler {
         for option in options {
             switch option.name.name {
             case "idle_timeout": changes.append(.idleTimeout(micros: Self.isOff(option.value) ? nil : try duration(option)))
+            case "max_future":
+                guard object.eventTime != nil else { throw needsWatermark(option) }
+                var rules = object.rules
+                rules.futureMicrosMax = Self.isOff(option.value) ? nil : try duration(option)
+                changes.append(.rules(rules))
             case "partition", "partition_column":
                 throw LeibrixError(
                     .streamConfiguration, "option \"\(option.name.name)\" cannot be changed",

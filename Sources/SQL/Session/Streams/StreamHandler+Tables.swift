@@ -8,7 +8,9 @@ internal import StreamHost
 extension StreamHandler {
     /// The stream, source or view that a table's name would hide.
     func streamInTheWay(_ schema: String, _ name: Identifier) -> LeibrixError? {
-        guard schema == "public", let object = context.server.streams?.object(name.name) else { return nil }
+        guard schema == "public", context.work.views.dropped[name.name] == nil,
+            let object = context.server.streams?.object(name.name)
+        else { return nil }
         return LeibrixError(
             .duplicateRelation, "relation \"\(name.name)\" already exists", detail: "It is a \(object.kind.rawValue.lowercased()).", hint: "Choose another name.",
             position: name.position)
@@ -35,7 +37,13 @@ extension StreamHandler {
     }
 
     /// What streams make of a table: those that read it, and sinks that write into it.
-    private func streams(on table: TableDefinition) -> [StreamObject] { context.server.streams?.dependents(on: table) ?? [] }
+    private func streams(on table: TableDefinition) -> [StreamObject] {
+        guard let host = context.server.streams else { return [] }
+        // A view that the transaction has dropped stops following before the commit, if that can be undone.
+        return host.dependents(on: table).filter {
+            context.work.views.dropped[$0.name] == nil || !ViewMaintenance(host).isRebuildable($0)
+        }
+    }
 
     /// Before tables are dropped: streams on them stop it, or go first. What streams do cannot be rolled back, so CASCADE over them is
     /// not for transaction blocks.
@@ -53,7 +61,7 @@ extension StreamHandler {
             }
             for object in dependents { try context.privileges.requireOwner(object.owner, object.kind.rawValue.lowercased(), object.name) }
             for object in dependents where host.object(object.name) != nil {
-                try await host.pool.run { () throws(LeibrixError) in try host.drop(object.name, object.kind, cascade: true) }
+                try await MaterializedViewHandler(context).drop(object, cascade: true, isDeferred: false)
             }
         }
     }

@@ -14,21 +14,26 @@ struct StreamHandler: StatementWork {
 
     func performStream(_ statement: StreamStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         try context.refuseReadOnly(statement.tag)
-        if let notices = try await ComputedViewHandler(context).performComputed(statement, parsed) { return SQLExecution(tag: .fixed(statement.tag), notices: notices) }
-        guard !context.transaction.isBlock || statement.mayBeInBlock else {
+        if let notices = try await ComputedViewHandler(context).performComputed(statement, parsed) {
+            return SQLExecution(tag: .fixed(statement.tag), notices: context.wanted(notices))
+        }
+        let mayBeInBlock = if case .drop(let drop) = statement { drop.kind == .view } else { statement.mayBeInBlock }
+        guard !context.transaction.isBlock || mayBeInBlock else {
             throw LeibrixError(
                 .failedTransaction, "\(statement.tag) cannot run inside a transaction block",
                 hint: "It cannot be rolled back: COMMIT first, or connect with autocommit.", sqlState: "25001")
         }
         // Several statements sent as one query are one transaction.
-        guard context.tables?.hasDefined != true || statement.mayBeInBlock else {
+        guard context.tables?.hasDefined != true || mayBeInBlock else {
             throw LeibrixError(
                 .failedTransaction, "\(statement.tag) cannot stand behind definitions of tables in one query",
                 hint: "Send it as a query of its own: what stands before it is committed then.", sqlState: "25001")
         }
         let host = try context.requireStreams()
         do throws(LeibrixError) {
-            return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in try await apply(statement, parsed, host) }
+            return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
+                context.wanted(try await apply(statement, parsed, host))
+            }
         } catch {
             throw error.inStreams
         }
@@ -44,22 +49,26 @@ struct StreamHandler: StatementWork {
         case .createStream(let create):
             let name = try context.names.streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
-            if let notice = try await ComputedViewHandler(context).replacedComputed(create, parsed) { return [notice] }
+            if let notices = try await ComputedViewHandler(context).replacedComputed(create, parsed) { return notices }
             // A view has the casts and the declared types of its SELECT. A query over sources is none.
             let plan = create.isView ? try? await context.planner.enginePlan(parsed, [], range: create.query, tag: "SELECT") : nil
             var (object, query) = try stream(create, name, plan?.parsed ?? parsed)
             object.declared = (plan?.columns ?? []).filter { $0.declared != nil }.map { ColumnDefinition($0.name, showing: $0) }
             try checkLateName(create)
-            do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
-                return [try await ComputedViewHandler(context).computed(create, object, parsed, host, instead: error)]
+            let hasLostEvents = try await host.pool.run { () throws(LeibrixError) in
+                create.isView && host.object(name.name).map(ViewMaintenance(host).readsEvents) == true
             }
-            return host.missedRows(of: name.name)
+            do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
+                return try await ComputedViewHandler(context).computed(create, object, parsed, host, instead: error)
+            }
+            return ViewMaintenance(host).notices(of: name.name, hasLostEvents: hasLostEvents)
+                + host.missedRows(of: name.name)
         case .createSink(let create):
             let name = try context.names.streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             let (object, query) = try sink(create, name, parsed)
             try await made(object, create.name, create.orReplace, query, host)
-            return host.missedRows(of: name.name)
+            return ViewMaintenance(host).notices(of: name.name, hasLostEvents: false) + host.missedRows(of: name.name)
         case .createLookup(let create):
             let name = try context.names.streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
@@ -67,7 +76,7 @@ struct StreamHandler: StatementWork {
             try await made(object, create.name, create.orReplace, nil, host)
         case .drop(let drop): return try await self.drop(drop, parsed, host)
         case .alterSource(let name, let action): try await alter(name, action, parsed, host)
-        case .refreshView(let name): try await refresh(name, host)
+        case .refreshView(let name): return try await refresh(name, host)
         case .restore(let number, let isForced, let position): try await restore(number, isForced, position, host)
         case .subscribe, .explainState: throw LeibrixError(.internal, "this is no definition")
         }
@@ -101,7 +110,11 @@ struct StreamHandler: StatementWork {
             } else if let input = object.input {
                 try context.privileges.requireReadable(stream: input, host)
             }
-            try await host.pool.run { () throws(LeibrixError) in try host.create(object, orReplace: orReplace) }
+            try await host.pool.run { () throws(LeibrixError) in
+                // Views that read the one which is replaced.
+                defer { if orReplace { ViewMaintenance(host).finish() } }
+                try host.create(object, orReplace: orReplace)
+            }
         } catch {
             throw Self.told(error, query, name)
         }
@@ -161,13 +174,14 @@ struct StreamHandler: StatementWork {
 
     private func source(_ create: CreateSource, _ name: Identifier, _ parsed: ParsedQuery) throws(LeibrixError) -> StreamObject {
         var object = newObject(.source, name, parsed)
+        let given = ConnectorClause.given(create.connector, create.format, create.options)
         for column in create.columns {
             guard !object.columns.contains(where: { $0.name == column.name.name }) else {
                 throw LeibrixError(
                     .streamConfiguration, "column \"\(column.name.name)\" specified more than once", hint: "Keep one of them.",
                     position: column.name.position, sqlState: "42701")
             }
-            object.columns.append(try field(column, parsed))
+            object.columns.append(try sourceField(column, parsed, given.connector?.kind.name, &object.rules))
         }
         guard !object.columns.isEmpty else {
             throw LeibrixError(.streamConfiguration, "a source has at least one column", hint: "CREATE SOURCE \(name.name) (column type, …)", position: name.position)
@@ -181,10 +195,11 @@ struct StreamHandler: StatementWork {
             }
             object.eventTime = SourceDefinition.EventTime(watermark.column.name, delayMicros: watermark.delayMicros)
         }
-        let given = ConnectorClause.given(create.connector, create.format, create.options)
         if var connector = given.connector {
             // With the connector in WITH its options are there too.
-            let isOwn = { (option: StatementOption) in ["idle_timeout", "partition", "partition_column"].contains(option.name.name) }
+            let isOwn = { (option: StatementOption) in
+                ["idle_timeout", "max_future", "partition", "partition_column"].contains(option.name.name)
+            }
             if create.connector == nil { connector.options = given.options.filter { !isOwn($0) } }
             try connect(connector, given.format, &object)
             for option in given.options where create.connector != nil || isOwn(option) { try take(option, into: &object) }
@@ -196,6 +211,21 @@ struct StreamHandler: StatementWork {
         }
         for option in create.options { try take(option, into: &object) }
         return object
+    }
+
+    /// A source's column, whose constraints go into `rules`.
+    func sourceField(
+        _ column: CreateSource.Column, _ parsed: ParsedQuery, _ connector: String?, _ rules: inout SourceRules
+    ) throws(LeibrixError) -> DataType.Field {
+        let (name, type) = (column.name.name, try ColumnType(column.type))
+        if column.isNotNull { rules.required.insert(name) }
+        if type?.type == .varchar, type?.modifier != .anyLength, case .length(let length)? = type?.modifier {
+            rules.lengths[name] = length
+            return DataType.Field(name, .varchar)
+        }
+        let field = try field(column, parsed)
+        // Other connectors make numbers of a fixed size.
+        return type?.type == .numeric && [nil, "files"].contains(connector) ? DataType.Field(name, .numeric) : field
     }
 
     func field(_ column: CreateSource.Column, _ parsed: ParsedQuery) throws(LeibrixError) -> DataType.Field {
@@ -214,6 +244,9 @@ struct StreamHandler: StatementWork {
         case "idle_timeout":
             guard object.eventTime != nil else { throw needsWatermark(option) }
             object.eventTime?.idleMicros = try duration(option)
+        case "max_future":
+            guard object.eventTime != nil else { throw needsWatermark(option) }
+            object.rules.futureMicrosMax = try duration(option)
         case "partition", "partition_column":
             guard object.eventTime != nil else { throw needsWatermark(option) }
             guard let name = option.value.text, object.columns.contains(where: { $0.name == name }) else {
@@ -225,12 +258,14 @@ struct StreamHandler: StatementWork {
         default:
             throw LeibrixError(
                 .streamConfiguration, "unrecognized option \"\(option.name.name)\"",
-                hint: suggestion(for: option.name.name, among: ["idle_timeout", "partition"], what: "options") ?? "A source has idle_timeout and partition.",
+                hint: suggestion(
+                    for: option.name.name, among: ["idle_timeout", "max_future", "partition"], what: "options")
+                    ?? "A source has idle_timeout, max_future and partition.",
                 position: option.name.position)
         }
     }
 
-    private func needsWatermark(_ option: StatementOption) -> LeibrixError {
+    func needsWatermark(_ option: StatementOption) -> LeibrixError {
         LeibrixError(
             .streamNoEventTime, "option \"\(option.name.name)\" needs a watermark", hint: "Write WATERMARK FOR column among the columns.",
             position: option.name.position)
@@ -272,7 +307,7 @@ struct StreamHandler: StatementWork {
             let last = try context.names.streamName(input)
             let read = context.server.streams?.object(last.name)
             let isTable = read == nil && context.tableCatalog.table(schema: "public", name: last.name) != nil
-            guard isTable || read != nil && read?.kind != .sink else {
+            guard isTable || read != nil && read?.kind != .sink && read?.backedView == nil else {
                 throw LeibrixError(
                     .streamUndefined, "stream \"\(last.name)\" does not exist", hint: "SHOW STREAMS lists what there is.", position: last.position)
             }
@@ -330,11 +365,12 @@ struct StreamHandler: StatementWork {
 
     private func drop(_ drop: DropStreams, _ parsed: ParsedQuery, _ host: StreamHost) async throws(LeibrixError) -> [LeibrixError] {
         let kind = StreamObject.Kind(drop.kind)
+        let isDeferred = MaterializedViewHandler(context).isInTransaction
         let (names, dropped) = try await ComputedViewHandler(context).dropComputed(drop, parsed)
         var notices = dropped
         for name in names {
             let last = try context.names.streamName(name)
-            guard let object = host.object(last.name) else {
+            guard let object = context.names.streamObject(name) else {
                 let word = drop.kind.rawValue.lowercased()
                 guard drop.ifExists else {
                     throw LeibrixError(
@@ -347,7 +383,13 @@ struct StreamHandler: StatementWork {
             }
             try context.privileges.requireOwner(object.owner, object.kind.rawValue.lowercased(), object.name)
             do throws(LeibrixError) {
-                try await host.pool.run { () throws(LeibrixError) in try host.drop(last.name, kind, cascade: drop.cascade) }
+                // The host says what else it is.
+                if object.kind != kind {
+                    try await host.pool.run { () throws(LeibrixError) in
+                        try host.drop(last.name, kind, cascade: drop.cascade)
+                    }
+                }
+                try await MaterializedViewHandler(context).drop(object, cascade: drop.cascade, isDeferred: isDeferred)
             } catch {
                 var error = error
                 error.position = error.position ?? last.position

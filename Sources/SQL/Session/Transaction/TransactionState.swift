@@ -3,6 +3,7 @@
 // then only its end, or a savepoint's, is accepted.
 internal import Base
 internal import SQLSyntax
+internal import StreamHost
 internal import TableEngine
 
 struct TransactionState: Sendable {
@@ -12,6 +13,7 @@ struct TransactionState: Sendable {
         let name: String
         let settings: SessionSettings.Layers
         let cursors: Set<String>
+        let views: ViewChanges
         /// Where the tables' transaction stood.
         let mark: TableTransaction.Mark?
         /// How many rows for sources waited for the commit, as they were given.

@@ -1,11 +1,14 @@
 internal import Catalog
 internal import ControlStore
 internal import DuckDBKit
+internal import StreamHost
 
 /// What statements leave for the end of their transaction, beside rows and definitions of tables. One statement runs at a time, so it needs no lock.
 final class TransactionWork: @unchecked Sendable {
     /// Rows for sources, pushed when the transaction commits.
     var pendingRows: [PendingRows] = []
+    /// Materialized views that it has created, dropped or refreshed.
+    var views = ViewChanges()
     /// Not 0 once the transaction has changed definitions: plans made since are its own.
     var definitions: UInt64 = 0
     /// What a statement that defines something was made of has changed: it is made again.

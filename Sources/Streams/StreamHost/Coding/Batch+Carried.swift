@@ -8,9 +8,9 @@ internal import StreamEngine
 extension Batch {
     var withListsAsTexts: Batch {
         converted {
-            $1.type.isList ? .varchar : nil
+            $1.type.isList || $1.type.enumAsText != nil ? .varchar : nil
         } by: {
-            $0.listText
+            if case .string = $0 { $0 } else { $0.listText }
         } ?? self
     }
 
@@ -24,7 +24,7 @@ extension Batch {
     }
 
     /// With other values in the columns that `type` gives a type for; nil where there is none for one of them.
-    private func converted(_ type: (Int, Column) -> DataType?, by value: (Value) -> Value?) -> Batch? {
+    func converted(_ type: (Int, Column) -> DataType?, by value: (Value) -> Value?) -> Batch? {
         var (kept, made) = (columns, [Batch]())
         for (place, column) in columns.enumerated() {
             guard let type = type(place, column) else { continue }
@@ -71,5 +71,15 @@ extension LeibrixError {
         LeibrixError(
             .outOfRange, "a numeric is NaN, infinite or has more than 28 digits before the point",
             hint: "Streams and sinks cannot hold it: change the row, or cast the column to text. Materialized views over tables can.")
+    }
+}
+
+extension DataType {
+    /// An enumeration as streams carry it: labels, under a name that the library casts them to. nil for other types.
+    var enumAsText: DataType? { if case .enumeration = base { .alias(base.description, .varchar) } else { nil } }
+
+    /// Plain text in the place of that.
+    var withoutEnum: DataType {
+        if case .alias(let name, .varchar) = self, name.hasPrefix("ENUM(") { .varchar } else { self }
     }
 }

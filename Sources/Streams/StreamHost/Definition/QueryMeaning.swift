@@ -1,6 +1,7 @@
 internal import Base
 internal import Catalog
 public import DuckDBKit
+internal import StreamEngine
 
 /// What a stream's query means: its text as the engine's parser takes it, and what the session that made it had set. It is computed so whoever
 /// reads it, and after a restart.
@@ -19,6 +20,11 @@ public struct QueryMeaning: Sendable, Hashable {
     var gathersScales = true
     /// False for a stored view whose products have the 18 or 38 digits of their sides, for the same reason.
     var provesDigits = true
+    var planVersion = StreamPlanVersion.current
+    /// Numerics of sources are read as DECIMAL(38,10): the query cannot be planned with all their digits.
+    var roundsNumerics = false
+    /// The final ORDER BY of a view over a source is left out.
+    var ignoresOrder = false
 
     public init(text: String, dialect: SQLDialect, dayOrder: DayOrder, timeZone: String, searchPath: [String]) {
         (self.text, self.dialect, self.dayOrder, self.timeZone, self.searchPath) = (text, dialect, dayOrder, timeZone, searchPath)
@@ -30,6 +36,8 @@ extension QueryMeaning {
         [
             "text": .string(text), "dialect": .string(dialect.rawValue), "days": .string(dayOrder.rawValue), "zone": .string(timeZone),
             "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact), "scales": .bool(gathersScales), "digits": .bool(provesDigits),
+            "plan": .integer(Int64(planVersion.rawValue)), "rounds": .bool(roundsNumerics),
+            "unordered": .bool(ignoresOrder),
         ]
     }
 
@@ -42,6 +50,10 @@ extension QueryMeaning {
         isExact = json["exact"] == .bool(true)
         gathersScales = json["scales"] == .bool(true)
         provesDigits = json["digits"] == .bool(true)
+        guard let version = StreamPlanVersion(rawValue: Int(json["plan"]?.integer ?? 1)) else { return nil }
+        planVersion = version
+        roundsNumerics = json["rounds"] == .bool(true)
+        ignoresOrder = json["unordered"] == .bool(true)
     }
 }
 

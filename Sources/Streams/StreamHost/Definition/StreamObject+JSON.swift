@@ -16,6 +16,9 @@ extension StreamObject {
         add("query", query)
         if let meaning { members.append(.init("meaning", meaning.json)) }
         add("failure", failure)
+        if let backing { members.append(.init("backing", backing.json)) }
+        if !rules.isEmpty { members.append(.init("rules", rules.json)) }
+        if table != nil { members.append(.init("copies_input", .bool(mayCopyInput))) }
         add("emit", emit.map(Self.text))
         add("late", lateName)
         add("input", input)
@@ -55,6 +58,9 @@ extension StreamObject {
         }
         query = json["query"]?.string
         failure = json["failure"]?.string
+        backing = json["backing"].flatMap(ViewBacking.init)
+        rules = json["rules"].map(SourceRules.init) ?? SourceRules()
+        mayCopyInput = json["table"] == nil || json["copies_input"] == .bool(true)
         if let written = json["meaning"] {
             guard let meaning = QueryMeaning(json: written) else { return nil }
             self.meaning = meaning

@@ -36,6 +36,7 @@ public struct StreamObject: Sendable, Hashable {
     public var eventTime: SourceDefinition.EventTime?
     /// What it was before each ALTER SOURCE, oldest first.
     public var earlier: [SourceVersion] = []
+    public var rules = SourceRules()
 
     // A stream's and a view's; a sink's if it has a query or condition of its own.
     public var query: String?
@@ -43,6 +44,8 @@ public struct StreamObject: Sendable, Hashable {
     public var meaning: QueryMeaning?
     /// Those of a view's columns whose types were declared with more than the stream knows of them.
     package var declared: [ColumnDefinition] = []
+    /// Set where it keeps the rows of a materialized view of the tables' catalog.
+    var backing: ViewBacking?
     public var emit: EmitMode?
     public var latenessMicros: Int64 = 0
     /// Tables that the query follows.
@@ -63,6 +66,8 @@ public struct StreamObject: Sendable, Hashable {
     public var format: String?
     /// schema and name
     public var table: [String]?
+    /// A sink into a table may keep a copy of its input. Those of earlier releases have none in their checkpoints.
+    var mayCopyInput = true
 
     /// Why it could not be made again after a restart. It rests, and keeps its name, until it is made anew or dropped.
     public var failure: String?

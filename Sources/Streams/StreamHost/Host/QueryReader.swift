@@ -24,6 +24,32 @@ final class QueryReader: Sendable {
 
     func parse(_ object: StreamObject) throws(LeibrixError) -> (query: Query, serialized: String) {
         guard let meaning = object.meaning else { return try parse(object.query ?? "") }
+        var (query, serialized) = try parse(meaning)
+        if meaning.ignoresOrder { query.order = [] }
+        guard let backing = object.backing else { return (query, serialized) }
+        var trees = [serialized]
+        query = try expanded(ViewOrder(query).query, backing, meaning, &trees)
+        return (query, "[\(trees.joined(separator: ","))]")
+    }
+
+    /// With subqueries in the place of views. Their serializations are added to `trees`.
+    private func expanded(
+        _ query: Query, _ backing: ViewBacking, _ meaning: QueryMeaning, _ trees: inout [String]
+    ) throws(LeibrixError) -> Query {
+        try query.replacingTables { (name) throws(LeibrixError) in
+            guard let sql = backing.views[ViewBacking.key(name.schema ?? "", name.name)] else { return nil }
+            guard trees.count <= StreamHostLimits.expandedViewsMax else {
+                throw LeibrixError(.streamNotSupported, "it reads more than \(StreamHostLimits.expandedViewsMax) views")
+            }
+            var inner = meaning
+            inner.text = sql
+            let view = try parse(inner)
+            trees.append(view.serialized)
+            return .subquery(try expanded(view.query, backing, meaning, &trees))
+        }
+    }
+
+    func parse(_ meaning: QueryMeaning) throws(LeibrixError) -> (query: Query, serialized: String) {
         let tree = translating.withLock { connection in
             connection.setDialect(meaning.dialect, meaning.dayOrder)
             return meaning.isExact && meaning.gathersScales ? connection.exactTree(of: meaning.text) : connection.tree(of: meaning.text)

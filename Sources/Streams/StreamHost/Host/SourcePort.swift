@@ -10,6 +10,8 @@ public final class SourcePort: @unchecked Sendable {
     public let name: String
     public let columns: [DataType.Field]
     private let host: StreamHost
+    /// Rows are neither logged nor screened.
+    private let isDirect: Bool
     /// Guarded by `staging`.
     private let stager: RowStager
     private let staging = Lock(())
@@ -20,15 +22,17 @@ public final class SourcePort: @unchecked Sendable {
     init(_ host: StreamHost, _ object: StreamObject) {
         self.host = host
         name = object.name
-        columns = object.columns
-        stager = RowStager(object.columns.map(\.type))
+        isDirect = host.log == nil && !object.screensRows
+        // A row is written with numbers of a fixed size.
+        columns = object.columns.map { DataType.Field($0.name, $0.type.followed) }
+        stager = RowStager(columns.map(\.type))
     }
 
     /// Pushes a row; columns that `body` leaves alone are NULL. When it returns, listeners and views have what follows from it. Its epoch.
     @discardableResult
     @inline(__always)
     public func push(_ body: (borrowing RowWriter) -> Void) throws(LeibrixError) -> Int64 {
-        if host.log == nil { return try host.pushRow(self, body) }
+        if isDirect { return try host.pushRow(self, body) }
         return try host.push(name, [staged(body)])
     }
 
@@ -37,7 +41,7 @@ public final class SourcePort: @unchecked Sendable {
     /// Pushes a batch of the source's columns. Blocks where there is a log.
     @discardableResult
     public func push(_ batch: Batch) throws(LeibrixError) -> Int64 {
-        host.log == nil && batch.rowCount > 0 && fits(batch) ? try host.pushBatch(self, batch) : try host.push(name, [batch])
+        isDirect && batch.rowCount > 0 && fits(batch) ? try host.pushBatch(self, batch) : try host.push(name, [batch])
     }
 
     private func fits(_ batch: Batch) -> Bool {

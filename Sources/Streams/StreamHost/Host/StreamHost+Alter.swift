@@ -15,6 +15,8 @@ public enum SourceChange: Sendable, Hashable {
     case idleTimeout(micros: Int64?)
     /// Options of the source's connector, which begins again with them at the place it has reached.
     case options([SpecOption])
+    /// For rows that come from now on.
+    case rules(SourceRules)
 }
 
 extension StreamHost {
@@ -101,6 +103,7 @@ extension StreamHost {
                     .streamNoEventTime, "option \"idle_timeout\" needs a watermark", hint: "CREATE SOURCE … (…, WATERMARK FOR column).")
             }
             object.eventTime?.idleMicros = micros
+        case .rules(let rules): object.rules = rules
         case .options(let options):
             guard object.connector != nil else {
                 let names = options.map { "\"\($0.name)\"" }.joined(separator: ", ")

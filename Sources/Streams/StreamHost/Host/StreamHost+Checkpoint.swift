@@ -65,6 +65,8 @@ extension StreamHost {
             }
         }
         configuration.fault("checkpoint-engine")
+        // Before this checkpoint counts: it may hold the incomplete state of a stream that was stopped.
+        try StreamMemory(self).dropStopped()
         // What the barrier saw is not after this; the views and sinks must have that much.
         // Between two records again: of one that is being told, readers would be shown a part.
         let (position, end) = order.withLock { _ in state.withLock { ($0.position, $0.logEnd) } }

@@ -7,6 +7,7 @@ internal import DuckDBKit
 internal import Platform
 internal import SQLPlanning
 internal import StreamEngine
+internal import TableEngine
 internal import WriteAheadLog
 
 extension StreamHost {
@@ -18,6 +19,7 @@ extension StreamHost {
         try checkRunning()
         var object = object
         object.failure = nil
+        object.meaning?.planVersion = .current
         if orReplace, object.query != nil, self.object(object.name) != nil {
             // What cannot be made must not take the place of what is there.
             object.number = 0
@@ -94,6 +96,7 @@ extension StreamHost {
     /// Remembers it, shows it and starts what runs by itself.
     func finish(_ made: Made) throws(LeibrixError) {
         do throws(LeibrixError) {
+            if let error = StreamMemory(self).stopReason(made.object) { throw error }
             try publish(made.object)
             try store.commit(made.all.map { .put(.setting(name: self.key($0), value: $0.json.text())) })
         } catch {
@@ -219,7 +222,9 @@ extension StreamHost {
         let readers = lists
         state.withLock { state in
             if let output = state.outputs[object.name] {
-                let view = StreamView(columns, output.buffer, position: object.createdAt, versions: versions, lists: readers)
+                let view = StreamView(
+                    columns, output.buffer, position: object.createdAt, versions: versions, lists: readers,
+                    account: output.account)
                 output.view = view
                 state.views[object.name] = view
             }
@@ -259,6 +264,7 @@ extension StreamHost {
         let durable = state.withLock { $0.durable }
         let buffer = OutputBuffer(columns, from: position, durable: durable, retainedRowsMax: StreamHostLimits.retainedRowsMax)
         let output = StreamOutput(buffer)
+        output.account = engine.budget.account(of: name)
         state.withLock { state in
             state.buffers[name] = buffer
             state.outputs[name] = output
@@ -304,7 +310,7 @@ extension StreamHost {
 
     private func publish(_ object: StreamObject) throws(LeibrixError) {
         // Of what is no view nothing is published, but plans and pg_catalog notice that there is something new.
-        let view = state.withLock { $0.views[object.name] }
+        let view = object.kind == .view ? state.withLock { $0.views[object.name] } : nil
         try relations.withLock { $0 }?.publish(view.map { [Self.relation(object.name, $0)] } ?? lookupRelation(object).map { [$0] } ?? [])
     }
 
@@ -338,7 +344,7 @@ extension StreamHost {
 
     func drop(_ object: StreamObject, cascade: Bool) throws(LeibrixError) {
         if state.withLock({ $0.loading.contains(object.name) }) { throw Self.isBeingMade(object.name) }
-        var readers = readers(of: object)
+        var readers = readers(of: object).filter { $0.backing == nil }
         let late = object.lateName.flatMap { self.object($0) }
         if let late { readers += self.readers(of: late) }
         guard readers.isEmpty || cascade else {
@@ -348,6 +354,7 @@ extension StreamHost {
                 hint: "Use DROP … CASCADE to drop the dependent objects too.")
         }
         for reader in readers where self.object(reader.name) != nil { try drop(reader, cascade: true) }
+        try ViewMaintenance(self).park(self.readers(of: object).filter { $0.backing != nil })
         var gone = [object]
         if let late { gone.append(late) }
         try store.commit(gone.map { .delete(.setting(self.key($0))) })
@@ -355,7 +362,9 @@ extension StreamHost {
     }
 
     /// Takes an object out of the engine and of what is known.
-    func forget(_ object: StreamObject) throws(LeibrixError) {
+    /// `successor` takes its place.
+    func forget(_ object: StreamObject, leaving successor: StreamObject? = nil) throws(LeibrixError) {
+        if let backing = object.backing { try tables?.substitute(nil, forView: backing.view) }
         stopSink(object)
         stopRunner(object.name)
         try atRest { () throws(LeibrixError) in
@@ -372,7 +381,7 @@ extension StreamHost {
                 state.following.members.remove(object.number)
                 state.following.refused.remove(object.number)
                 state.following.begun.remove(object.number)
-                state.objects[object.name] = nil
+                state.objects[object.name] = successor
                 state.intakes[object.name] = nil
             }
         }
@@ -380,7 +389,8 @@ extension StreamHost {
             retireFollower()
             try leaveTables()
         }
-        let isShown = (object.kind == .view || object.kind == .lookup) && object.failure == nil
+        let isReplaced = tables?.catalog.lookup(schema: "public", name: object.name) != nil
+        let isShown = (object.kind == .view || object.kind == .lookup) && object.failure == nil && !isReplaced
         try relations.withLock { $0 }?.publish(isShown ? [.drop(schema: "public", name: object.name)] : [])
     }
 

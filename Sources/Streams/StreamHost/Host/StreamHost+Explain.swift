@@ -36,7 +36,7 @@ extension StreamHost {
     }
 
     /// With the sources that its tables would be to the engine, for as long as it takes.
-    private func explainUnmade(_ object: StreamObject) throws(LeibrixError) -> StreamReport {
+    func explainUnmade(_ object: StreamObject) throws(LeibrixError) -> StreamReport {
         var shown = object
         var object = object
         object.name = "\(object.name)\u{1}explained"
@@ -70,6 +70,7 @@ extension StreamHost {
     static func options(_ object: StreamObject) -> StreamOptions {
         var options = StreamOptions(emit: object.emit, latenessMicros: object.latenessMicros)
         options.hasPlainSums = object.meaning == nil
+        options.roundsNumerics = object.meaning?.roundsNumerics ?? false
         if object.kind == .view {
             options.isView = true
             options.groupEmit = .changes

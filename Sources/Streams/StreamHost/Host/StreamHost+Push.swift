@@ -16,7 +16,8 @@ extension StreamHost {
             throw LeibrixError(.streamUndefined, "source \"\(source)\" does not exist", hint: "SHOW SOURCES lists what there is.")
         }
         if object.failure != nil { throw Self.failed(object) }
-        let batches = batches.filter { $0.rowCount > 0 }
+        let screen = SourceScreen(self, object)
+        let batches = try screen.admit(batches.filter { $0.rowCount > 0 }, isFromConnector: !position.isEmpty)
         guard !batches.isEmpty || !position.isEmpty else { return state.withLock { $0.position } }
         try waitForSinks()
         var payload = log == nil ? [] : InputRecord.rows(micros: 0, object: object.number, position: position, batches[...])
@@ -64,7 +65,7 @@ extension StreamHost {
                 if log != nil { for index in 0..<8 { payload[index] = UInt8(truncatingIfNeeded: micros >> (Int64(index) * 8)) } }
                 if state.withLock({ $0.asksLookups }) {
                     let end = try toldFirst(number, micros, payload, kind, urgency, body)
-                    return .success((number, end, touched.take()))
+                    return .success((number, end, touched.take(number)))
                 }
                 var end: LSN?
                 if let log, let admission = room.take() {
@@ -72,7 +73,7 @@ extension StreamHost {
                 }
                 enter(number, micros, end)
                 try body()
-                return .success((number, end, touched.take()))
+                return .success((number, end, touched.take(number)))
             } catch { return .failure(error) }
         }
         return try result.get()
@@ -143,7 +144,7 @@ extension StreamHost {
             push(handle)
             // There is no log that wants the answers.
             if asksLookups { _ = lookups.take() }
-            made = touched.take()
+            made = touched.take(number)
         }
         guard number >= 0 else { throw port.undefined }
         show(number, made)
@@ -230,9 +231,9 @@ extension StreamHost {
 
     /// What takes a stream's rows from the engine. Runs where the engine runs, under the order.
     func capture(_ output: StreamOutput) -> (borrowing StreamRows) -> Void {
-        let (moment, touched, buffer) = (moment, touched, output.buffer)
+        let (moment, touched) = (moment, touched)
         return { rows in
-            buffer.append(rows, position: moment.position)
+            output.append(rows, position: moment.position)
             touched.add(output)
         }
     }

@@ -128,6 +128,7 @@ extension StreamHost {
     func startAgain() {
         let fresh = StreamEngine(clock: moment.clock, cores: configuration.cores)
         fresh.library = functions
+        fresh.budget.bytesMax = engine.budget.bytesMax
         engine = fresh
         state.withLock { state in
             var fresh = State()

@@ -152,7 +152,7 @@ extension StreamHost {
     /// Views are other ones now, under their names.
     private func publishViews() throws(LeibrixError) {
         guard let catalog = relations.withLock({ $0 }) else { return }
-        let views = state.withLock { $0.views }
+        let views = state.withLock { $0.namedViews }
         try catalog.publish(views.keys.map { .drop(schema: "public", name: $0) })
         try catalog.publish(views.map { name, view in Self.relation(name, view) })
     }

@@ -36,6 +36,7 @@ extension StreamHost {
             let writer = TableWriter(
                 tables, table: table, columns: columns, mark: Self.mark(of: object), statements: sinkStatements.withLock { $0 }, fault: configuration.fault)
             if !isRecovering { try writer.check(retracts: changes == .retract) }
+            writer.input = SinkInput(object, changes, self)
             return writer
         }
         var context = ConnectorContext()
@@ -77,6 +78,7 @@ extension StreamHost {
     /// Waits until the sinks have all durable rows. Throws when one has not come there in time.
     func sinksReached(_ position: Int64) throws(LeibrixError) {
         let deadline = configuration.clock.monotonicNanos() &+ UInt64(StreamHostLimits.sinkWaitMS) * 1_000_000
+        for sink in state.withLock({ $0.sinks }).values { sink.flush() }
         while true {
             wakeSinks()
             let late = state.withLock { $0.sinks.filter { !$0.value.isIdle || ($0.value.status.error != nil) } }

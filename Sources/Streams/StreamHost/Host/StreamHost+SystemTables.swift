@@ -7,8 +7,13 @@ internal import Platform
 internal import TableEngine
 
 extension StreamHost {
-    /// leibrix.sources, streams, sinks, lookups, checkpoints, operators.
-    public var systemTables: [SystemTable] { [sourcesTable, streamsTable, sinksTable, lookupsTable, checkpointsTable, operatorsTable] }
+    /// leibrix.sources, streams, sinks, lookups, checkpoints, operators, materialized_views.
+    public var systemTables: [SystemTable] {
+        [
+            sourcesTable, streamsTable, sinksTable, lookupsTable, checkpointsTable, operatorsTable,
+            CatalogViews(self).systemTable,
+        ]
+    }
 
     func table(
         _ name: String, _ columns: [DataType.Field], _ rows: @escaping @Sendable (StreamHost) throws(LeibrixError) -> [[Value]]
@@ -35,19 +40,11 @@ extension StreamHost {
                     .optional(object.eventTime.map { $0.delayMicros / 1_000 }), .optional(object.eventTime?.idleMicros.map { $0 / 1_000 }),
                     .optional(object.connector), .optional(object.format),
                     .optional(report.offset(of: object.name).map { Int64($0) }),
-                ] + host.running(object) + [.string(object.owner), .timestampTZ(object.createdMicros)]
+                ] + SourceScreen(host, object).status(report) + [
+                    .string(object.owner), .timestampTZ(object.createdMicros),
+                ]
             }
         }
-    }
-
-    /// State, bad records, error and dead letters of a source's connector.
-    private func running(_ object: StreamObject) -> [Value] {
-        if object.failure != nil { return ["FAILED", .null, .optional(Self.explained(object)), .null] }
-        guard let runner = runner(object.name) else { return [.null, .null, .null, .null] }
-        return [
-            .string(runner.state.rawValue), .integer(Int64(runner.badRecords)), .optional(runner.lastError?.message ?? runner.lastBadReason ?? runner.notice),
-            .optional(runner.badRecords > 0 ? runner.deadLetterPath : nil),
-        ]
     }
 
     private var streamsTable: SystemTable {
@@ -61,16 +58,21 @@ extension StreamHost {
             let (position, buffers, views) = host.state.withLock { ($0.durable, $0.buffers, $0.views) }
             let report = host.engine.report
             let failures = host.rowFailures(report)
-            return host.objects.filter { [.stream, .view, .late].contains($0.kind) }.map { object in
+            // A computed view is no stream, unless it was one until it outgrew the memory.
+            let streams = host.objects.filter { $0.backing == nil || $0.failure == nil || $0.failedState == "STOPPED" }
+            return streams.filter { [.stream, .view, .late].contains($0.kind) }.map { object in
+                let label = CatalogViews(host).label(object.name)
                 let changes = object.kind == .late ? "append" : report.changes(of: object.name).map { "\($0)" }
                 return [
-                    .string(object.tenant), .string(object.name), .string(object.kind.rawValue.lowercased()),
+                    .string(object.tenant), .string(label.name), .string(object.kind.rawValue.lowercased()),
                     .string(host.shown(host.columns(of: object.name) ?? [])),
                     .string(object.kind == .late ? object.input ?? "" : host.reads(object, report).joined(separator: ", ")),
                     .optional(changes), .integer(position), .optional(buffers[object.name]?.lostThrough),
                     .optional(report.watermark(of: object.name)), .optional(views[object.name].map { Int64($0.rowCount) }),
                     .optional(object.query),
-                ] + host.progress(of: object, failures[object.name]) + [.string(object.owner), .timestampTZ(object.createdMicros)]
+                ] + host.progress(of: object, failures[object.name]) + [
+                    .string(label.owner), .timestampTZ(object.createdMicros),
+                ]
             }
         }
     }
@@ -80,7 +82,14 @@ extension StreamHost {
         let (isLoading, roots, commit) = state.withLock { state in
             (state.loading.contains(object.name), state.roots[object.name.lowercased()] ?? [], state.following.commit)
         }
-        if object.failure != nil { return ["FAILED", .optional(Self.explained(object)), .null, .null] }
+        if object.failure != nil {
+            var shown = object
+            shown.name = CatalogViews(self).label(object.name).name
+            return [.string(object.failedState), .optional(Self.explained(shown)), .null, .null]
+        }
+        if let error = StreamMemory(self).stopReason(object) {
+            return ["STOPPED", .string(error.message), .null, .null]
+        }
         if isLoading { return ["LOADING", .null, .null, .null] }
         guard let tables, !roots.isEmpty else { return ["RUNNING", .optional(rows), .null, .null] }
         if let error = stopReason(roots) { return ["STOPPED", .string(error.message), .null, .null] }
@@ -118,7 +127,7 @@ extension StreamHost {
             return host.objects.filter { $0.kind == .sink }.map { object in
                 var status = host.sinkStatus(object.name)
                 status.error = status.error ?? failures[object.hiddenStream]
-                if object.failure != nil { (status.state, status.error) = ("FAILED", Self.explained(object)) }
+                if object.failure != nil { (status.state, status.error) = (object.failedState, Self.explained(object)) }
                 if object.failure == nil, !object.tables.isEmpty, let error = host.stopReason([object.number]), !host.state.withLock({ $0.loading.contains(object.name) }) {
                     (status.state, status.error) = ("STOPPED", error.message)
                 }
@@ -160,7 +169,9 @@ extension StreamHost {
         return table("operators", columns) { host throws(LeibrixError) in
             let report = host.engine.report
             return (host.sourceOperators(report) + report.operators).map { made in
-                let shown = made.stream.hasSuffix("\u{1}sink") ? String(made.stream.dropLast(5)) : made.stream
+                let shown =
+                    made.stream.hasSuffix("\u{1}sink")
+                    ? String(made.stream.dropLast(5)) : CatalogViews(host).label(made.stream).name
                 let counts = [made.rowsIn, made.emitted, made.filtered - made.dropped, made.late, made.buffered, made.rowsOut, made.failed]
                 return [.string(shown), .integer(Int64(made.position)), .string(made.kind)] + counts.map { .integer(Int64($0)) }
                     + [.optional(made.lastError), .integer(Int64(made.stateBytes)), .integer(Int64(made.stateKeys)), .integer(Int64(made.dropped)), .double(Double(made.busyMicros) / 1_000)]

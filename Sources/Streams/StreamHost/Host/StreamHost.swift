@@ -89,6 +89,9 @@ public final class StreamHost: @unchecked Sendable {
         /// Epochs that RESTORE took back, in their order.
         var voided: [VoidEpochs] = []
         var isClosed = false
+
+        /// Without the copies that sinks keep of their input.
+        var namedViews: [String: StreamView] { views.filter { objects[$0.key]?.kind == .view } }
     }
 
     let configuration: StreamHostConfiguration
@@ -128,6 +131,9 @@ public final class StreamHost: @unchecked Sendable {
     public let pool = BlockingPool(name: "streams", threads: 8)
     let follower = TableFollower()
     let lookups = LookupRecorder()
+    let suspensions = ViewSuspensions()
+    /// By the number of the source.
+    let rejected = Lock<[Int64: RejectedRows]>([:])
     /// Of streams that know no session's settings.
     let functions: EngineFunctions
     private let refusals: FunctionRefusals
@@ -136,6 +142,7 @@ public final class StreamHost: @unchecked Sendable {
     let database: Database
     let background = BlockingPool(name: "stream-tasks", threads: 1)
     let isTicking = Atomic<Bool>(false)
+    let isDroppingStopped = Atomic<Bool>(false)
 
     /// Opens the directory, makes again what CREATE made, goes on from the newest whole checkpoint and tells the engine the
     /// records behind it. Blocks. `database` parses queries and evaluates what the engine has no instructions for.
@@ -168,7 +175,7 @@ public final class StreamHost: @unchecked Sendable {
     func library(_ object: StreamObject) -> EngineFunctions {
         libraries.withLock { libraries in
             if let known = libraries[Self.libraryKey(object)] { return known }
-            let made = EngineFunctions(database, refusals, object.meaning)
+            let made = EngineFunctions(database, refusals, object.meaning, carriesEnums: object.carriesEnums)
             libraries[Self.libraryKey(object)] = made
             return made
         }
@@ -176,12 +183,15 @@ public final class StreamHost: @unchecked Sendable {
 
     func dropLibrary(_ object: StreamObject) { libraries.withLock { $0[Self.libraryKey(object)] = nil } }
 
-    private static func libraryKey(_ object: StreamObject) -> String { "\(object.name)\u{1}\(object.meaning?.timeZone ?? "")\u{1}\(object.isExact)" }
+    private static func libraryKey(_ object: StreamObject) -> String {
+        let version = object.meaning?.planVersion ?? .first
+        return "\(object.name)\u{1}\(object.meaning?.timeZone ?? "")\u{1}\(object.isExact)\(version)"
+    }
 
     /// Makes views readable under their names, now and when they are made.
     public func attach(_ catalog: RelationCatalog) throws(LeibrixError) {
         relations.withLock { $0 = catalog }
-        let views = state.withLock { $0.views }
+        let views = state.withLock { $0.namedViews }
         let all = views.map { name, view in Self.relation(name, view) } + objects.filter { $0.kind == .lookup }.compactMap(lookupRelation)
         do throws(LeibrixError) { try catalog.publish(all) } catch {
             // One that is in the way of another relation hides no others.
@@ -205,6 +215,7 @@ public final class StreamHost: @unchecked Sendable {
             guard let self else { return }
             tick()
             wakeSinks()
+            if engine.budget.hasStopped { StreamMemory(self).dropStoppedSoon() }
             let now = clock.monotonicNanos()
             let isDue = last.withLock { last -> Bool in
                 guard now &- last >= UInt64(configuration.checkpointMS) * 1_000_000 else { return false }
@@ -234,6 +245,9 @@ public final class StreamHost: @unchecked Sendable {
     // MARK: what there is
 
     public var objects: [StreamObject] { state.withLock { $0.objects.values.sorted { $0.number < $1.number } } }
+
+    /// Those that users have named.
+    package var namedObjects: [StreamObject] { objects.filter { $0.backing == nil } }
 
     public func object(_ name: String) -> StreamObject? { state.withLock { $0.objects[name] } }
 

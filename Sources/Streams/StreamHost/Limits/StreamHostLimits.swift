@@ -31,6 +31,10 @@ public enum StreamHostLimits {
     public static let checkpointMS = 10_000
     /// How long a checkpoint waits for the sinks.
     static let sinkWaitMS = 60_000
+    /// How far event time may be ahead of the clock without a warning: more than any time zone is.
+    static let futureWarningMicros: Int64 = 86_400_000_000
+    /// Views that are expanded into the query of one materialized view.
+    static let expandedViewsMax = 64
     /// Checkpoints kept beside the newest.
     static let checkpointsKept = 2
 }

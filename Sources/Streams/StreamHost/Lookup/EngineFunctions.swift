@@ -11,8 +11,11 @@ final class EngineFunctions: FunctionLibrary {
     private let engine: Engine
     private let refusals: FunctionRefusals
     let isExact: Bool
+    private let carriesEnums: Bool
 
-    init(_ database: Database, _ refusals: FunctionRefusals, _ meaning: QueryMeaning? = nil) {
+    init(_ database: Database, _ refusals: FunctionRefusals, _ meaning: QueryMeaning? = nil, carriesEnums: Bool = false)
+    {
+        self.carriesEnums = carriesEnums
         (engine, self.refusals, isExact) = (Engine(database: database, meaning: meaning), refusals, meaning?.isExact ?? false)
     }
 
@@ -21,6 +24,7 @@ final class EngineFunctions: FunctionLibrary {
     var lastFailure: String? { last.withLock { $0 } }
 
     var provesDigits: Bool { isExact && engine.meaning?.provesDigits == true }
+    var planVersion: StreamPlanVersion { engine.meaning?.planVersion ?? .first }
 
     /// The engine's own instructions know UTC alone.
     var hasOwnZone: Bool { engine.meaning.map { !["UTC", "Etc/UTC"].contains($0.timeZone) } ?? false }
@@ -30,6 +34,9 @@ final class EngineFunctions: FunctionLibrary {
         let made = try queried(sql, types)
         // Other streams compute with decimals. Checkpoints hold quotients with 16 digits behind the point.
         if made.type == .numeric, !isExact { return try queried("CAST(\(sql) AS \(sql.contains("/") ? .decimal(width: 38, scale: 16) : made.type.followed))", types) }
+        if carriesEnums, let type = made.type.enumAsText {
+            return try queried("CAST(\(sql) AS VARCHAR)", types, as: type)
+        }
         // A list goes as JSON.
         return made.type.isList ? try queried("CAST(to_json(\(sql)) AS VARCHAR)", types, as: isExact ? made.type : made.type.followed) : made
     }

@@ -8,7 +8,16 @@ final class StreamOutput: @unchecked Sendable {
     /// Whether it is among those that have rows since somebody last took them. Guarded by the host's order.
     fileprivate var isTouched = false
 
+    /// Of the stream. Set between two records.
+    var account: StateAccount?
+
     init(_ buffer: OutputBuffer) { self.buffer = buffer }
+
+    func append(_ rows: borrowing StreamRows, position: Int64) {
+        if account?.isStopped == true { return }
+        buffer.append(rows, position: position)
+        view?.expect(rows: rows.count)
+    }
 
     /// Records up to `number` are durable. No lock is held.
     func becameDurable(_ number: Int64) {
@@ -28,10 +37,14 @@ final class TouchedList: @unchecked Sendable {
         outputs.add(output)
     }
 
-    /// All of them; none are left.
-    func take() -> TouchedOutputs {
+    /// All of them; none are left. A stream that was stopped during the record shows no part of it.
+    func take(_ record: Int64) -> TouchedOutputs {
         let taken = outputs
-        taken.forEach { $0.isTouched = false }
+        // swift-format-ignore: ReplaceForEachWithForLoop
+        taken.forEach { output in
+            output.isTouched = false
+            if output.account?.isStopped == true { output.buffer.dropRows(of: record) }
+        }
         outputs = TouchedOutputs()
         return taken
     }

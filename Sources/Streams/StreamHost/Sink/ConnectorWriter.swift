@@ -50,6 +50,8 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
         try sink.commit(Int(position), token)
     }
 
+    var preferredRows: Int? { path == nil ? nil : sink.preferredRows }
+
     func close() { sink.close() }
 
     func forget() {

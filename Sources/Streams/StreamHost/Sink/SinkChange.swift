@@ -3,7 +3,8 @@ package import Catalog
 package import Columnar
 internal import DuckDBKit
 
-/// What some entries of a stream do to a table, in the stream's columns. With a primary key the last word on each key counts.
+/// What some entries of a stream do to a table, in the stream's columns. With a primary key the
+/// newest row of each key counts, and a key goes only with the last of its rows.
 package struct SinkChange: Sendable {
     package let table: TableDefinition
     /// The table's column for each of the stream's.
@@ -16,27 +17,55 @@ package struct SinkChange: Sendable {
     package private(set) var rows: [[Value]] = []
 
     init(
-        _ entries: [OutputEntry], to table: TableDefinition, places: [Int], key: [Int], _ convert: (Value, TableColumn) throws(LeibrixError) -> Value
+        _ entries: [OutputEntry], to table: TableDefinition, places: [Int], key: [Int], input: SinkInput?,
+        _ convert: (Value, TableColumn) throws(LeibrixError) -> Value
     ) throws(LeibrixError) {
         (self.table, self.places, self.key) = (table, places, key)
-        var words: [(values: [Value], isAdded: Bool)] = []
-        var wordOfKey: [[Value]: Int] = [:]
+        func stored(_ row: [Value]) throws(LeibrixError) -> [Value] {
+            try places.indices.map { (column) throws(LeibrixError) in
+                try convert(row[column], table.columns[places[column]])
+            }
+        }
+        // For each key: its last row as the stream has it, and the rows that these entries added and did not retract.
+        var groups: [(last: [Value], added: [[Value]])] = []
+        var groupOfKey: [[Value]: Int] = [:]
         for entry in entries {
             for number in 0..<entry.batch.rowCount {
-                let values = try places.indices.map { (column) throws(LeibrixError) in
-                    try convert(entry.batch.columns[column].value(at: number), table.columns[places[column]])
+                let row = entry.batch.row(number)
+                let values = try stored(row)
+                guard !key.isEmpty else {
+                    rows.append(values)
+                    continue
                 }
-                let word = (values, key.isEmpty || entry.weight(number) > 0)
-                let identity = key.map { Self.comparable(values[$0]) }
-                if let earlier = wordOfKey[identity] {
-                    words[earlier] = word
-                } else {
-                    if !key.isEmpty { wordOfKey[identity] = words.count }
-                    words.append(word)
+                let group = groupOfKey[identity(values), default: groups.count]
+                if group == groups.count {
+                    groupOfKey[identity(values)] = group
+                    groups.append((row, []))
+                }
+                groups[group].last = row
+                if input?.retracts != true { groups[group].added = [] }
+                if entry.weight(number) > 0 {
+                    groups[group].added.append(values)
+                } else if let same = groups[group].added.lastIndex(where: { Self.isSame($0, values) }) {
+                    groups[group].added.remove(at: same)
                 }
             }
         }
-        for (values, isAdded) in words { if isAdded { rows.append(values) } else { removed.append(key.map { values[$0] }) } }
+        // The input may be ahead of these entries. A row that is written early is written or retracted again later.
+        let emptied = groups.filter(\.added.isEmpty).map { group in key.map { group.last[$0] } }
+        for values in try (input?.rows?.rows(withKeys: emptied, in: key) ?? []).map(stored) {
+            if let group = groupOfKey[identity(values)] { groups[group].added = [values] }
+        }
+        for group in groups {
+            let values = if let newest = group.added.last { newest } else { try stored(group.last) }
+            if group.added.isEmpty { removed.append(key.map { values[$0] }) } else { rows.append(values) }
+        }
+    }
+
+    private func identity(_ row: [Value]) -> [Value] { key.map { Self.comparable(row[$0]) } }
+
+    private static func isSame(_ a: [Value], _ b: [Value]) -> Bool {
+        a.elementsEqual(b) { comparable($0) == comparable($1) }
     }
 
     /// NaN is one key, though no number equals it.

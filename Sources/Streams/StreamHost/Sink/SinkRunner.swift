@@ -12,6 +12,8 @@ final class SinkRunner: Sendable {
         var isScheduled = false
         var isStopped = false
         var failedNanos: UInt64 = 0
+        /// Rows before this cursor are written however few they are.
+        var flushEnd = 0
     }
 
     /// Rows written at once.
@@ -53,17 +55,28 @@ final class SinkRunner: Sendable {
         if isWanted { pool.start { [self] in work() } }
     }
 
+    /// Has the rows that are durable now written, also by a writer that collects them.
+    func flush() {
+        let end = buffer.end
+        state.withLock { $0.flushEnd = end }
+    }
+
+    private var hasRowsDue: Bool {
+        let (cursor, flushEnd) = state.withLock { ($0.cursor, $0.flushEnd) }
+        return buffer.end - cursor >= (cursor < flushEnd ? 1 : writer.preferredRows ?? 1)
+    }
+
     private func work() {
         do throws(LeibrixError) {
             try open()
-            while try step() {}
+            while hasRowsDue, !state.withLock({ $0.isStopped }), try step() {}
             state.withLock { state in
                 state.isScheduled = false
                 state.status.error = nil
                 state.status.state = "RUNNING"
             }
             // Rows that came between the last look and here.
-            if !buffer.take(state.withLock { $0.cursor }, rowsMax: 1).entries.isEmpty { wake() }
+            if hasRowsDue { wake() }
         } catch {
             Log.warning("streams.sink", .text("error", error.message))
             state.withLock { state in
@@ -91,10 +104,10 @@ final class SinkRunner: Sendable {
 
     /// Writes what is there, up to a bound; false when there was nothing.
     private func step() throws(LeibrixError) -> Bool {
-        let (cursor, isStopped, written) = state.withLock { ($0.cursor, $0.isStopped, $0.status.position) }
+        let (cursor, written) = state.withLock { ($0.cursor, $0.status.position) }
         // A replay makes rows again that are written already.
-        let (entries, next) = buffer.take(cursor, after: written, rowsMax: Self.rowsMax)
-        guard !isStopped, next > cursor else { return false }
+        let (entries, next) = buffer.take(cursor, after: written, rowsMax: writer.preferredRows ?? Self.rowsMax)
+        guard next > cursor else { return false }
         guard let last = entries.last else {
             state.withLock { $0.cursor = next }
             buffer.move(hold, to: next)
@@ -111,18 +124,20 @@ final class SinkRunner: Sendable {
         return true
     }
 
-    /// Whether all durable rows are written.
-    var isIdle: Bool {
-        let (cursor, isScheduled, isOpen) = state.withLock { ($0.cursor, $0.isScheduled, $0.isOpen) }
-        return isOpen && !isScheduled && buffer.take(cursor, rowsMax: 1).entries.isEmpty
-    }
+    /// Whether all rows that are due are written.
+    var isIdle: Bool { state.withLock { $0.isOpen && !$0.isScheduled } && !hasRowsDue }
 
     /// Ends it. What is being written is finished or undone. Blocks.
     func stop(isDropped: Bool) {
         state.withLock { $0.isStopped = true }
         let bell = Doorbell()
-        let writer = writer
-        pool.start {
+        pool.start { [self] in
+            // No later checkpoint would write what a dropped sink has collected.
+            if isDropped, writer.preferredRows != nil, state.withLock({ $0.isOpen }) {
+                do throws(LeibrixError) { _ = try step() } catch {
+                    Log.warning("streams.sink", .text("error", error.message))
+                }
+            }
             if isDropped { writer.forget() } else { writer.close() }
             bell.ring()
         }

@@ -12,6 +12,9 @@ protocol SinkWriter: AnyObject, Sendable {
     /// Ends a write that runs a user's code, which need not end by itself. Any thread.
     func interrupt()
 
+    /// Rows that are collected for one write, unless a checkpoint comes first; nil: rows are written as they come.
+    var preferredRows: Int? { get }
+
     /// The server stops.
     func close()
 
@@ -21,4 +24,5 @@ protocol SinkWriter: AnyObject, Sendable {
 
 extension SinkWriter {
     func interrupt() {}
+    var preferredRows: Int? { nil }
 }

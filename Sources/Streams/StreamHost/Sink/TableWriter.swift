@@ -13,6 +13,8 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
     private let name: [String]
     private let columns: [DataType.Field]
     private let mark: String
+    /// Set before the first write.
+    var input: SinkInput?
     private let statements: SinkStatementsLink
     private let fault: @Sendable (String) -> Void
     /// Whether the table has rules, as of a version of the catalog.
@@ -133,10 +135,18 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
         guard rules?.areThere == false, isShort else {
             transaction.rollback()
             isEnded = true
-            try run(try SinkChange(entries, to: table, places: places, key: key(table, places)) { value, _ in value }, position)
+            try run(
+                try SinkChange(entries, to: table, places: places, key: key(table, places), input: input) { value, _ in
+                    value
+                }, position)
             return true
         }
-        guard try apply(try SinkChange(entries, to: table, places: places, key: key(table, places), SinkValues.stored), transaction) else { return false }
+        guard
+            try apply(
+                try SinkChange(
+                    entries, to: table, places: places, key: key(table, places), input: input, SinkValues.stored),
+                transaction)
+        else { return false }
         try transaction.setSinkEpoch(mark, position)
         fault("table-written")
         try commit(transaction)

@@ -8,28 +8,34 @@ internal import StreamEngine
 internal import TableEngine
 
 extension Query {
-    /// The query with other names for the tables that `rename` gives one for; columns are qualified as before. `common` are names that
-    /// an outer WITH defines, in lower case.
-    func renamingTables(
-        _ common: Set<String> = [], _ rename: (TableName) throws(LeibrixError) -> String?
+    /// The query with other names for the tables that `rename` gives one for; columns are qualified as before.
+    func renamingTables(_ rename: (TableName) throws(LeibrixError) -> String?) throws(LeibrixError) -> Query {
+        try replacingTables { (table) throws(LeibrixError) in
+            try rename(table).map { .table(TableName(name: $0, at: table.at)) }
+        }
+    }
+
+    /// The same with anything in their places. `common` are names that an outer WITH defines, in lower case.
+    func replacingTables(
+        _ common: Set<String> = [], _ replace: (TableName) throws(LeibrixError) -> TableReference.Kind?
     ) throws(LeibrixError) -> Query {
         var query = self
         var common = common
         for index in query.commonTables.indices {
-            query.commonTables[index].query = try query.commonTables[index].query.renamingTables(common, rename)
+            query.commonTables[index].query = try query.commonTables[index].query.replacingTables(common, replace)
             common.insert(query.commonTables[index].name.lowercased())
         }
         switch query.body {
         case .select(var select):
-            let inside = { (query: Query) throws(LeibrixError) in try query.renamingTables(common, rename) }
-            select.from = try select.from.renamingTables(common, rename)
+            let inside = { (query: Query) throws(LeibrixError) in try query.replacingTables(common, replace) }
+            select.from = try select.from.replacingTables(common, replace)
             for index in select.list.indices { select.list[index] = try select.list[index].mappingSubqueries(inside) }
             if let filter = select.filter { select.filter = try filter.mappingSubqueries(inside) }
             if let having = select.having { select.having = try having.mappingSubqueries(inside) }
             query.body = .select(select)
         case .setOperation(var operation):
-            operation.left = try operation.left.renamingTables(common, rename)
-            operation.right = try operation.right.renamingTables(common, rename)
+            operation.left = try operation.left.replacingTables(common, replace)
+            operation.right = try operation.right.replacingTables(common, replace)
             query.body = .setOperation(operation)
         case .recursive, .other: break
         }
@@ -38,28 +44,27 @@ extension Query {
 }
 
 extension TableReference {
-    fileprivate func renamingTables(
-        _ common: Set<String>, _ rename: (TableName) throws(LeibrixError) -> String?
+    fileprivate func replacingTables(
+        _ common: Set<String>, _ replace: (TableName) throws(LeibrixError) -> Kind?
     ) throws(LeibrixError) -> TableReference {
         var reference = self
         switch kind {
-        case .table(var table):
+        case .table(let table):
             if table.schema == nil, common.contains(table.name.lowercased()) { break }
             do throws(LeibrixError) {
-                guard let name = try rename(table) else { break }
+                guard let other = try replace(table) else { break }
                 reference.alias = alias ?? table.name
-                (table.catalog, table.schema, table.name) = (nil, nil, name)
-                reference.kind = .table(table)
+                reference.kind = other
             } catch {
                 var error = error
                 error.position = error.position ?? location.map { $0 + 1 }
                 throw error
             }
         case .join(var join):
-            join.left = try join.left.renamingTables(common, rename)
-            join.right = try join.right.renamingTables(common, rename)
+            join.left = try join.left.replacingTables(common, replace)
+            join.right = try join.right.replacingTables(common, replace)
             reference.kind = .join(join)
-        case .subquery(let query): reference.kind = .subquery(try query.renamingTables(common, rename))
+        case .subquery(let query): reference.kind = .subquery(try query.replacingTables(common, replace))
         case .none, .function, .values, .other: break
         }
         return reference
@@ -80,10 +85,15 @@ struct MentionedNames {
             if word == "STAR" || word == "NATURAL" { hasStar = true }
             words.insert(word.lowercased())
         case .array(let elements): for element in elements { collect(element) }
-        case .object(let members): for member in members { collect(member.value) }
+        case .object(let members):
+            // The star round a view's query selects that query's columns, not a table's.
+            let isWrapper = json["from_table"]?["alias"]?.string == ViewOrder.wrapperAlias
+            for member in members where !isWrapper || member.name != "select_list" { collect(member.value) }
         case .null, .bool, .integer, .number: break
         }
     }
+
+    mutating func add(_ columns: [String]) { words.formUnion(columns.map { $0.lowercased() }) }
 
     func contains(_ column: String) -> Bool { hasStar || words.contains(column.lowercased()) }
 }
@@ -97,8 +107,10 @@ extension StreamHost {
     }
 
     /// What a query reads beside sources and streams: tables, followed or asked by key, and datasets, which are asked.
-    private func mentioned(_ query: Query, _ path: [String]) throws(LeibrixError) -> (tables: [(table: TableDefinition, isAsked: Bool)], datasets: [TableName]) {
-        guard let catalog = tables?.catalog else { return ([], []) }
+    private func mentioned(_ query: Query, _ path: [String], _ catalog: TableCatalog? = nil) throws(LeibrixError) -> (
+        tables: [(table: TableDefinition, isAsked: Bool)], datasets: [TableName]
+    ) {
+        guard let catalog = catalog ?? tables?.catalog else { return ([], []) }
         var found: [(table: TableDefinition, isAsked: Bool)] = []
         var datasets: [TableName] = []
         _ = try query.renamingTables { (name) throws(LeibrixError) -> String? in
@@ -130,7 +142,7 @@ extension StreamHost {
     private static func schemas(_ name: TableName, _ path: [String]) -> [String] { name.schema == nil ? path : [schema(name)] }
 
     /// Gives an object what its query follows and asks, and decides whose meaning it has: DuckDB's where it reads a dataset.
-    func resolveInputs(of object: inout StreamObject) throws(LeibrixError) {
+    func resolveInputs(of object: inout StreamObject, in catalog: TableCatalog? = nil) throws(LeibrixError) {
         guard object.query != nil else { return }
         let isUndecided = object.meaning?.dialect == .automatic
         if isUndecided { object.meaning?.dialect = .postgres }
@@ -139,7 +151,7 @@ extension StreamHost {
         let named = Set(parsed.relations.filter { Self.schema($0) == "public" }.map { $0.name.lowercased() })
         object.asked = objects.filter { $0.kind == .lookup }.map { $0.name.lowercased() }.filter(named.contains)
         guard self.tables != nil else { return }
-        let (tables, datasets) = try mentioned(parsed, object.searchPath)
+        let (tables, datasets) = try mentioned(parsed, object.searchPath, catalog)
         object.lookups = tables.filter(\.isAsked).map { Self.lookup($0.table) }
         for name in datasets where name.schema == nil || ["public", "main"].contains(name.schema) {
             if let input = dataset(name.name) { object.lookups.append(input) }
@@ -148,12 +160,9 @@ extension StreamHost {
             object.meaning?.dialect = .duckDB
             (parsed, serialized) = try parser.parse(object)
         }
-        let follows = !tables.allSatisfy(\.isAsked)
-        let isExact = object.meaning?.dialect == .postgres && object.kind == .view && follows || named.contains { self.object($0)?.isExact == true }
-        object.meaning?.isExact = isExact
-        guard follows else { return }
-        let words = try MentionedNames(serialized: serialized)
-        object.tables = try tables.filter { !$0.isAsked }.map { (made) throws(LeibrixError) in try Self.input(made.table, words, isExact: isExact) }
+        let inputs = QueryInputs(
+            self, parsed, serialized: serialized, followed: tables.filter { !$0.isAsked }.map(\.table))
+        try inputs.resolve(&object, catalog ?? self.tables?.catalog ?? TableCatalog())
     }
 
     private static func lookup(_ table: TableDefinition) -> LookupInput {
@@ -166,29 +175,6 @@ extension StreamHost {
     private func dataset(_ name: String) -> LookupInput? {
         guard let columns = parser.columns(of: "lbx.public.\(sqlIdentifier(name))") else { return nil }
         return LookupInput(schema: "public", name: name, table: nil, columns: columns.filter { $0.type.canStream && !$0.type.isList })
-    }
-
-    private static func input(_ table: TableDefinition, _ mentioned: MentionedNames, isExact: Bool) throws(LeibrixError) -> TableInput {
-        var input = TableInput(id: table.id.rawValue, schema: table.schema, name: table.name, columns: [], places: [])
-        func add(_ place: Int) {
-            let column = table.columns[place]
-            input.columns.append(DataType.Field(column.name, isExact ? column.type : column.type.followed))
-            input.places.append(place)
-        }
-        for (place, column) in table.columns.enumerated() where mentioned.contains(column.name) {
-            guard column.type.canStream else {
-                throw LeibrixError(
-                    .streamNotSupported, "a stream cannot read column \"\(column.name)\" of table \"\(table.name)\", which is of type \(column.type)",
-                    hint: "Name the other columns.")
-            }
-            add(place)
-        }
-        // count(*) wants rows, whatever is in them.
-        if input.places.isEmpty, let place = table.columns.firstIndex(where: { $0.type.canStream }) { add(place) }
-        guard !input.places.isEmpty else {
-            throw LeibrixError(.streamNotSupported, "table \"\(table.name)\" has no column that a stream can read", hint: "Add one.")
-        }
-        return input
     }
 
     /// A query with the object's own sources and lookups in its tables' places.

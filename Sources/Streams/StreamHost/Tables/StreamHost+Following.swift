@@ -106,6 +106,9 @@ extension StreamHost {
 
     func tell(_ record: ChangeRecord) throws(LeibrixError) -> (number: Int64, end: LSN?) {
         // Who is being made is not made.
+        if engine.budget.hasStopped, let object = objects.first(where: { $0.number == record.object }) {
+            if let error = StreamMemory(self).stopReason(object) { throw error }
+        }
         if record.object != 0, state.withLock({ !$0.refusing(record).isEmpty }) { throw .notStreamed }
         let payload = log == nil ? [] : record.encoded(state.withLock { $0.followedPlaces(record.object) })
         return try told(payload, InputRecord.changesKind, urgency: .now) { () in self.take(record) }
@@ -186,7 +189,9 @@ extension StreamHost {
     /// Returns when a view has every commit of its tables that was there. One that no longer follows them is made again, with a new snapshot.
     /// Blocks. Throws what `create` throws.
     public func refresh(_ object: StreamObject) throws(LeibrixError) {
-        if object.failure != nil { return try create(object, orReplace: true) }
+        if object.failure != nil || StreamMemory(self).stopReason(object) != nil {
+            return try create(object, orReplace: true)
+        }
         let roots = state.withLock { $0.roots[object.name.lowercased()] ?? [] }
         guard let tables, !roots.isEmpty else { return }
         if stopReason(roots) == nil { return try waitForTables(tables.snapshot, roots) }

@@ -5,6 +5,7 @@ internal import Columnar
 internal import DuckDBKit
 internal import Platform
 internal import StreamEngine
+internal import Synchronization
 internal import TableEngine
 
 final class StreamView: LiveRelation {
@@ -17,6 +18,7 @@ final class StreamView: LiveRelation {
         var position: Int64
         var snapshot: RelationSnapshot?
         var history = ViewHistory()
+        var chargedBytes = 0
     }
 
     /// As rows come: texts in the place of lists.
@@ -26,16 +28,25 @@ final class StreamView: LiveRelation {
     private let lists: [Int: ListReader]
     private let buffer: OutputBuffer
     private let hold: Int
+    private let account: StateAccount?
+    private let rowBytes: Int
+    /// Charged for rows that wait in the buffer.
+    private let expectedBytes = Atomic<Int>(0)
     let state: Lock<State>
     /// For a view that follows tables: what a statement's snapshot is of.
     let versions: ViewVersions?
 
     /// A view of what leaves the buffer from a cursor on.
-    init(_ columns: [DataType.Field], _ buffer: OutputBuffer, position: Int64, versions: ViewVersions? = nil, lists: [Int: ListReader] = [:]) {
+    init(
+        _ columns: [DataType.Field], _ buffer: OutputBuffer, position: Int64, versions: ViewVersions? = nil,
+        lists: [Int: ListReader] = [:], account: StateAccount? = nil
+    ) {
+        self.account = account
+        rowBytes = columns.reduce(0) { $0 + $1.type.carried.physicalWidth }
         self.columns = columns.map { DataType.Field($0.name, $0.type.carried) }
         self.lists = lists
         self.versions = versions
-        relationColumns = columns.map { RelationColumn($0.name, $0.type) }
+        relationColumns = columns.map { RelationColumn($0.name, $0.type.withoutEnum) }
         self.buffer = buffer
         let cursor = buffer.cursor(after: position) ?? buffer.end
         hold = buffer.hold(cursor)
@@ -53,13 +64,30 @@ final class StreamView: LiveRelation {
 
     var rowCount: Int { state.withLock { $0.rows.count } }
 
+    /// Counts rows before they are durable: a single record may join into more of them than there is memory for.
+    func expect(rows: Int) {
+        expectedBytes.add(rows * rowBytes, ordering: .relaxed)
+        account?.charge(rows * rowBytes)
+    }
+
+    /// The rows whose columns `key` have one of these values, as of all that is durable.
+    func rows(withKeys keys: [[Value]], in key: [Int]) -> [[Value]] {
+        advance()
+        if keys.isEmpty { return [] }
+        let wanted = Batch.rows(keys, key.map { columns[$0] })
+        return state.withLock { state in
+            guard let found = state.rows.rows(matching: wanted, in: key) else { return [] }
+            return (0..<found.rowCount).map { found.row($0) }
+        }
+    }
+
     /// Takes what is durable. Any thread; calls take turns.
     func advance() {
         let next = state.withLock { state -> Int in
             while true {
                 let (entries, next) = buffer.take(state.cursor, after: state.position, rowsMax: StreamHostLimits.recordRowsMax)
                 state.cursor = next
-                guard let last = entries.last else {
+                guard let last = entries.last, account?.isStopped != true else {
                     if let versions { state.history.trim(oldest: versions.tables.oldestSnapshot) }
                     return next
                 }
@@ -67,6 +95,9 @@ final class StreamView: LiveRelation {
                     state.rows.change(entry.batch) { entry.weight($0) }
                     if let versions { for part in entry.byRecord { state.history.add(part, versions.clock.commit(at: part.position)) } }
                 }
+                let bytes = state.rows.byteCount
+                account?.charge(bytes - state.chargedBytes - expectedBytes.exchange(0, ordering: .relaxed))
+                state.chargedBytes = bytes
                 state.position = last.position
                 state.snapshot = nil
             }
@@ -75,7 +106,10 @@ final class StreamView: LiveRelation {
     }
 
     /// The view is gone.
-    func close() { buffer.release(hold) }
+    func close() {
+        buffer.release(hold)
+        account?.charge(-state.withLock { $0.chargedBytes })
+    }
 
     // MARK: reading
 
@@ -93,6 +127,7 @@ final class StreamView: LiveRelation {
         } else {
             layout = try locked { (state) throws(LeibrixError) in try newest(&state) }
         }
+        try account?.requireRunning()
         if let snapshot = layout.snapshot { return snapshot }
         var groups: [RowGroup] = []
         for part in layout.parts { groups += try part.groups(relationColumns.map(\.type), lists) }

@@ -13,14 +13,19 @@ struct AttachedRelations {
     /// What is published: the store and the definition behind each name.
     var shown: CatalogVersion
     /// What else a transaction's own definitions show it.
-    var described: (@Sendable (TableCatalog, _ token: UInt64) -> [RelationChange])?
+    var described: (@Sendable (TableCatalog, _ token: UInt64, _ hidden: [String]) -> [RelationChange])?
+    /// Queries that materialized views are read by in the place of their own, while streams keep their rows.
+    var substitutes: [TableID: String] = [:]
+    /// What else single transactions are shown, by scan token.
+    var overrides: [UInt64: [RelationChange]] = [:]
 }
 
 extension TableEngine {
     /// Shows every table, now and from now on, in a DuckDB instance's catalog. `described` makes the relations that describe definitions
     /// to a transaction that has changed some: they are shown to it alone.
+    /// `hidden` are the streams' views that it has dropped.
     public func attach(
-        _ relations: RelationCatalog, described: (@Sendable (TableCatalog, _ token: UInt64) -> [RelationChange])? = nil
+        _ relations: RelationCatalog, described: (@Sendable (TableCatalog, _ token: UInt64, _ hidden: [String]) -> [RelationChange])? = nil
     ) throws(LeibrixError) {
         let version = published.withLock { $0 }
         for schema in version.catalog.schemas { relations.addSchema(schema.name) }
@@ -48,7 +53,10 @@ extension TableEngine {
             guard let shown = attached?.shown, let catalog = attached?.catalog, version.catalog.version >= shown.catalog.version else { return }
             for schema in version.catalog.schemas { catalog.addSchema(schema.name) }
             do throws(LeibrixError) {
-                try catalog.publish(changes(from: shown, to: version), otherNames: Self.otherNames(from: shown, to: version))
+                let substituted = attached?.substitutedViews(version.catalog, changedFrom: shown.catalog) ?? []
+                try catalog.publish(
+                    changes(from: shown, to: version) + substituted,
+                    otherNames: Self.otherNames(from: shown, to: version))
                 attached?.shown = version
             } catch {
                 refuseWrites(error)
@@ -64,9 +72,13 @@ extension TableEngine {
             do throws(LeibrixError) {
                 // An overlay stands on what is published; it is made anew from there.
                 try attached.catalog.publish([], ended: transaction.scanToken)
-                let described = attached.described?(transaction.catalog, transaction.scanToken) ?? []
+                let hidden = (attached.overrides[transaction.scanToken] ?? []).compactMap { change -> String? in
+                    if case .drop(_, let name) = change { name } else { nil }
+                }
+                let described = attached.described?(transaction.catalog, transaction.scanToken, hidden) ?? []
                 try attached.catalog.publish(
-                    changes(from: transaction.version, to: transaction.current) + described, overlay: transaction.scanToken,
+                    changes(from: transaction.version, to: transaction.current) + described
+                        + attached.views(for: transaction), overlay: transaction.scanToken,
                     otherNames: Self.otherNames(from: transaction.version, to: transaction.current))
                 return .success(true)
             } catch {
@@ -80,6 +92,7 @@ extension TableEngine {
     func dropOverlay(_ token: UInt64) {
         relations.withLock { attached in
             _ = try? attached?.catalog.publish([], ended: token)
+            attached?.overrides[token] = nil
         }
     }
 

@@ -40,6 +40,13 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
     }
 
+    @Test(arguments: ["stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output"])
+    func streams(script: String) throws {
+        let folder = TemporaryFolder("streams")
+        let arguments = ["\(Self.folder)/streams/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     @Test func psql() throws { try expectAll("/bin/bash", ["\(Self.folder)/drivers/psql_meta.sh", try port()]) }
 
     @Test func jdbc() throws {

@@ -38,12 +38,15 @@ import Testing
         _ = try connection.query("COMMIT")
     }
 
-    @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/pgbench"), "pgbench is not installed")) func viewsAreTheirQueries() throws {
+    @Test(
+        .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/pgbench"), "pgbench is not installed"),
+        arguments: [1, 2])
+    func viewsAreTheirQueries(cores: Int) throws {
         let seed = UInt64.random(in: 0...UInt64.max)
         print("killed views over tables, seed \(seed)")
         var random = SeededRandom(seed: seed)
         let folder = TemporaryFolder("killed-views")
-        let server = try ServerProcess(dataDirectory: folder.path + "/data")
+        let server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--stream-cores", "\(cores)"])
         let made = try CommandResult.run("/usr/bin/pgbench", Self.arguments(server, ["-i", "-s", "1", "-q"]), seconds: 600)
         #expect(made.status == 0, "\(made.output)")
         for (view, query) in Self.queries { _ = try server.connect().query("CREATE MATERIALIZED VIEW \(view) AS \(query)") }

@@ -48,10 +48,10 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true]) func eachResultOnce(hasRules: Bool) throws {
+    @Test(arguments: [(false, 1), (true, 1), (false, 2)]) func eachResultOnce(hasRules: Bool, cores: Int) throws {
         let folder = TemporaryFolder("stream-crash")
         let file = folder.path + "/averages.jsonl"
-        let server = try ServerProcess(dataDirectory: folder.path + "/data")
+        let server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--stream-cores", "\(cores)"])
         try make(try server.connect(), file: file)
         if hasRules { _ = try server.connect().query(Self.rules) }
         var count = 3

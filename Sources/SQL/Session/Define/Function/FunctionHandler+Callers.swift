@@ -7,6 +7,7 @@ extension FunctionHandler {
     /// Refuses to go on while something calls one of the functions; with `cascade`, drops that. A name that keeps an overload is left alone.
     func dropCallers(of functions: [FunctionDefinition], cascade: Bool) async throws(LeibrixError) {
         for function in functions where isLast(function, without: functions) {
+            try await MaterializedViewHandler(context).dropStreams(calling: function, cascade: cascade)
             var done: Set<String> = []
             func calls(_ sql: String?) -> Bool { StoredExpression(sql)?.calls(of: function).isEmpty == false }
             while let caller = context.tableCatalog.dependents(calls).first(where: { !done.contains($0.drop) }) {

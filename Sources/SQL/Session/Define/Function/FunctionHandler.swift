@@ -34,6 +34,7 @@ struct FunctionHandler: StatementWork {
 
     private func put(_ function: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) {
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(function) }
+        try await MaterializedViewHandler(context).checkChangedFunctions()
         try await EngineNames(context).announce(function: function.name, control)
     }
 

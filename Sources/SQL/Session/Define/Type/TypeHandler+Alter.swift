@@ -114,7 +114,7 @@ extension TypeHandler {
     private func renewViews(over type: TypeDefinition, as changed: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {
         let own = ([type] + context.tableCatalog.domains(over: type.id)).map(\.id.rawValue)
         try await context.defining(control) { (tables) async throws(LeibrixError) in
-            for old in tables.catalog.views where !old.isMaterialized {
+            for old in tables.catalog.views {
                 var view = old
                 for place in view.columns.indices where view.columns[place].declared.map({ own.contains($0.oid) }) == true {
                     view.columns[place].type = changed.storedType
@@ -163,9 +163,9 @@ extension TypeHandler {
                 throw LeibrixError(
                     .notSupported, "table \"\(table.name)\" has a column of an array of \"\(type.name)\"", hint: "Make another type, and ALTER COLUMN … TYPE to it.")
             }
-            // A view's text may have the label that goes; a materialized one has rows of the type as it was.
+            // A view's text may have the label that goes.
             func isHurt(_ view: ViewDefinition) -> Bool {
-                view.isMaterialized || renamed.map { view.definition.contains(sqlString($0.old)) || view.definition.contains("{") } ?? !isAdded
+                renamed.map { view.definition.contains(sqlString($0.old)) || view.definition.contains("{") } ?? !isAdded
             }
             if let view = context.tableCatalog.views.first(where: { $0.reads.contains(table.id) && isHurt($0) }) {
                 throw LeibrixError(.notSupported, "view \"\(view.name)\" reads a column of type \"\(type.name)\"", hint: "Drop the view first, and create it again.")

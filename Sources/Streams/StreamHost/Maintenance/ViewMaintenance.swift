@@ -1,0 +1,133 @@
+// Keeps streams in step with transactions that change definitions. Streams cannot be rolled back, but a view over
+// tables can be made again, so a commit goes in three steps:
+//
+//   1. `prepare` parks the views that it invalidates: their state goes, their definitions stay, marked in the store
+//   2. the tables commit, or fail to
+//   3. `finish` makes the parked views again from the catalog as it then is, or drops them
+//
+// After a crash the next start does step 3.
+package import Base
+package import Catalog
+internal import ControlStore
+internal import Platform
+internal import SQLPlanning
+internal import TableEngine
+
+/// Parked views that commits under way do not want made again yet.
+final class ViewSuspensions: Sendable {
+    /// A name once for each commit. Locked while views are parked or made, outside of the host's own locks.
+    private let names = Lock<[String]>([])
+
+    fileprivate func locked(_ body: (inout [String]) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        let failure = names.withLock { names -> LeibrixError? in
+            do throws(LeibrixError) { try body(&names) } catch { return error }
+            return nil
+        }
+        if let failure { throw failure }
+    }
+}
+
+/// Its calls block.
+package struct ViewMaintenance: Sendable {
+    private static let rebuilding = "it is being computed anew"
+
+    let host: StreamHost
+
+    package init(_ host: StreamHost) { self.host = host }
+
+    /// Step 1. Returns the names that `finish` must be given.
+    package func prepare(_ changes: ViewChanges, _ catalog: TableCatalog) throws(LeibrixError) -> [String] {
+        let outdated = host.objects.filter { object in
+            guard let backing = object.backing else {
+                return changes.dropped[object.name] == object.number && isRebuildable(object)
+            }
+            return changes.created[backing.view] != nil || backing != ViewBacking(backing.view, in: catalog)
+        }
+        let invalid = try withReaders(outdated + callersOfChangedFunctions(changes, catalog)).map(\.name)
+        let created = changes.created.compactMap { CatalogViews(host).definition($0, in: catalog, $1) }
+        let names = invalid + created.map(\.name)
+        if names.isEmpty { return [] }
+        try host.suspensions.locked { (suspended) throws(LeibrixError) in
+            try host.defining { () throws(LeibrixError) in
+                try park(withReaders(invalid.compactMap(host.object)))
+                for var object in created where host.object(object.name).map({ $0.backing != nil }) ?? true {
+                    object.number = host.state.withLock { state in
+                        defer { state.nextNumber += 1 }
+                        return state.nextNumber
+                    }
+                    try store(object, failure: Self.rebuilding)
+                }
+            }
+            suspended += names
+        }
+        host.configuration.fault("views-parked")
+        return names
+    }
+
+    /// Step 3. The commit is decided, so what fails here is recorded with the view and not thrown.
+    package func finish(_ names: [String] = [], dropping dropped: [String: Int64] = [:]) {
+        guard !names.isEmpty || !dropped.isEmpty || host.objects.contains(where: { $0.failure == Self.rebuilding })
+        else { return }
+        logged { () throws(LeibrixError) in
+            try host.suspensions.locked { (suspended) throws(LeibrixError) in
+                for name in names { if let index = suspended.firstIndex(of: name) { suspended.remove(at: index) } }
+                for (name, number) in dropped where host.object(name)?.number == number {
+                    try host.drop(name, .view, cascade: true)
+                }
+                if !names.isEmpty { host.configuration.fault("views-committed") }
+                for view in host.objects where view.failure == Self.rebuilding && !suspended.contains(view.name) {
+                    try rebuild(view)
+                }
+            }
+        }
+    }
+
+    /// When the server starts, after the host's views are published.
+    package func recover() {
+        guard let catalog = host.tables?.catalog, (try? host.checkRunning()) != nil else { return }
+        logged { () throws(LeibrixError) in
+            finish(try prepare(ViewChanges(), catalog))
+            for object in host.objects where object.failure == nil { try CatalogViews(host).attach(object) }
+        }
+    }
+
+    private func logged(_ body: () throws(LeibrixError) -> Void) {
+        do throws(LeibrixError) { try body() } catch { Log.warning("streams.views", .text("error", error.message)) }
+    }
+
+    private func rebuild(_ parked: StreamObject) throws(LeibrixError) {
+        guard let catalog = host.tables?.catalog else { return }
+        let views = CatalogViews(host)
+        let wanted = parked.backing.map { views.definition($0.view, in: catalog, parked.meaning) } ?? parked
+        guard var view = wanted, catalog.lookup(schema: "public", name: view.name) == nil else {
+            return try host.drop(parked.name, .view, cascade: true)
+        }
+        view.number = parked.number
+        do throws(LeibrixError) { try host.create(views.resolved(view, in: catalog), orReplace: true) } catch {
+            if error.code == .shuttingDown { throw error }
+            return try host.defining { () throws(LeibrixError) in
+                if host.object(view.name)?.number == view.number { try store(view, failure: error.message) }
+            }
+        }
+        try host.defining { () throws(LeibrixError) in if let made = host.object(view.name) { try views.attach(made) } }
+    }
+
+    private func store(_ object: StreamObject, failure: String) throws(LeibrixError) {
+        var object = object
+        object.failure = failure
+        try host.store.commit([.put(.setting(name: host.key(object), value: object.json.text()))])
+        host.state.withLock { [object] in $0.objects[object.name] = object }
+    }
+
+    /// Drops the state of objects, which stand in the order of their creation. While definitions are locked.
+    func park(_ objects: [StreamObject], reason: String = rebuilding) throws(LeibrixError) {
+        if objects.isEmpty { return }
+        let parked = objects.map { object in
+            var object = object
+            (object.failure, object.tables) = (reason, [])
+            return object
+        }
+        try host.store.commit(parked.map { .put(.setting(name: host.key($0), value: $0.json.text())) })
+        for (object, successor) in zip(objects, parked).reversed() { try host.forget(object, leaving: successor) }
+    }
+}
