@@ -151,9 +151,11 @@ extension DatasetRecord: ControlRecordCoding {
 extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
-        guard let sharding else { return unshardedJSON }
+        var members = unshardedJSON.members ?? []
+        if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
+        guard let sharding else { return .object(members) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
-        return .object((unshardedJSON.members ?? []) + (own.members ?? []))
+        return .object(members + (own.members ?? []))
     }
 
     private var unshardedJSON: JSON {
@@ -182,6 +184,7 @@ extension DatasetSpec: ControlRecordCoding {
         }
         replicas = Int(json["replicas"]?.integer ?? 1)
         fallback = json["fallback"]?.bool ?? true
+        dialect = json["dialect"]?.string.flatMap { DatasetDialect(rawValue: $0) }
         filter = TimeFilter(startMS: json["start_ms"]?.integer, endMS: json["end_ms"]?.integer)
         snapshot = json["snapshot"]?.string
         if let column = json["shard_by"]?.string, let count = json["shards"]?.integer {

@@ -4,6 +4,7 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
+        "dialect",
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
     public static let alterableNames = ["refresh", "retain", "replicas", "fallback"]
@@ -22,6 +23,7 @@ extension DatasetSpec {
         var spec = DatasetSpec(tenant: tenant, name: name, source: source)
         try spec.takeEpochs(&reader)
         try spec.takeSharding(&reader)
+        spec.dialect = try reader.dialect()
         try spec.takeUpkeep(&reader)
         try reader.finish(allowed: optionNames)
         return spec

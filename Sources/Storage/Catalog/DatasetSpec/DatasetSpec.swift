@@ -13,6 +13,8 @@ public struct DatasetSpec: Sendable, Hashable {
     public var replicas: Int
     /// Whether statements may be answered by the source while the dataset cannot.
     public var fallback: Bool
+    /// Fixed at creation, since it decides the types of columns. nil, where nobody chose one, means DuckDB's.
+    public var dialect: DatasetDialect?
     /// Only rows whose time lies in it.
     public var filter: TimeFilter
     /// Every combination of one value a column is an epoch of each period.
