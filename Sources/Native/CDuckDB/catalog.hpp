@@ -21,6 +21,7 @@
 
 namespace lbx {
 
+struct DatasetTraits;
 class RelationEntry;
 class RelationSchema;
 
@@ -213,20 +214,24 @@ public:
 
 	// Finds out the dialect, which is another one when a dataset takes a table's place. Whenever the view is looked up.
 	void Settle(ClientContext &context);
-	bool ReadsDatasets() const {
-		return reads_datasets;
-	}
+	DatasetTraits Traits() const;
 	const duckdb::SelectStatement &GetQuery() override;
 
 private:
+	void AddLeniencies(ClientContext &context);
+
 	// In DuckDB's dialect and in PostgreSQL's. Made when the view is first looked up: what a call means depends on the functions and schemas that there are.
 	unique_ptr<duckdb::SelectStatement> translated[2];
+	// The same after rewrites/leniencies.cpp, where that applies.
+	unique_ptr<duckdb::SelectStatement> lenient[2];
+	std::atomic<bool> is_lenient[2] = {false, false};
 	// For a statement that runs again after an overflow.
 	unique_ptr<duckdb::SelectStatement> widened;
 	std::mutex translating;
 	std::atomic<bool> is_translated{false};
 	std::atomic<bool> is_postgres {false};
-	std::atomic<bool> reads_datasets {false};
+	std::atomic<bool> reads_duckdb_dialect{false};
+	std::atomic<bool> reads_other_precision{false};
 };
 
 class RelationTransaction final : public duckdb::Transaction {

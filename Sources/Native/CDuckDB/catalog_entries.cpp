@@ -1,6 +1,7 @@
 #include "catalog.hpp"
 #include "named.hpp"
 #include "postgres/dialect.hpp"
+#include "postgres/rewrites/shapes.hpp"
 #include "scan.hpp"
 
 #include "duckdb/main/attached_database.hpp"
@@ -202,8 +203,12 @@ void ViewEntry::Settle(ClientContext &context) {
 	auto known = Catalog::GetEntry(context, SYSTEM_CATALOG, "pg_catalog",
 	                               EntryLookupInfo(CatalogType::SCALAR_FUNCTION_ENTRY, "lbx_numeric"),
 	                               OnEntryNotFound::RETURN_NULL);
-	reads_datasets = lbx::ReadsDatasets(context, *query->node);
-	is_postgres = known && !reads_datasets;
+	auto traits = TraitsOf(context, *query->node);
+	reads_duckdb_dialect = traits.duckdb_dialect;
+	reads_other_precision = traits.other_precision;
+	// SQLDialect.viewMark
+	auto is_marked = [&](const string &dialect) { return StringUtil::EndsWith(sql, "/* dialect " + dialect + " */"); };
+	is_postgres = known && (is_marked("postgres") || (!traits.duckdb_dialect && !is_marked("duckdb")));
 	std::lock_guard<std::mutex> guard(translating);
 	for (bool as_postgres : {false, true}) {
 		if (!is_translated) {
@@ -217,15 +222,43 @@ void ViewEntry::Settle(ClientContext &context) {
 		WidenDecimals(*translated[true]->node);
 	}
 	is_translated = true;
+	if (known) {
+		AddLeniencies(context);
+	}
 	widening = is_postgres && is_users && DialectState::Of(context)->widens ? this : nullptr;
 	if (widening && !widened) {
-		widened = unique_ptr_cast<SQLStatement, SelectStatement>(translated[true]->Copy());
+		widened = unique_ptr_cast<SQLStatement, SelectStatement>(GetQuery().Copy());
 		WidenDecimals(*widened->node);
 	}
 }
 
+// Apart from the translation: a view may first be looked up while its datasets load, and their columns are unknown.
+void ViewEntry::AddLeniencies(ClientContext &context) {
+	bool as_postgres = is_postgres;
+	if (is_lenient[as_postgres] || (as_postgres && !reads_other_precision)) {
+		return;
+	}
+	auto made = unique_ptr_cast<SQLStatement, SelectStatement>(translated[as_postgres]->Copy());
+	if (reads_other_precision) {
+		AlignTimestamps(*made->node);
+	}
+	if (!as_postgres) {
+		NameColumnsIfWanted(context, *made->node);
+	}
+	lenient[as_postgres] = std::move(made);
+	is_lenient[as_postgres] = true;
+}
+
+DatasetTraits ViewEntry::Traits() const {
+	return {reads_duckdb_dialect, reads_other_precision};
+}
+
 const SelectStatement &ViewEntry::GetQuery() {
-	return widening == this && widened ? *widened : is_translated ? *translated[is_postgres] : *query;
+	if (widening == this && widened) {
+		return *widened;
+	}
+	bool as_postgres = is_postgres;
+	return is_lenient[as_postgres] ? *lenient[as_postgres] : is_translated ? *translated[as_postgres] : *query;
 }
 
 RelationEntry::RelationEntry(RelationCatalog &catalog, RelationSchema &schema, CreateTableInfo &info,
@@ -243,6 +276,7 @@ unique_ptr<BaseStatistics> RelationEntry::GetStatistics(ClientContext &context, 
 TableFunction RelationEntry::GetScanFunction(ClientContext &context, unique_ptr<FunctionData> &bind_data) {
 	bind_data = make_uniq<ScanBindData>(*this);
 	auto function = ScanFunction();
+	MarkScan(function);
 	if (Shards()) {
 		// Each shard numbers its rows by itself.
 		function.late_materialization = false;

@@ -84,13 +84,17 @@ static lbx_catalog *AttachCatalog(duckdb::Connection &connection, const string &
 	extension->storage_info = info;
 	// One type a catalog, so that each has a handle of its own.
 	auto type = "lbx_" + name;
-	StorageExtension::Register(DBConfig::GetConfig(context), type, extension);
+	// A name that was detached may be attached again.
+	auto earlier = StorageExtension::Find(DBConfig::GetConfig(context), type);
+	if (!earlier) {
+		StorageExtension::Register(DBConfig::GetConfig(context), type, extension);
+	}
 	auto result = connection.Query("ATTACH '' AS " + KeywordHelper::WriteQuoted(name, '"') + " (TYPE " +
 	                               KeywordHelper::WriteQuoted(type, '"') + ")");
 	if (result->HasError()) {
 		result->ThrowError();
 	}
-	return &info->handle;
+	return &(earlier ? static_cast<RelationStorageInfo &>(*earlier->storage_info) : *info).handle;
 }
 
 } // namespace lbx
@@ -106,6 +110,10 @@ lbx_snapshot *lbx_snapshot_make(const lbx_relation *relation) {
 	} catch (...) {
 		return nullptr;
 	}
+}
+
+void lbx_snapshot_set_postgres(lbx_snapshot *snapshot) {
+	snapshot->snapshot->is_postgres = true;
 }
 
 lbx_snapshot *lbx_snapshot_share(const lbx_snapshot *snapshot) {

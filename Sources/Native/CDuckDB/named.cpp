@@ -21,6 +21,8 @@ static constexpr idx_t NOT_NAMED = 0;
 struct NamedState final : ClientContextState {
 	// One for each who asks, the innermost last: schemas and names. A function has no schema.
 	std::vector<std::set<std::pair<string, string>>> lists;
+	// Beside each: schema, dataset, column, and whether it is behind a view.
+	std::vector<std::set<std::tuple<string, string, string, bool>>> scans;
 
 	static shared_ptr<NamedState> Of(ClientContext &context) { return context.registered_state->GetOrCreate<NamedState>("lbx_named"); }
 
@@ -52,9 +54,27 @@ void MarkBehindView(QueryNode &query) {
 		query, [](unique_ptr<ParsedExpression> &child) { MarkBehindView(*child); }, mark);
 }
 
+// The binder asks for a relation's scan right after it has looked the relation up.
+static thread_local bool was_named = true;
+static const auto BEHIND_VIEW = make_shared_ptr<TableFunctionInfo>();
+
+void MarkScan(TableFunction &scan) {
+	if (!std::exchange(was_named, true)) {
+		scan.function_info = BEHIND_VIEW;
+	}
+}
+
+void NoteScan(ClientContext &context, const TableFunction &scan, const string &schema, const string &relation,
+              const string &column) {
+	for (auto &scans : NamedState::Of(context)->scans) {
+		scans.emplace(schema, relation, column, scan.function_info == BEHIND_VIEW);
+	}
+}
+
 void NoteLookup(ClientContext &context, const EntryLookupInfo &lookup, const string &schema, const string &relation) {
 	auto place = lookup.GetErrorContext().query_location;
-	if (!place.IsValid() || place.GetIndex() != NOT_NAMED) {
+	was_named = !place.IsValid() || place.GetIndex() != NOT_NAMED;
+	if (was_named) {
 		NamedState::Note(context, schema, relation);
 	}
 }
@@ -109,7 +129,16 @@ char *lbx_system_watch(duckdb_connection connection, const char *function) {
 }
 
 void lbx_connection_note_names(duckdb_connection connection) {
-	lbx::NamedState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->lists.emplace_back();
+	auto state = lbx::NamedState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
+	state->lists.emplace_back();
+	state->scans.emplace_back();
+}
+
+void lbx_connection_list_scans(duckdb_connection connection, void *receiver, lbx_receive_scan receive) {
+	auto state = lbx::NamedState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
+	for (auto &[schema, name, column, is_behind_view] : state->scans.back()) {
+		receive(receiver, schema.c_str(), name.c_str(), column.c_str(), is_behind_view);
+	}
 }
 
 void lbx_connection_take_names(duckdb_connection connection, void *receiver, void (*receive)(void *receiver, const char *schema, const char *name)) {
@@ -118,4 +147,5 @@ void lbx_connection_take_names(duckdb_connection connection, void *receiver, voi
 		receive(receiver, entry.first.c_str(), entry.second.c_str());
 	}
 	state->lists.pop_back();
+	state->scans.pop_back();
 }

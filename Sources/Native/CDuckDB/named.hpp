@@ -13,5 +13,10 @@ duckdb::EntryLookupInfo UnnamedLookup(const string &relation);
 // Makes the lookups for a view's relations such ones.
 void MarkBehindView(duckdb::QueryNode &query);
 void NoteLookup(ClientContext &context, const duckdb::EntryLookupInfo &lookup, const string &schema, const string &relation);
+// Has a scan remember whether the lookup that found its relation was such a one. Right after that lookup.
+void MarkScan(duckdb::TableFunction &scan);
+// A column that a statement reads of a dataset, also behind a view; an empty one for the scan itself.
+void NoteScan(ClientContext &context, const duckdb::TableFunction &scan, const string &schema, const string &relation,
+              const string &column);
 
 } // namespace lbx

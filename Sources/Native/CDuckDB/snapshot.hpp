@@ -73,6 +73,7 @@ public:
 	vector<string> names;
 	vector<LogicalType> types;
 	vector<bool> not_null;
+	bool is_postgres = false; // a dataset's dialect
 	uint64_t statistics_version = 0;
 	unique_ptr<Sharding> sharding; // then it has facts, and no rows
 

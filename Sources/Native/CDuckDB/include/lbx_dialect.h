@@ -9,10 +9,11 @@ extern "C" {
 
 typedef enum lbx_dialect {
 	LBX_DIALECT_NONE = 0, // the engine's own texts: nothing is changed
-	LBX_DIALECT_AUTO = 1, // DuckDB's meaning for statements that read datasets, PostgreSQL's for all others
+	LBX_DIALECT_AUTO = 1, // DuckDB's meaning where a dataset of that dialect is read, else PostgreSQL's
 	LBX_DIALECT_POSTGRES = 2,
 	LBX_DIALECT_DUCKDB = 3,
-	LBX_DIALECT_TRANSLATED = 4 // texts made of a tree that has PostgreSQL's calls already: casts and plans are PostgreSQL's, too
+	LBX_DIALECT_TRANSLATED =
+		4 // texts made of a tree that has PostgreSQL's calls already: casts and plans are PostgreSQL's, too
 } lbx_dialect;
 
 // What the numbers of a date such as 1/2/2024 are.

@@ -120,6 +120,8 @@ typedef struct lbx_relation {
 // Copies names, types and the array of group pointers; statistics of the whole are summed here. Release with lbx_snapshot_release.
 lbx_snapshot *lbx_snapshot_make(const lbx_relation *relation);
 void lbx_snapshot_release(lbx_snapshot *snapshot);
+// Statements that read it keep PostgreSQL's meaning. Before it is published.
+void lbx_snapshot_set_postgres(lbx_snapshot *snapshot);
 // One more reference to the same snapshot, with a handle of its own. NULL when out of memory.
 lbx_snapshot *lbx_snapshot_share(const lbx_snapshot *snapshot);
 

@@ -40,6 +40,14 @@ char *lbx_system_watch(duckdb_connection connection, const char *function);
 // Notes what the statements that are bound ask for by name, until the names are taken. Such pairs may stand inside each other.
 void lbx_connection_note_names(duckdb_connection connection);
 void lbx_connection_take_names(duckdb_connection connection, void *receiver, void (*receive)(void *receiver, const char *schema, const char *name));
+// The columns of datasets that were read since then; an empty one stands for the scan. Before the names are taken.
+typedef void (*lbx_receive_scan)(void *receiver, const char *schema, const char *name, const char *column,
+                                 bool is_behind_view);
+void lbx_connection_list_scans(duckdb_connection connection, void *receiver, lbx_receive_scan receive);
+// What the connection plans from now on sees only the rows of a dataset that meet a condition in PostgreSQL's dialect.
+void lbx_connection_add_policy(duckdb_connection connection, const char *schema, const char *name,
+                               const char *condition);
+void lbx_connection_clear_policies(duckdb_connection connection);
 
 #ifdef __cplusplus
 }

@@ -59,27 +59,35 @@ struct Names {
 
 } // namespace
 
-static bool IsDataset(ClientContext &context, BaseTableRef &table) {
+static DatasetTraits TraitsOf(ClientContext &context, BaseTableRef &table) {
 	auto entry = Catalog::GetEntry(context, table.catalog_name, table.schema_name, UnnamedLookup(table.table_name), OnEntryNotFound::RETURN_NULL);
+	auto has_other_precision = [](const vector<LogicalType> &types) {
+		return std::any_of(types.begin(), types.end(), HasOtherPrecision);
+	};
 	if (!entry || entry->ParentCatalog().GetCatalogType() != "lbx") {
-		return false;
+		// In a loader, a dataset is one of DuckDB's own views over its source.
+		bool is_view = entry && entry->type == CatalogType::VIEW_ENTRY;
+		auto columns = is_view ? entry->Cast<ViewCatalogEntry>().GetColumnInfo() : nullptr;
+		return {false, columns && has_other_precision(columns->types)};
 	}
 	if (entry->type == CatalogType::VIEW_ENTRY) {
-		return entry->Cast<ViewEntry>().ReadsDatasets(); // found out when it was looked up
+		return entry->Cast<ViewEntry>().Traits(); // found out when it was looked up
 	}
-	return entry->Cast<RelationEntry>().relation.snapshot != nullptr;
+	auto &dataset = entry->Cast<RelationEntry>().relation.snapshot;
+	return {dataset && !dataset->is_postgres, dataset && has_other_precision(dataset->types)};
 }
 
-bool ReadsDatasets(ClientContext &context, QueryNode &node) {
+DatasetTraits TraitsOf(ClientContext &context, QueryNode &node) {
+	DatasetTraits all;
 	Names names;
 	names.Visit(node);
 	for (BaseTableRef &table : names.tables) {
 		bool is_own = table.schema_name.empty() && names.known.count(table.table_name);
-		if (!is_own && IsDataset(context, table)) {
-			return true;
-		}
+		auto traits = is_own ? DatasetTraits() : TraitsOf(context, table);
+		all.duckdb_dialect |= traits.duckdb_dialect;
+		all.other_precision |= traits.other_precision;
 	}
-	return false;
+	return all;
 }
 
 // 2. Calls
@@ -118,6 +126,9 @@ private:
 			Shape(expression);
 		} else {
 			ShapeDecimalParameter(*expression);
+			if (!keeps_sets) {
+				BorrowFromPostgres(expression);
+			}
 		}
 		switch (expression->GetExpressionClass()) {
 		case ExpressionClass::FUNCTION: {
@@ -527,8 +538,15 @@ bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dial
 		return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED;
 	}
 	RefuseRepetition(context, *node);
-	bool is_postgres = dialect == LBX_DIALECT_POSTGRES || (dialect == LBX_DIALECT_AUTO && !ReadsDatasets(context, *node));
+	auto traits = keeps_sets && dialect != LBX_DIALECT_AUTO ? DatasetTraits() : TraitsOf(context, *node);
+	bool is_postgres = dialect == LBX_DIALECT_POSTGRES || (dialect == LBX_DIALECT_AUTO && !traits.duckdb_dialect);
 	Translator(is_postgres, order, &context, keeps_sets, is_exact, statement.query).Visit(*node);
+	if (!keeps_sets && traits.other_precision) {
+		AlignTimestamps(*node);
+	}
+	if (!keeps_sets && !is_postgres) {
+		NameColumnsIfWanted(context, *node);
+	}
 	return is_postgres;
 }
 
@@ -537,7 +555,8 @@ bool DialectState::IsPostgres(ClientContext &context) {
 		return *prepares_postgres;
 	}
 	auto node = dialect == LBX_DIALECT_AUTO && bound ? QueryOf(*bound) : nullptr;
-	return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED || (node && !ReadsDatasets(context, *node));
+	return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED ||
+	       (node && !TraitsOf(context, *node).duckdb_dialect);
 }
 
 } // namespace lbx

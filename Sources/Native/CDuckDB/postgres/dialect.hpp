@@ -1,8 +1,9 @@
-// One tree, two meanings. DuckDB's parser makes the tree; in PostgreSQL's dialect each call of a function that has another
-// meaning there is directed to the function of that name in pg_catalog, and unnamed columns get PostgreSQL's names.
+// One tree, two meanings. DuckDB's parser makes the tree; in PostgreSQL's dialect each call of a function that has
+// another meaning there is directed to the function of that name in pg_catalog, and unnamed columns get PostgreSQL's
+// names.
 //
-// What a statement reads decides (LBX_DIALECT_AUTO): one that names a dataset keeps DuckDB's meaning, so that its answer is
-// DuckDB's over the same files. A view is read in the dialect that its own query asks for, whoever reads it.
+// What a statement reads decides (LBX_DIALECT_AUTO): one that reads a dataset of DuckDB's dialect has DuckDB's meaning.
+// A view is read in the dialect that its own query asks for, whoever reads it.
 #pragma once
 #include "../engine.hpp"
 #include "../replay.hpp"
@@ -96,8 +97,14 @@ private:
 // Reads a statement in a dialect, and says whether it is PostgreSQL's. Inside a transaction of the context. With `keeps_sets` functions of several
 // rows beside a row stay as they were written: for who does not run the query in the engine. Without `is_exact` aggregates give all numbers one scale.
 bool Translate(ClientContext &context, duckdb::SQLStatement &statement, lbx_dialect dialect, lbx_day_order order, bool keeps_sets = false, bool is_exact = true);
-// Whether a query names a dataset, also through views. Inside a transaction of the context.
-bool ReadsDatasets(ClientContext &context, duckdb::QueryNode &node);
+// What the datasets of a query have, also those behind views.
+struct DatasetTraits {
+	bool duckdb_dialect = false;
+	// Timestamps that are not of microseconds.
+	bool other_precision = false;
+};
+// Inside a transaction of the context.
+DatasetTraits TraitsOf(ClientContext &context, duckdb::QueryNode &node);
 // Gives every call in a query PostgreSQL's meaning, or takes our spelling of operators back to DuckDB's.
 void Translate(duckdb::QueryNode &node, bool is_postgres, optional_ptr<ClientContext> context = nullptr);
 // Whether a query in PostgreSQL's dialect would round numbers where they meet others, and the same query without that. Inside a transaction of the context.

@@ -57,6 +57,10 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddPatterns(functions);
 	AddDates(functions);
 	AddFields(functions);
+	AddTimeBuckets(functions);
+	AddBins(functions);
+	AddLeniencies(functions);
+	AddRowPolicies(functions);
 	AddMoments(context, functions);
 	AddAngles(functions);
 	AddDigests(functions);

@@ -1,7 +1,11 @@
 // Cuts out of a plan what another engine can run. It works before DuckDB's optimiser, whose rewrites have no SQL, and borrows two of its passes.
+#include "../postgres/functions/numeric/open_type.hpp"
+#include "../postgres/passes/aggregate_outputs.hpp"
 #include "lbx_remote.h"
 #include "remote.hpp"
 
+#include "duckdb/catalog/catalog_entry/aggregate_function_catalog_entry.hpp"
+#include "duckdb/function/function_binder.hpp"
 #include "duckdb/main/extension/extension_loader.hpp"
 #include "duckdb/optimizer/column_binding_replacer.hpp"
 #include "duckdb/optimizer/filter_pushdown.hpp"
@@ -23,6 +27,7 @@ public:
 
 	void Run(unique_ptr<LogicalOperator> &plan) {
 		only_explains = plan->type == LogicalOperatorType::LOGICAL_EXPLAIN && plan->Cast<LogicalExplain>().explain_type != ExplainType::EXPLAIN_ANALYZE;
+		SplitAverages(*plan);
 		plan = FilterPushdown(optimizer, false).Rewrite(std::move(plan));
 		RemoveUnusedColumns(optimizer).VisitOperator(*plan);
 		plan->ResolveOperatorTypes();
@@ -31,6 +36,39 @@ public:
 	}
 
 private:
+	// PostgreSQL's average has digits that no other engine gives: avg(x) => sum(x)::numeric / count(x).
+	void SplitAverages(LogicalOperator &plan) {
+		for (auto &child : plan.children) {
+			SplitAverages(*child);
+		}
+		auto aggregate = AggregateBelow(plan);
+		for (idx_t place = 0; aggregate && place < aggregate->expressions.size(); place++) {
+			auto &calls = aggregate->expressions;
+			auto &call = calls[place]->Cast<BoundAggregateExpression>();
+			if (call.function.name != "avg" || !IsOpen(call.return_type) || call.children.size() != 1 ||
+			    !call.children[0]->return_type.IsNumeric() || call.IsVolatile()) {
+				continue;
+			}
+			calls.push_back(Sibling(call, "count"));
+			calls[place] = Sibling(call, "sum");
+			auto numeric = [&](idx_t column) {
+				ColumnBinding binding(aggregate->aggregate_index, column);
+				return CastTo(context, make_uniq<BoundColumnRefExpression>(calls[column]->return_type, binding),
+				              OpenType());
+			};
+			auto quotient = OwnCall(context, OPEN_PREFIX + "/", Arguments(numeric(place), numeric(calls.size() - 1)));
+			ReplaceOutput(plan, ColumnBinding(aggregate->aggregate_index, place), *quotient);
+		}
+	}
+
+	// Another of DuckDB's aggregates over the same values.
+	Bound Sibling(const BoundAggregateExpression &call, const string &name) {
+		auto &entry = Catalog::GetEntry<AggregateFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, name);
+		auto function = entry.functions.GetFunctionByArguments(context, {call.children[0]->return_type});
+		return FunctionBinder(context).BindAggregateFunction(
+			function, Arguments(call.children[0]->Copy()), call.filter ? call.filter->Copy() : nullptr, call.aggr_type);
+	}
+
 	static bool Succeeds(const std::function<void()> &body) {
 		try {
 			body();

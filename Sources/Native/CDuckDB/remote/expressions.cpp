@@ -1,4 +1,5 @@
 // Left out because engines differ in them: division, comparisons of floats (NaN), casts that round or need a time zone, changes of case, backslashes.
+#include "../postgres/functions/numeric/open_type.hpp"
 #include "remote.hpp"
 
 #include "duckdb/execution/expression_executor.hpp"
@@ -21,11 +22,53 @@ string Writer::Key(const Expression &expression) const {
 	auto &type = expression.return_type;
 	bool is_text = type.id() == LogicalTypeId::VARCHAR && !type.HasAlias() && StringType::GetCollation(type).empty();
 	Require(is_text ? compares_texts : IsExact(type) || IsCivil(type) || type == LogicalType::BOOLEAN || type == LogicalType::TIMESTAMP_TZ);
-	return Text(expression);
+	if (is_text && is_postgres) {
+		return "(" + Text(expression) + " COLLATE \"C\")";
+	}
+	return is_text && is_mysql ? "CAST(CONVERT(" + Text(expression) + " USING utf8mb4) AS BINARY)" : Text(expression);
+}
+
+// PostgreSQL's deterministic collations agree on what is equal, and an index serves only its column's own.
+string Writer::Equated(const Expression &expression) const {
+	auto key = Key(expression);
+	bool is_leaf = expression.type == ExpressionType::BOUND_COLUMN_REF || expression.IsFoldable();
+	return is_postgres && is_leaf ? Text(expression) : key;
+}
+
+string Writer::TypeName(const LogicalType &type) const {
+	if (is_postgres && (type == LogicalType::DOUBLE || type == LogicalType::TINYINT)) {
+		return type == LogicalType::DOUBLE ? "DOUBLE PRECISION" : "SMALLINT";
+	}
+	return type == LogicalType::HUGEINT ? "DECIMAL(38, 0)" : type.ToString();
+}
+
+// Zones other than UTC are left out: the server may have other rules for them.
+string Writer::PostgresBucket(const BoundFunctionExpression &call) const {
+	static const case_insensitive_set_t units = {"'year'", "'quarter'", "'month'", "'week'",
+	                                             "'day'",  "'hour'",    "'minute'"};
+	auto &name = call.function.name;
+	auto time = Text(*call.children.back());
+	auto unit = call.children.size() == 2 ? Text(*call.children[0]) : "";
+	if (name == "lbx_whole_field" && units.count(unit)) {
+		return "CAST(date_part(" + unit + ", " + time + ") AS BIGINT)";
+	}
+	if (name == "date_trunc" && units.count(unit) && IsCivil(call.children[1]->return_type)) {
+		return "date_trunc(" + unit + ", CAST(" + time + " AS TIMESTAMP))";
+	}
+	Value zone;
+	Require(context.TryGetCurrentSetting("TimeZone", zone) && zone.ToString() == "UTC");
+	if (name == "lbx_local_time" || name == "lbx_instant") {
+		return "timezone('UTC', " + time + ")";
+	}
+	Require(name == "date_trunc" && units.count(unit) && call.return_type == LogicalType::TIMESTAMP_TZ);
+	return "timezone('UTC', date_trunc(" + unit + ", timezone('UTC', " + time + ")))";
 }
 
 string Writer::Comparison(const Expression &left, ExpressionType type, const Expression &right) const {
 	Require(type >= ExpressionType::COMPARE_EQUAL && type <= ExpressionType::COMPARE_GREATERTHANOREQUALTO);
+	if (type == ExpressionType::COMPARE_EQUAL) {
+		return "(" + Equated(left) + " = " + Equated(right) + ")";
+	}
 	return "(" + Key(left) + " " + ExpressionTypeToOperator(type) + " " + Key(right) + ")";
 }
 
@@ -35,11 +78,14 @@ string Writer::Constant(const Value &value) const {
 	if (value.IsNull() || type == LogicalType::BOOLEAN) {
 		return text;
 	}
+	if (IsExact(type) && is_postgres) {
+		return "CAST(" + text + " AS " + TypeName(type) + ")";
+	}
 	if (IsExact(type)) {
 		return is_trino ? (type.IsIntegral() && type != LogicalType::HUGEINT ? type.ToString() : "DECIMAL") + " '" + text + "'" : "(" + text + ")";
 	}
 	if (type == LogicalType::DOUBLE && Value::IsFinite(value.GetValue<double>())) {
-		return "CAST('" + text + "' AS DOUBLE)";
+		return "CAST('" + text + "' AS " + TypeName(type) + ")";
 	}
 	if (type == LogicalType::VARCHAR) {
 		Require(text.find_first_of(string("\\\0", 2)) == string::npos);
@@ -51,28 +97,35 @@ string Writer::Constant(const Value &value) const {
 		return "DATE '" + text + "'";
 	}
 	text = Timestamp::ToString(value.GetValueUnsafe<timestamp_t>());
-	return is_trino ? "TIMESTAMP '" + text + (IsCivil(type) ? "'" : " UTC'") : "CAST('" + text + (compares_texts ? "' AS DATETIME)" : "' AS DATETIME(6))");
+	if (is_postgres) {
+		return IsCivil(type) ? "TIMESTAMP '" + text + "'" : "TIMESTAMPTZ '" + text + "+00'";
+	}
+	return is_trino ? "TIMESTAMP '" + text + (IsCivil(type) ? "'" : " UTC'")
+	                : "CAST('" + text + (!is_mysql ? "' AS DATETIME)" : "' AS DATETIME(6))");
 }
 
 string Writer::Cast(const BoundCastExpression &cast) const {
 	const auto &from = cast.child->return_type, &to = cast.return_type;
 	auto text = Text(*cast.child);
 	if (IsCivil(from) && IsCivil(to)) {
-		return "CAST(" + text + (to == LogicalType::DATE ? " AS DATE)" : is_trino ? " AS TIMESTAMP(6))" : " AS DATETIME)");
+		return "CAST(" + text +
+		       (to == LogicalType::DATE   ? " AS DATE)"
+		        : is_trino || is_postgres ? " AS TIMESTAMP(6))"
+		                                  : " AS DATETIME)");
 	}
 	Require(!cast.try_cast && IsExact(from));
 	if (to != LogicalType::DOUBLE) {
 		uint8_t from_digits, to_digits, scale;
 		Require(IsExact(to) && Scale(to) >= Scale(from) && from.GetDecimalProperties(from_digits, scale) && to.GetDecimalProperties(to_digits, scale));
 		// The others widen by themselves, and give NULL or their largest value where Trino fails.
-		if (!is_trino) {
+		if (!is_trino && !is_postgres) {
 			Require(to_digits - Scale(to) >= from_digits - Scale(from));
 			if (to.IsIntegral() && to != LogicalType::HUGEINT) {
 				return text;
 			}
 		}
 	}
-	return "CAST(" + text + " AS " + (to == LogicalType::HUGEINT ? "DECIMAL(38, 0)" : to.ToString()) + ")";
+	return "CAST(" + text + " AS " + TypeName(to) + ")";
 }
 
 string Writer::Operator(const BoundOperatorExpression &op) const {
@@ -92,7 +145,8 @@ string Writer::Operator(const BoundOperatorExpression &op) const {
 	case ExpressionType::COMPARE_IN:
 	case ExpressionType::COMPARE_NOT_IN:
 		parts.erase(parts.begin());
-		return "(" + Key(*op.children[0]) + (op.type == ExpressionType::COMPARE_IN ? " IN (" : " NOT IN (") + StringUtil::Join(parts, ", ") + "))";
+		return "(" + Equated(*op.children[0]) + (op.type == ExpressionType::COMPARE_IN ? " IN (" : " NOT IN (") +
+		       StringUtil::Join(parts, ", ") + "))";
 	default:
 		throw Unsaid();
 	}
@@ -108,11 +162,16 @@ string Writer::Call(const BoundFunctionExpression &call) const {
 		return "(" + (&first == &last ? "" : Text(first)) + " " + name + " " + Text(last) + ")";
 	}
 	if ((name == "~~" || name == "!~~") && last.IsFoldable()) {
+		Require(!is_mysql); // In a binary string, _ is a byte.
 		return "(" + Key(first) + (name == "~~" ? " LIKE " : " NOT LIKE ") + Key(last) + ")";
+	}
+	if (is_postgres) {
+		return PostgresBucket(call);
 	}
 	Require(IsCivil(last.return_type));
 	for (string unit : {"year", "quarter", "month", "day"}) {
-		if (name == unit || (name == "date_part" && StringUtil::CIEquals(Text(first), "'" + unit + "'"))) {
+		if (name == unit || ((name == "date_part" || name == "lbx_whole_field") &&
+		                     StringUtil::CIEquals(Text(first), "'" + unit + "'"))) {
 			return unit + "(" + Text(last) + ")";
 		}
 	}
@@ -138,10 +197,14 @@ string Writer::Aggregate(const BoundAggregateExpression &call) const {
 	}
 	Require(name == "sum" || name == "avg");
 	auto &type = call.children[0]->return_type;
-	Require(IsExact(type) || type == LogicalType::DOUBLE);
+	if (is_postgres && IsOpen(type)) {
+		return name + open + value + ")";
+	}
+	Require((IsExact(type) || type == LogicalType::DOUBLE) && !IsOpen(call.return_type));
 	// Their sums of integers have 64 bits, and their averages of decimals are rounded.
 	auto sum = "sum" + open + (type.IsIntegral() ? "CAST(" + value + " AS DECIMAL(38, 0))" : value) + ")";
-	return name == "sum" ? sum : "(CAST(" + sum + " AS DOUBLE) / count" + open + value + "))";
+	return name == "sum" ? sum
+	                     : "(CAST(" + sum + " AS " + TypeName(LogicalType::DOUBLE) + ") / count" + open + value + "))";
 }
 
 string Writer::Text(const Expression &expression) const {

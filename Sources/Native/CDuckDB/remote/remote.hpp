@@ -38,7 +38,9 @@ inline string Name(const ColumnBinding &binding) {
 // expressions.cpp
 class Writer {
 public:
-	Writer(ClientContext &context, const string &dialect) : context(context), is_trino(dialect == "trino"), compares_texts(dialect != "mysql") {}
+	Writer(ClientContext &context, const string &dialect)
+		: context(context), is_trino(dialect == "trino"), is_postgres(dialect == "postgres"),
+		  is_mysql(StringUtil::StartsWith(dialect, "mysql")), compares_texts(dialect != "mysql") {}
 
 	string Text(const Expression &expression) const;
 	// Of what is compared, grouped or sorted.
@@ -46,6 +48,9 @@ public:
 	string Comparison(const Expression &left, ExpressionType type, const Expression &right) const;
 
 private:
+	string Equated(const Expression &expression) const;
+	string PostgresBucket(const BoundFunctionExpression &call) const;
+	string TypeName(const LogicalType &type) const;
 	string Constant(const Value &value) const;
 	string Cast(const BoundCastExpression &cast) const;
 	string Operator(const BoundOperatorExpression &op) const;
@@ -53,7 +58,7 @@ private:
 	string Aggregate(const BoundAggregateExpression &call) const;
 
 	ClientContext &context;
-	const bool is_trino, compares_texts;
+	const bool is_trino, is_postgres, is_mysql, compares_texts;
 };
 
 // queries.cpp

@@ -58,7 +58,10 @@ Split SplitOf(const BoundAggregateExpression &call, bool has_groups) {
 	if (call.IsDistinct()) {
 		return Split::BY_VALUES;
 	}
-	if (plain.count(name) && !call.function.destructor && TypeIsConstantSize(call.return_type.InternalType())) {
+	// PostgreSQL's average is a numeric of any length, and its state a sum and a count.
+	bool is_fixed = TypeIsConstantSize(call.return_type.InternalType()) ||
+	                (name == "avg" && call.children[0]->return_type.IsNumeric());
+	if (plain.count(name) && !call.function.destructor && is_fixed) {
 		return Split::BY_STATE;
 	}
 	// first() would take the NULL of a shard without rows for a value.

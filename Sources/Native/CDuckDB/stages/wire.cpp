@@ -1,5 +1,6 @@
 // What crosses between workers, and what may.
 #include "../postgres/dialect.hpp"
+#include "../postgres/functions/numeric/open_type.hpp"
 #include "stages.hpp"
 
 #include "duckdb/main/client_config.hpp"
@@ -40,6 +41,7 @@ void WriteSettings(MemoryStream &stream, ClientContext &context) {
 	writer.WriteProperty(101, "zone", zone);
 	writer.WriteProperty(102, "rows_max", rows_max);
 	writer.WriteProperty(103, "day_order", uint8_t(DialectState::Of(context)->order));
+	writer.WritePropertyWithDefault(104, "postgres", DialectState::Of(context)->IsPostgres(context), false);
 	writer.End();
 }
 
@@ -56,8 +58,9 @@ void ApplySettings(MemoryStream &stream, Connection &connection) {
 	}
 	ClientConfig::GetConfig(*connection.context).SetUserVariable(ScanBudget::VARIABLE, reader.ReadProperty<Value>(102, "rows_max"));
 	auto dialect = DialectState::Of(*connection.context);
-	dialect->dialect = LBX_DIALECT_DUCKDB;
 	dialect->order = lbx_day_order(reader.ReadProperty<uint8_t>(103, "day_order"));
+	bool is_postgres = reader.ReadPropertyWithExplicitDefault(104, "postgres", false);
+	dialect->dialect = is_postgres ? LBX_DIALECT_TRANSLATED : LBX_DIALECT_DUCKDB;
 	reader.End();
 }
 
@@ -65,32 +68,90 @@ static bool IsEngines(const Function &function) {
 	return function.schema_name != "pg_catalog" && !StringUtil::StartsWith(function.name, "lbx_");
 }
 
-// A shard binds calls and casts anew, by their names, in DuckDB's dialect and without the session.
+// PostgreSQL's functions that depend on nothing of a session but its time zone.
+static bool IsPortable(const Function &function) {
+	static const std::set<string> names = {"+",
+	                                       "-",
+	                                       "*",
+	                                       "/",
+	                                       "%",
+	                                       "mod",
+	                                       "round",
+	                                       "trunc",
+	                                       "floor",
+	                                       "ceil",
+	                                       "abs",
+	                                       "~~",
+	                                       "!~~",
+	                                       "~~*",
+	                                       "!~~*",
+	                                       "lower",
+	                                       "upper",
+	                                       "length",
+	                                       "substring",
+	                                       "extract",
+	                                       "date_trunc",
+	                                       "date_bin",
+	                                       "to_char",
+	                                       "lbx_local_time",
+	                                       "lbx_instant",
+	                                       "lbx_floor_bin",
+	                                       "lbx_ceil_bin",
+	                                       "lbx_fallible"};
+	return names.count(function.name) || StringUtil::StartsWith(function.name, "lbx_whole_") ||
+	       StringUtil::StartsWith(function.name, OPEN_PREFIX);
+}
+
+static bool IsOpenOrKey(const LogicalType &type) {
+	return type.id() == LogicalTypeId::BLOB && StringUtil::StartsWith(type.GetAlias(), "open_");
+}
+
+// A shard binds calls and casts anew, by their names, in the statement's dialect and without the session.
 static bool BindsAlike(ClientContext &context, const Expression &expression) {
 	bool is_alike = true;
+	bool takes_open = false;
 	switch (expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_FUNCTION: {
 		auto &function = expression.Cast<BoundFunctionExpression>().function;
-		is_alike = IsEngines(function) && !function.function_info;
+		is_alike = (IsEngines(function) || IsPortable(function)) && !function.function_info;
+		takes_open = IsPortable(function);
 		break;
 	}
-	case ExpressionClass::BOUND_AGGREGATE:
-		is_alike = IsEngines(expression.Cast<BoundAggregateExpression>().function);
+	case ExpressionClass::BOUND_AGGREGATE: {
+		auto &call = expression.Cast<BoundAggregateExpression>();
+		auto &name = call.function.name;
+		bool adds = name == "sum" || name == "sum_no_overflow" || name == "avg";
+		is_alike = IsEngines(call.function) ||
+		           (adds && call.children.size() == 1 && call.children[0]->return_type.IsNumeric());
+		takes_open = name == "first";
 		break;
+	}
 	case ExpressionClass::BOUND_WINDOW: {
 		auto &aggregate = expression.Cast<BoundWindowExpression>().aggregate;
 		is_alike = !aggregate || IsEngines(*aggregate);
 		break;
 	}
-	case ExpressionClass::BOUND_CAST:
-		is_alike = !DialectState::Of(context)->IsPostgres(context);
+	case ExpressionClass::BOUND_CAST: {
+		// PostgreSQL's casts from and to text are put in by passes, which a shard does not run.
+		auto is_plain = [](const LogicalType &type) {
+			return type.IsNumeric() || type.IsTemporal() || IsOpenOrKey(type);
+		};
+		takes_open =
+			is_plain(expression.return_type) && is_plain(expression.Cast<BoundCastExpression>().child->return_type);
+		is_alike = takes_open || !DialectState::Of(context)->IsPostgres(context);
+		break;
+	}
+	case ExpressionClass::BOUND_COMPARISON:
+		takes_open = true;
 		break;
 	default:
 		break;
 	}
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
 		// Operators over types of ours are put in by hand.
-		is_alike = is_alike && (!child.return_type.HasAlias() || child.return_type.IsJSONType()) && BindsAlike(context, child);
+		auto &type = child.return_type;
+		bool is_known = !type.HasAlias() || type.IsJSONType() || (takes_open && IsOpenOrKey(type));
+		is_alike = is_alike && is_known && BindsAlike(context, child);
 	});
 	return is_alike;
 }

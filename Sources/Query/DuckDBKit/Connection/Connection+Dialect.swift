@@ -5,10 +5,19 @@ internal import Synchronization
 
 /// Whose meaning operators and functions have where DuckDB and PostgreSQL differ: division, sum and avg, dates, patterns, jsonb ..
 public enum SQLDialect: String, Sendable, Hashable {
-    /// DuckDB's in what reads datasets, PostgreSQL's elsewhere.
+    /// DuckDB's in what reads a dataset of that dialect, PostgreSQL's elsewhere.
     case automatic = "auto"
     case postgres
     case duckDB = "duckdb"
+
+    /// At the end of a view's query, it fixes the view's dialect whatever the view reads.
+    package var viewMark: String { "\n/* dialect \(rawValue) */" }
+
+    /// nil for a view's query without a mark.
+    package init?(markedIn query: String) {
+        guard let marked = [Self.postgres, .duckDB].first(where: { query.hasSuffix($0.viewMark) }) else { return nil }
+        self = marked
+    }
 }
 
 /// The order of the numbers in a date such as 1/2/2024, as DateStyle names it.

@@ -15,6 +15,14 @@ extension Connection {
         unsafe try check(lbx_system_type(handle, name, made.handle))
     }
 
+    /// The dialect, and the types that datasets' columns may have, for an instance without PostgreSQL's catalog.
+    public func installDialectForDatasets() throws(LeibrixError) {
+        try installDialect()
+        try makeSystemType("citext", .citext)
+        try makeSystemCast(from: .citext, to: .varchar, implicitCost: 1)
+        try makeSystemCast(from: .varchar, to: .citext)
+    }
+
     /// One CREATE MACRO statement.
     public func makeSystemMacro(_ statement: String) throws(LeibrixError) {
         unsafe try check(lbx_system_macro(handle, statement))
@@ -47,6 +55,7 @@ extension Connection {
     }
 
     private func takeNames(into names: inout AskedNames) {
+        listScans(into: &names.scans)
         unsafe withUnsafeMutablePointer(to: &names) { names in
             unsafe lbx_connection_take_names(handle, names) { receiver, schema, name in
                 guard let names = unsafe receiver?.assumingMemoryBound(to: AskedNames.self), let schema = unsafe schema, let name = unsafe name else { return }
@@ -65,10 +74,14 @@ package struct AskedNames: Sendable {
     /// Those that are watched.
     package private(set) var functions: [String] = []
 
+    package fileprivate(set) var scans: Set<ScannedColumn> = []
+
     package init() {}
 
     package func covers(_ other: AskedNames) -> Bool {
-        other.functions.allSatisfy(functions.contains) && other.relations.allSatisfy { wanted in relations.contains { $0 == wanted } }
+        guard other.scans.isSubset(of: scans) else { return false }
+        return other.functions.allSatisfy(functions.contains)
+            && other.relations.allSatisfy { wanted in relations.contains { $0 == wanted } }
     }
 
     fileprivate mutating func add(_ schema: String, _ name: String) { if schema.isEmpty { functions.append(name) } else { relations.append((schema, name)) } }

@@ -57,6 +57,9 @@ public final class RelationSnapshot: @unchecked Sendable {
 
     deinit { unsafe lbx_snapshot_release(handle) }
 
+    /// Statements that read it keep PostgreSQL's meaning. Before it is published.
+    package func setPostgresDialect() { unsafe lbx_snapshot_set_postgres(handle) }
+
     /// A reference of the C side's own, to be released or given away.
     static func makeHandle(
         columns: [RelationColumn], rowGroups: [RowGroup], statisticsVersion: UInt64 = 0, facts: RelationFacts? = nil,

@@ -1,5 +1,6 @@
 #include "binding.hpp"
 
+#include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/execution/expression_executor.hpp"
 #include "duckdb/function/function_binder.hpp"
 #include "duckdb/planner/expression/bound_cast_expression.hpp"
@@ -55,6 +56,16 @@ ScalarFunction Marker(const char *name) {
 	marker.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
 	marker.SetBindCallback([](ClientContext &, ScalarFunction &function, vector<Bound> &arguments) -> unique_ptr<FunctionData> {
 		function.SetReturnType(arguments[0]->return_type);
+		return nullptr;
+	});
+	return marker;
+}
+
+ScalarFunction PortableMarker(const char *name) {
+	auto marker = Marker(name);
+	marker.SetSerializeCallback([](Serializer &, const optional_ptr<FunctionData>, const ScalarFunction &) {});
+	marker.SetDeserializeCallback([](Deserializer &reader, ScalarFunction &function) -> unique_ptr<FunctionData> {
+		function.SetReturnType(reader.Get<const LogicalType &>());
 		return nullptr;
 	});
 	return marker;

@@ -21,6 +21,8 @@ Bound BoundText(const string &text);
 ScalarFunction Planned(const string &name, idx_t count, duckdb::function_bind_expression_t replace);
 // A function that gives its argument as it is: later steps know the value by its name.
 ScalarFunction Marker(const char *name);
+// The same for plans that may be copied, or sent to a shard.
+ScalarFunction PortableMarker(const char *name);
 // Puts another function in the place of the one that is being bound. The optimizer copies parts of plans by the names of their functions: one that had
 // lost its schema would come back as the engine's own.
 template <class FUNCTION>

@@ -14,6 +14,8 @@ struct Pass {
 };
 
 const Pass PASSES[] = {
+	// First: no other pass may see a scan without its policy.
+	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
 	{"outer_values", PlanCorrelatedSubqueries, nullptr, nullptr},
 	{"lost_digits", nullptr, RejectLostDigits, nullptr},
 	// Before other passes change the expressions that it compares.
@@ -21,11 +23,13 @@ const Pass PASSES[] = {
 	{"keyed_plans", nullptr, CompareBySortKeys, KeyNestedBounds},
 	{"truncation", nullptr, RewriteTruncatedComparisons, nullptr},
 	{"moment_casts", nullptr, CastZonedTexts, nullptr},
+	{"buckets", nullptr, ComputeBucketsAsIntegers, nullptr},
 	{"labels", nullptr, CompareEnumLabels, nullptr},
 	{"equal_intervals", nullptr, DistinguishEqualIntervals, nullptr},
 	{"guards", nullptr, KeepGuardOrder, nullptr},
 	{"numbered_rows", nullptr, KeepRowOrder, nullptr},
 	{"far_places", nullptr, LimitTopNHeaps, nullptr},
+	{"row_policies", nullptr, GuardRowPolicies, nullptr},
 	{"kept_domains", nullptr, KeepSubqueryDomains, nullptr},
 	// Last: it hides expressions from the other passes.
 	{"effects", nullptr, OrderSideEffects, nullptr},

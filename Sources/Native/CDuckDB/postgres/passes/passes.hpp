@@ -10,12 +10,15 @@ namespace lbx {
 using BindPass = void(duckdb::PlannerExtensionInput &input, duckdb::BoundStatement &statement);
 using PlanPass = void(duckdb::OptimizerExtensionInput &input, duckdb::unique_ptr<duckdb::LogicalOperator> &plan);
 
+BindPass ApplyRowPolicies;
 BindPass PlanCorrelatedSubqueries;
 PlanPass RejectLostDigits;
 PlanPass UseGinTerms;
 PlanPass CompareBySortKeys;
 PlanPass RewriteTruncatedComparisons;
 PlanPass CastZonedTexts;
+PlanPass ComputeBucketsAsIntegers;
+PlanPass GuardRowPolicies;
 PlanPass CompareEnumLabels;
 PlanPass DistinguishEqualIntervals;
 PlanPass KeepGuardOrder;

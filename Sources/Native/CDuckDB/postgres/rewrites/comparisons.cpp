@@ -158,6 +158,13 @@ void ShapeAny(Tree &expression) {
 	expression->SetAlias(alias);
 }
 
+void ShapeAnyOfBraces(Tree &expression) {
+	auto array = ArrayOf(expression->Cast<SubqueryExpression>());
+	if (auto text = array ? ConstantText(**array) : nullptr; text && StringUtil::StartsWith(*text, "{")) {
+		ShapeAny(expression);
+	}
+}
+
 // 2. Rows
 
 // The alias of a list that was looked at before.

@@ -181,7 +181,7 @@ static void Replace(Tree &expression, const char *function, Tree argument) {
 }
 
 // numeric(p, s) that no DECIMAL holds.
-static bool ShapeDigits(Tree &expression) {
+bool ShapeDigits(Tree &expression) {
 	auto &cast = expression->Cast<CastExpression>();
 	int precision = 0;
 	int scale = 0;

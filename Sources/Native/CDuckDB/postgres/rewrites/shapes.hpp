@@ -39,6 +39,18 @@ void ShapeCast(Tree &expression, lbx_day_order order);
 void ShapeDimensions(Tree &expression);
 // x = ANY (array): elements of a constant take the type of x, and an unknown array gives an unknown answer.
 void ShapeAny(Tree &expression);
+// The same only for a constant in PostgreSQL's spelling, '{a,b}'.
+void ShapeAnyOfBraces(Tree &expression);
+// A cast to a numeric(p, s) that DuckDB's DECIMAL cannot hold; false for any other cast.
+bool ShapeDigits(Tree &expression);
+// In DuckDB's dialect: calls and casts that only PostgreSQL has.
+void BorrowFromPostgres(Tree &expression);
+// In DuckDB's dialect: NameColumns, for a query that cannot be bound without it, as ORDER BY count.
+void NameColumnsIfWanted(ClientContext &context, duckdb::QueryNode &node);
+// Whether it is a timestamp of seconds, milliseconds or nanoseconds.
+bool HasOtherPrecision(const LogicalType &type);
+// Lets such timestamps be compared with, and subtracted from, those with a time zone.
+void AlignTimestamps(duckdb::QueryNode &node);
 // (a, b) = (c, d) and its kin: part by part, so that NULL is unknown.
 void ShapeRows(Tree &expression);
 // (a, b) IN ((1, 2), (3, 4))

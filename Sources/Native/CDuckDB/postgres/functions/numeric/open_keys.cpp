@@ -139,7 +139,7 @@ void AddOpenKeys(ClientContext &context, Functions &functions) {
 	casts.RegisterCastFunction(OpenType(), KEY_TYPE, BoundCastInfo(ToKey<false>));
 	casts.RegisterCastFunction(OpenType(), RANKED_TYPE, BoundCastInfo(ToKey<true>));
 	casts.RegisterCastFunction(RANKED_TYPE, OpenType(), BoundCastInfo(FromRanked));
-	functions.Add(Marker(OPEN_KEY));
+	functions.Add(PortableMarker(OPEN_KEY));
 	functions.Add(Marker(OWN_KEY));
 	functions.Add(
 		Planned("lbx_ranked", 1, [](FunctionBindExpressionInput &input) { return Retyped(input.context, std::move(input.children[0]), OpenType(), RANKED_TYPE); }));

@@ -264,6 +264,9 @@ void AddIntervals(Functions &functions) {
 	auto sum = AggregateFunction::UnaryAggregate<IntervalState, interval_t, interval_t, IntervalSum<IS_MEAN>>(LogicalType::INTERVAL, LogicalType::INTERVAL);
 	sum.name = IS_MEAN ? "avg" : "sum";
 	functions.Replace(sum);
+	if (!IS_MEAN) { // DuckDB has none.
+		functions.Overload(sum);
+	}
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "../formatting/format.hpp"
 #include "moments.hpp"
 #include "../numeric/open_type.hpp"
+#include "time_buckets.hpp"
 #include "zones.hpp"
 
 #include "duckdb/common/types/date.hpp"
@@ -78,7 +79,7 @@ static timestamp_t Binned(const Row &row) {
 
 // 2. Templates
 
-static Moment MomentOf(timestamp_t value) {
+Moment MomentOf(timestamp_t value) {
 	Moment moment;
 	date_t date;
 	dtime_t time;
@@ -114,18 +115,6 @@ static std::optional<string> WrittenMoment(const Row &row) {
 		return std::nullopt;
 	}
 	return Written(MomentOf(row.Get<T>(0)), ReadTemplate(row.Text(1)));
-}
-
-// (local time, moment, template, zone)
-static std::optional<string> WrittenWithZone(const Row &row) {
-	if (row.Text(2).empty() || !Timestamp::IsFinite(row.Get<timestamp_t>(0))) {
-		return std::nullopt;
-	}
-	auto moment = MomentOf(row.Get<timestamp_t>(0));
-	auto seconds = Timestamp::GetEpochSeconds(row.Get<timestamp_t>(1));
-	moment.offset = static_cast<int32_t>(Timestamp::GetEpochSeconds(row.Get<timestamp_t>(0)) - seconds);
-	moment.zone = ZoneAbbreviation(row.Copy(3), seconds, moment.offset);
-	return Written(moment, ReadTemplate(row.Text(2)));
 }
 
 static timestamp_t TimestampOf(const Moment &moment) {
@@ -200,26 +189,7 @@ void AddDates(Functions &functions) {
 	for (auto &type : {LogicalType(LogicalType::TIMESTAMP), LogicalType(LogicalType::TIMESTAMP_TZ)}) {
 		functions.Add(Each("date_bin", {LogicalType::INTERVAL, type, type}, type, Binned));
 	}
-	functions.Add(Each("to_char", {LogicalType::TIMESTAMP, TEXT}, TEXT, WrittenMoment<timestamp_t>));
 	functions.Add(Each("to_char", {LogicalType::INTERVAL, TEXT}, TEXT, WrittenMoment<interval_t>));
-	functions.Add(Each("lbx_to_char", {LogicalType::TIMESTAMP, LogicalType::TIMESTAMP_TZ, TEXT, TEXT}, TEXT, WrittenWithZone));
-	// A date is midnight in the session's zone.
-	for (auto &type : {LogicalType(LogicalType::TIMESTAMP_TZ), LogicalType(LogicalType::DATE)}) {
-		ScalarFunction zoned("to_char", {type, TEXT}, TEXT, nullptr);
-		zoned.SetBindExpressionCallback([](FunctionBindExpressionInput &input) {
-			if (input.children[0]->HasSubquery()) { // The engine copies none: without its offset, then.
-				auto moment = CastTo(input.context, std::move(input.children[0]), LogicalType::TIMESTAMP);
-				return OwnCall(input.context, "to_char", Arguments(std::move(moment), std::move(input.children[1])));
-			}
-			auto local = CastTo(input.context, input.children[0]->Copy(), LogicalType::TIMESTAMP);
-			auto instant = CastTo(input.context, std::move(input.children[0]), LogicalType::TIMESTAMP_TZ);
-			Value zone;
-			bool is_known = !!input.context.TryGetCurrentSetting("TimeZone", zone);
-			auto name = BoundText(is_known ? zone.ToString() : "UTC");
-			return OwnCall(input.context, "lbx_to_char", Arguments(std::move(local), std::move(instant), std::move(input.children[1]), std::move(name)));
-		});
-		functions.Add(zoned);
-	}
 	functions.Add(Each("lbx_zone", {TEXT}, TEXT, [](const Row &row) {
 		auto known = ZoneNamed(row.Text(0));
 		return known.empty() ? row.Copy(0) : known;

@@ -1,10 +1,12 @@
 // extract and date_part. There is no year 0, a year of an interval has 365.25 days, and what grows with time is infinite at infinity.
-#include "../numeric/open_type.hpp"
+#include "../numeric/bins.hpp"
 #include "../rows.hpp"
+#include "local_clock.hpp"
 
 #include "duckdb/common/enums/date_part_specifier.hpp"
 #include "duckdb/common/types/date.hpp"
 #include "duckdb/common/types/timestamp.hpp"
+#include "duckdb/planner/expression/bound_function_expression.hpp"
 
 namespace lbx {
 
@@ -157,8 +159,12 @@ int InfinityOf(LogicalTypeId type, const Row &row) {
 	return !is_timestamp || Timestamp::IsFinite(row.Get<timestamp_t>(1)) ? 0 : row.Get<int64_t>(1) > 0 ? 1 : -1;
 }
 
-void RunField(DataChunk &input, ExpressionState &, Vector &result) {
+bool Grows(Field field) {
 	static const std::set<Field> growing = {Field::YEAR, Field::DECADE, Field::CENTURY, Field::MILLENNIUM, Field::ISOYEAR, Field::JULIAN_DAY, Field::EPOCH};
+	return growing.count(field);
+}
+
+void RunField(DataChunk &input, ExpressionState &, Vector &result) {
 	auto &type = input.data[1].GetType();
 	std::optional<string> name;
 	auto field = Field::INVALID;
@@ -170,7 +176,7 @@ void RunField(DataChunk &input, ExpressionState &, Vector &result) {
 			}
 		}
 		if (auto sign = InfinityOf(type.id(), row)) {
-			return growing.count(field) ? std::optional<string_t>(sign > 0 ? "Infinity" : "-Infinity") : std::nullopt;
+			return Grows(field) ? std::optional<string_t>(sign > 0 ? "Infinity" : "-Infinity") : std::nullopt;
 		}
 		auto part = PartOf(field, type.id(), row);
 		if (!part) {
@@ -179,6 +185,54 @@ void RunField(DataChunk &input, ExpressionState &, Vector &result) {
 		return Keep(result, *part);
 	};
 	RunRows(input, result, body, false);
+}
+
+// A field's value for the days that were met last, by the day's low bits.
+struct RecentDays final : FunctionLocalState {
+	static constexpr uint32_t COUNT = 4096;
+	struct {
+		int32_t day = std::numeric_limits<int32_t>::min();
+		int32_t value = 0;
+	} slots[COUNT];
+	Field field = Field::INVALID;
+};
+
+// extract as a BIGINT (passes/buckets.cpp), of a type that has so many ticks a day.
+template <class T, int64_t TICKS>
+void RunWholeField(DataChunk &input, ExpressionState &state, Vector &result) {
+	auto &recent = ExecuteFunctionState::GetFunctionState(state)->Cast<RecentDays>();
+	auto field = recent.field;
+	bool is_of_clock = field == Field::HOUR || field == Field::MINUTE;
+	auto extract = [&](T ticks, ValidityMask &validity, idx_t row) -> int64_t {
+		if (ticks == std::numeric_limits<T>::max() || ticks == -std::numeric_limits<T>::max()) {
+			validity.Set(row, Grows(field));
+			return ticks > 0 ? WHOLE_INFINITY : -WHOLE_INFINITY;
+		}
+		auto day = int32_t(FloorDivide(ticks, TICKS));
+		if (is_of_clock) {
+			return int64_t(OfClock(field, ticks - day * TICKS)->digits);
+		}
+		auto &slot = recent.slots[uint32_t(day) % RecentDays::COUNT];
+		if (slot.day != day) {
+			slot = {day, int32_t(OfDate(field, date_t(day))->digits)};
+		}
+		return slot.value;
+	};
+	UnaryExecutor::ExecuteWithNulls<T, int64_t>(input.data[1], result, input.size(), extract);
+}
+
+ScalarFunction WholeField(const LogicalType &type, scalar_function_t run) {
+	ScalarFunction function("lbx_whole_field", {TEXT, type}, INT8, run);
+	function.SetInitStateCallback([](ExpressionState &state, const BoundFunctionExpression &call, FunctionData *) {
+		auto name = KnownText(state.GetContext(), *call.children[0]).value_or("");
+		if (!IsWholeField(name)) {
+			Fail(failures::INVALID_OPTION, "22023", "the unit must be a constant with whole values\nUse extract.");
+		}
+		auto recent = make_uniq<RecentDays>();
+		recent->field = GetDatePartSpecifier(name);
+		return unique_ptr<FunctionLocalState>(std::move(recent));
+	});
+	return function;
 }
 
 // Of a timestamp with time zone the epoch needs the instant, an offset that and the local time, and all else the local time alone.
@@ -201,7 +255,17 @@ Bound BindZoned(FunctionBindExpressionInput &input) {
 
 } // namespace
 
+bool IsWholeField(const string &name) {
+	static const std::set<Field> whole = {Field::YEAR,   Field::ISOYEAR, Field::QUARTER, Field::MONTH,
+	                                      Field::WEEK,   Field::DAY,     Field::DOY,     Field::DOW,
+	                                      Field::ISODOW, Field::HOUR,    Field::MINUTE};
+	auto field = Field::INVALID;
+	return TryGetDatePartSpecifier(name, field) && whole.count(field);
+}
+
 void AddFields(Functions &functions) {
+	functions.Add(WholeField(LogicalType::DATE, RunWholeField<int32_t, 1>));
+	functions.Add(WholeField(LogicalType::TIMESTAMP, RunWholeField<int64_t, DAY>));
 	for (auto type : {LogicalTypeId::DATE, LogicalTypeId::TIME, LogicalTypeId::TIME_TZ, LogicalTypeId::INTERVAL, LogicalTypeId::TIMESTAMP, LogicalTypeId::TIMESTAMP_TZ}) {
 		ScalarFunction extract("extract", {TEXT, type}, OpenType(), RunField);
 		extract.SetBindExpressionCallback(type == LogicalTypeId::TIMESTAMP_TZ ? BindZoned : nullptr);

@@ -3,6 +3,8 @@
 #include "../binding.hpp"
 #include "../../dialect.hpp"
 #include "../rows.hpp"
+#include "local_clock.hpp"
+#include "time_buckets.hpp"
 
 #include "duckdb/common/types/date.hpp"
 #include "duckdb/common/types/timestamp.hpp"
@@ -24,7 +26,7 @@ static int64_t YearsOf(const string &field) {
 }
 
 // The first year of a decade is divisible by ten, that of a century one more than by a hundred. There is no year 0 between.
-static int32_t FirstYear(int32_t year, int64_t years) {
+int32_t FirstYear(int32_t year, int64_t years) {
 	auto shift = years == 10 ? 0 : 1;
 	auto distance = static_cast<int64_t>(year) - shift;
 	auto rest = distance % years;
@@ -49,6 +51,9 @@ static bool IsOfDays(const string &field) {
 }
 
 static Bound BindTruncation(FunctionBindExpressionInput &input) {
+	if (input.bind_data) { // ZonedTruncation computes it.
+		return nullptr;
+	}
 	auto &context = input.context;
 	auto &children = input.children;
 	auto type = children[1]->return_type;
@@ -96,6 +101,14 @@ public:
 	}
 
 private:
+	// The optimizer computes its bounds with the engine's function, which merges the hours that share a name and
+	// begins centuries a year early.
+	bool DiffersFromEngine(BoundFunctionExpression &call) {
+		auto zone = dynamic_cast<BoundZone *>(call.bind_info.get());
+		auto field = zone ? KnownText(context, *call.children[0]) : std::nullopt;
+		return field && (YearsOf(*field) > 0 || (zone->name != "UTC" && ClockUnit(*field) != 0));
+	}
+
 	bool Misleads(Expression &side, Expression &other, bool is_equality) {
 		auto type = side.return_type.id();
 		bool is_moment = type == LogicalTypeId::DATE || type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ;
@@ -106,6 +119,9 @@ private:
 			return false;
 		}
 		if (!(type == LogicalTypeId::DATE ? Date::IsFinite(constant.GetValueUnsafe<date_t>()) : Timestamp::IsFinite(constant.GetValueUnsafe<timestamp_t>()))) {
+			return true;
+		}
+		if (!is_cast && DiffersFromEngine(side.Cast<BoundFunctionExpression>())) {
 			return true;
 		}
 		if (is_cast || !is_equality) {
@@ -132,6 +148,9 @@ void AddTruncation(ClientContext &context, Functions &functions) {
 	for (auto &type : {LogicalType(LogicalType::DATE), LogicalType(LogicalType::TIMESTAMP), LogicalType(LogicalType::TIMESTAMP_TZ)}) {
 		bool is_date = type.id() == LogicalTypeId::DATE;
 		ScalarFunction truncation("date_trunc", {TEXT, type}, is_date ? LogicalType(LogicalType::TIMESTAMP_TZ) : type, nullptr);
+		if (type.id() == LogicalTypeId::TIMESTAMP_TZ) {
+			truncation = ZonedTruncation(false);
+		}
 		truncation.SetBindExpressionCallback(BindTruncation);
 		functions.Replace(truncation);
 	}
@@ -143,8 +162,11 @@ void AddTruncation(ClientContext &context, Functions &functions) {
 	});
 	functions.Add(clock);
 	// In the zone that the third argument names.
-	ScalarFunction zoned("date_trunc", {TEXT, LogicalType::TIMESTAMP_TZ, TEXT}, LogicalType::TIMESTAMP_TZ, nullptr);
-	zoned.SetBindExpressionCallback([](FunctionBindExpressionInput &input) {
+	auto zoned = ZonedTruncation(true);
+	zoned.SetBindExpressionCallback([](FunctionBindExpressionInput &input) -> Bound {
+		if (input.bind_data) {
+			return nullptr;
+		}
 		auto &children = input.children;
 		auto zone = OwnCall(input.context, "lbx_zone", Arguments(std::move(children[2])));
 		auto local = EngineCall(input.context, "timezone", Arguments(zone->Copy(), std::move(children[1])));

@@ -1,0 +1,207 @@
+// Access to datasets, in the bound plan, where no way to spell a name is missed. The columns of each scan are reported
+// to the session, which checks the grants. A scan for which the connection has a row policy is replaced:
+//
+//   orders  =>  (SELECT the scanned columns FROM orders WHERE lbx_policy(condition))
+//
+// An error message may show a value, so nothing of the user's that can fail may run on a hidden row. The optimizer
+// moves no condition that can throw below a projection; GuardRowPolicies makes sure that it knows all that can.
+#include "../../named.hpp"
+#include "../../scan.hpp"
+#include "../dialect.hpp"
+#include "../functions/binding.hpp"
+#include "lbx_system.h"
+#include "passes.hpp"
+
+#include "duckdb/function/cast_rules.hpp"
+#include "duckdb/parser/expression/columnref_expression.hpp"
+#include "duckdb/parser/expression/constant_expression.hpp"
+#include "duckdb/parser/keyword_helper.hpp"
+#include "duckdb/parser/parser.hpp"
+#include "duckdb/parser/query_node/select_node.hpp"
+#include "duckdb/planner/binder.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
+#include "duckdb/planner/operator/logical_get.hpp"
+#include "duckdb/planner/operator/logical_projection.hpp"
+
+namespace lbx {
+
+using namespace duckdb;
+
+namespace {
+
+constexpr const char *POLICY = "lbx_policy";
+
+struct RowPolicies final : ClientContextState {
+	static shared_ptr<RowPolicies> Of(ClientContext &context) {
+		return context.registered_state->GetOrCreate<RowPolicies>(POLICY);
+	}
+	static string Key(const string &schema, const string &name) {
+		return KeywordHelper::WriteQuoted(schema == DEFAULT_SCHEMA ? "public" : schema, '"') + "." +
+		       KeywordHelper::WriteQuoted(name, '"');
+	}
+
+	case_insensitive_map_t<string> conditions;
+};
+
+class PolicyPlacer {
+public:
+	explicit PolicyPlacer(Binder &binder) : binder(binder), context(binder.context) {}
+
+	// `filtered` is a scan that has its policy already.
+	void Visit(unique_ptr<LogicalOperator> &plan, const LogicalOperator *filtered = nullptr) {
+		for (auto &child : plan->children) {
+			Visit(child, filtered);
+		}
+		LogicalOperatorVisitor::EnumerateExpressions(*plan, [&](Bound *expression) {
+			ExpressionIterator::EnumerateExpression(*expression, [&](Expression &part) {
+				if (part.GetExpressionClass() == ExpressionClass::BOUND_SUBQUERY) {
+					Visit(part.Cast<BoundSubqueryExpression>().subquery.plan);
+				}
+			});
+		});
+		if (plan->type == LogicalOperatorType::LOGICAL_GET && plan.get() != filtered) {
+			VisitScan(plan);
+		}
+	}
+
+private:
+	void VisitScan(unique_ptr<LogicalOperator> &plan) {
+		auto &get = plan->Cast<LogicalGet>();
+		auto scan = get.function.name == "lbx_scan" ? &get.bind_data->Cast<ScanBindData>() : nullptr;
+		if (!scan || !scan->entry->relation.snapshot) {
+			return;
+		}
+		NoteScan(context, get.function, scan->schema, scan->name, "");
+		for (auto &column : get.GetColumnIds()) {
+			if (!column.IsVirtualColumn()) {
+				auto &name = scan->entry->relation.columns->names[column.GetPrimaryIndex()];
+				NoteScan(context, get.function, scan->schema, scan->name, name);
+			}
+		}
+		auto &conditions = RowPolicies::Of(context)->conditions;
+		auto policy = conditions.find(RowPolicies::Key(scan->schema, scan->name));
+		if (policy == conditions.end()) {
+			return;
+		}
+		if (!open.insert(policy->first).second) {
+			Fail(failures::INVALID_OPTION, "42P17",
+			     "infinite recursion detected in policy for relation \"" + scan->name +
+			         "\"\nA policy cannot read its own dataset.");
+		}
+		plan = Filtered(get, KeywordHelper::WriteQuoted(scan->catalog, '"') + "." + policy->first, policy->second);
+		auto own = plan.get();
+		while (!own->children.empty()) {
+			own = own->children[0].get();
+		}
+		Visit(plan, own);
+		open.erase(policy->first);
+	}
+
+	// A plan with the bindings of the scan.
+	unique_ptr<LogicalOperator> Filtered(LogicalGet &get, const string &relation, const string &condition) {
+		Parser parser;
+		parser.ParseQuery("SELECT true FROM " + relation + " WHERE " + POLICY + "((" + condition + "\n))");
+		auto &query = QueryOf(*parser.statements.at(0))->Cast<SelectNode>();
+		query.from_table->query_location = UnnamedLookup(relation).GetErrorContext().query_location;
+		Translate(query, true, &context);
+		auto &list = query.select_list;
+		for (auto &column : get.GetColumnIds()) {
+			auto item =
+				column.IsEmptyColumn() ? list.back()->Copy() : ColumnRefExpression(get.GetColumnName(column)).Copy();
+			list.insert(list.end() - 1, std::move(item));
+		}
+		list.resize(std::max<idx_t>(get.GetColumnIds().size(), 1));
+		// As a view's, this binder does not see the statement's WITH items.
+		auto plan = Binder::CreateBinder(context, &binder, BinderType::VIEW_BINDER)->Bind(*parser.statements[0]).plan;
+		plan->Cast<LogicalProjection>().table_index = get.table_index;
+		return plan;
+	}
+
+	Binder &binder;
+	ClientContext &context;
+	// The datasets whose policies are being bound.
+	std::set<string> open;
+};
+
+bool IsPolicy(const LogicalOperator &plan) {
+	auto is_marked = [](const Bound &condition) { return IsCallOf(*condition, POLICY); };
+	return plan.type == LogicalOperatorType::LOGICAL_FILTER &&
+	       std::any_of(plan.expressions.begin(), plan.expressions.end(), is_marked);
+}
+
+bool HasPolicy(const LogicalOperator &plan) {
+	return IsPolicy(plan) ||
+	       std::any_of(plan.children.begin(), plan.children.end(), [](auto &child) { return HasPolicy(*child); });
+}
+
+// Whether no rows that a policy hides can reach the operator. A user may write the marker too.
+bool ReadsOneScan(const LogicalOperator &plan) {
+	if (plan.children.size() != 1) {
+		return plan.type == LogicalOperatorType::LOGICAL_GET;
+	}
+	return !IsPolicy(*plan.children[0]) && ReadsOneScan(*plan.children[0]);
+}
+
+// A policy's own calls are declared safe: the optimizer lifts conditions above joins, and must bring these back down.
+void DeclareFailures(ClientContext &context, Bound &expression, bool is_policy) {
+	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &part) { DeclareFailures(context, part, is_policy); });
+	if (IsCallOf(*expression, POLICY)) {
+		expression = std::move(expression->Cast<BoundFunctionExpression>().children[0]);
+	} else if (IsCallOf(*expression, "stats")) {
+		Fail("LBX-7002", "42501", "permission denied for function stats\nIt would show rows that a policy hides.");
+	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
+		auto errors = is_policy ? FunctionErrors::CANNOT_ERROR : FunctionErrors::CAN_THROW_RUNTIME_ERROR;
+		expression->Cast<BoundFunctionExpression>().function.SetErrorMode(errors);
+	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_CAST && !is_policy) {
+		auto &cast = expression->Cast<BoundCastExpression>();
+		const auto &from = cast.child->return_type, &to = cast.return_type;
+		bool is_plain = !to.HasAlias() && (to.IsIntegral() || to.IsFloating() || to.IsTemporal());
+		bool widens = is_plain && CastRules::ImplicitCast(from, to) >= 0;
+		if (!widens && !cast.IsScalar() && !cast.child->CanThrow()) {
+			cast.child = OwnCall(context, "lbx_fallible", Arguments(std::move(cast.child)));
+		}
+	}
+}
+
+void DeclareFailures(ClientContext &context, LogicalOperator &plan) {
+	bool is_policy = IsPolicy(plan) && ReadsOneScan(plan);
+	LogicalOperatorVisitor::EnumerateExpressions(plan,
+	                                             [&](Bound *part) { DeclareFailures(context, *part, is_policy); });
+	for (auto &child : plan.children) {
+		DeclareFailures(context, *child);
+	}
+}
+
+} // namespace
+
+void ApplyRowPolicies(PlannerExtensionInput &input, BoundStatement &statement) {
+	if (statement.plan) {
+		PolicyPlacer(input.binder).Visit(statement.plan);
+	}
+}
+
+void GuardRowPolicies(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (HasPolicy(*plan)) {
+		DeclareFailures(input.context, *plan);
+	}
+}
+
+void AddRowPolicies(Functions &functions) {
+	ScalarFunction policy(POLICY, {LogicalType::BOOLEAN}, LogicalType::BOOLEAN, ScalarFunction::NopFunction);
+	policy.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	functions.Add(policy);
+	functions.Add(PortableMarker("lbx_fallible"));
+}
+
+} // namespace lbx
+
+void lbx_connection_clear_policies(duckdb_connection connection) {
+	lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->conditions.clear();
+}
+
+void lbx_connection_add_policy(duckdb_connection connection, const char *schema, const char *name,
+                               const char *condition) {
+	auto policies = lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
+	policies->conditions[lbx::RowPolicies::Key(schema, name)] = condition;
+}
