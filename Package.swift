@@ -74,6 +74,7 @@ let rooms: [Room] = [
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Cluster/Coordination", uses: ["Base"]),
+    Room(2, "Storage/Audit", uses: ["Base", "Platform", "Columnar", "Catalog"]),
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
     Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     // Floor 3: engines.
@@ -92,6 +93,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
     Room(4, "SQL/Session", uses: [
+        "Audit",
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
@@ -132,6 +134,7 @@ let tests: [(path: String, uses: [String])] = [
     ("SQL/AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningTests", ["SQLPlanning", "Analyzer", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningOracleTests", ["SQLPlanning", "Analyzer", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Storage/AuditTests", ["Audit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Storage/ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Storage/CatalogTests", ["Catalog", "ControlStore", "ProcessLink", "Base", "Columnar", "Platform"]),
     ("Cluster/CoordinationTests", ["Coordination", "Base", "Platform"]),

@@ -9,6 +9,8 @@ public protocol DoorService: AnyObject, Sendable {
 
     /// How `user` proves who it is. Unknown users get a challenge too, so that names cannot be probed.
     func authentication(user: String, database: String, isLoopback: Bool, isEncrypted: Bool) throws(LeibrixError) -> Authentication
+    /// A client has failed to prove who it is.
+    func loginFailed(_ opening: SessionOpening)
     /// Makes ready what an authenticated user's session needs, so that opening it does not block.
     func prepare(user: String, database: String) async throws(LeibrixError)
     /// Who serves an authenticated user, where that is another process; nil where `openSession` does.
@@ -22,6 +24,7 @@ public protocol DoorService: AnyObject, Sendable {
 }
 
 extension DoorService {
+    public func loginFailed(_ opening: SessionOpening) {}
     public func prepare(user: String, database: String) async throws(LeibrixError) {}
     public func taker(for opening: SessionOpening) async throws(LeibrixError) -> (any ConnectionTaker)? { nil }
     public func abandon(_ key: CancelKey) { cancel(key) }

@@ -29,6 +29,9 @@ public struct Configuration: Sendable {
     /// Bytes that tables hold in memory beside their files, in total.
     public var tableMemory = Machine.memoryBytes * 4 / 10
     public var maxConnections = 4_096
+    /// Of new datasets, where neither they nor their catalog or tenant name one.
+    public var datasetDialect: DatasetDialect?
+    public var keepsAuditLog = true
     /// Where `serve` has tenants other than the first, unless their own record says.
     public var isolation = Isolation.process
     /// The program that serves one tenant by its command `tenant`; nil keeps all tenants in this process. No setting.

@@ -21,6 +21,10 @@ extension Setting {
         Setting("max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL connections at a time."),
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),
+        Setting(
+            "dataset_dialect", \.datasetDialect, .dialect, default: "duckdb",
+            "SQL dialect of new datasets, unless they, their catalog or their tenant name one: postgres or duckdb."),
+        Setting("audit_log", \.keepsAuditLog, .boolean, "Whether logins, DDL and denials are kept for leibrix.audit."),
         Setting("drain_timeout", \.drainTimeoutMS, .duration, "How long SIGTERM lets running statements finish."),
         Setting(
             "extensions", \.extensions, .path, default: "beside the folder of libduckdb.so",

@@ -45,6 +45,14 @@ extension SettingKind where Value == [String] {
     }
 }
 
+extension SettingKind where Value == DatasetDialect? {
+    static var dialect: SettingKind {
+        SettingKind(
+            placeholder: "DIALECT", expected: "Give postgres or duckdb.",
+            parse: { DatasetDialect(rawValue: $0).map { .some($0) } }, show: { $0?.rawValue ?? "" })
+    }
+}
+
 extension SettingKind where Value == Bool {
     static var boolean: SettingKind {
         SettingKind(

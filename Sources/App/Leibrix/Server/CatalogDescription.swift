@@ -54,9 +54,14 @@ final class CatalogDescription: Sendable {
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
         ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
+            + audit
     }
 
     private var ofSQL: [SystemTable] { (sql.withLock { $0 }?.systemTables ?? []).map(whole) }
+
+    private var audit: [SystemTable] {
+        sql.withLock { $0 }?.auditTables(of: tenant == TenantRecord.defaultName ? nil : tenant) ?? []
+    }
 
     /// With the rows that tenants' own processes have.
     private func whole(_ table: SystemTable) -> SystemTable {
@@ -125,13 +130,17 @@ final class CatalogDescription: Sendable {
 
     private var datasets: [CatalogSnapshot.Relation] {
         guard let engine else { return [] }
-        return engine.datasets(tenant: tenant).filter { $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil }.map { dataset in
+        let described = engine.datasets(tenant: tenant).filter {
+            $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil || $0.spec.sourceSchema != nil
+        }
+        let relations = described.map { dataset in
             let ready = ((try? engine.epochs(tenant: tenant, dataset: dataset.spec.name)) ?? []).filter { $0.state == .ready }
             return CatalogSnapshot.Relation(
                 schema: "public", name: dataset.spec.name, columns: dataset.columns.map { .init($0.name, $0.type) },
                 comment: "dataset of \(dataset.spec.source.joined(separator: "."))",
                 rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
         }
+        return zip(relations, described).map(DatasetDescription(described, principals).complete)
     }
 
     var live: LiveState { LiveState(settings: { [self] in settings }, activity: { [self] in activity }, locks: { [self] in locks }) }

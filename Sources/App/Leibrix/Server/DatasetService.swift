@@ -6,6 +6,7 @@ internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
+internal import Platform
 internal import Session
 internal import Shards
 
@@ -16,6 +17,7 @@ final class DatasetService: DatasetAdministration {
     private let tenant: String
     private let cluster: HomeKeeper?
     private let shards: ShardKeeper?
+    private let known = Lock<(version: UInt64, directory: DatasetDirectory)?>(nil)
 
     init(_ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String, cluster: HomeKeeper?, shards: ShardKeeper?) {
         self.shards = shards
@@ -73,6 +75,23 @@ final class DatasetService: DatasetAdministration {
     func notReady(_ name: String) -> LeibrixError? {
         guard case .notReady(let error, _) = engine.readiness(tenant: tenant, name: name) else { return nil }
         return error
+    }
+
+    var directoryVersion: UInt64 { relations.version }
+
+    var directory: DatasetDirectory {
+        // Read first: newer records may be kept under an older version, never the reverse.
+        let version = directoryVersion
+        if let kept = known.withLock({ $0 }), kept.version == version { return kept.directory }
+        let made = DatasetDirectory(engine.datasets(tenant: tenant))
+        _ = known.withLock { exchange(&$0, with: (version, made)) }
+        return made
+    }
+
+    func changeAccess(_ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    {
+        try await engine.changeAccess(tenant: tenant, name: name, change)
     }
 
     func hasEngine(_ name: String) -> Bool { engine.hasEngine(tenant: tenant, name: name) }

@@ -117,6 +117,7 @@ final class ServerParts: Sendable {
             memoryBudgetBytes: Int64(configuration.datasetMemory), epochsMax: { principals.tenant($0)?.maxEpochs },
             faultPoint: Environment.variables["LEIBRIX_FAULT"])
         datasets.access = { rules.access(of: $0) }
+        datasets.dialect = { principals.tenant($0)?.dialect ?? configuration.datasetDialect }
         if let cluster {
             datasets.loads = { cluster.mayLoad($0) }
             datasets.readyMark = { cluster.readyMark($0) }

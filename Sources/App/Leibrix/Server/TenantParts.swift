@@ -176,6 +176,7 @@ final class TenantParts: Sendable {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
+        sql.auditDirectory = configuration.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
         sql.claimHome = storage.claim
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)

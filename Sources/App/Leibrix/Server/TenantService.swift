@@ -207,6 +207,7 @@ final class TenantService: TenantKeeper {
     }
 
     func object(naming user: UserRecord) throws(LeibrixError) -> String? {
+        if let dataset = dataset(naming: user.name, of: user.tenant) { return dataset }
         // Roles of the default tenant may be named anywhere, those of others there and in their own.
         let all = principals.tenants.map(\.name)
         let tenants = user.tenant == TenantRecord.defaultName ? all : [user.tenant, TenantRecord.defaultName]
@@ -215,9 +216,16 @@ final class TenantService: TenantKeeper {
         return try foreign.withLock { $0 }?(user.name)
     }
 
+    private func dataset(naming role: String, of tenant: String) -> String? {
+        datasets.datasets(tenant: tenant).first { $0.spec.access.names(role) }.map {
+            "privileges or policies for dataset \($0.spec.name)"
+        }
+    }
+
     /// In databases of these tenants that this process can ask.
     func ownObject(naming role: String, in tenants: [String]) throws(LeibrixError) -> String? {
         for tenant in principals.tenants where tenants.contains(tenant.name) {
+            if let dataset = dataset(naming: role, of: tenant.name) { return dataset }
             for database in [nil] + tenant.databases.map({ Optional($0.name) }) {
                 // Nobody has ever defined anything where there are no files.
                 guard Files.exists(TenantParts.folder(of: tenant.name, database: database, directory)) else { continue }

@@ -45,12 +45,20 @@ struct WorkerRecords: Sendable {
         writes.compactMap { write in
             switch write {
             case .put(.epoch), .delete(.epoch): return nil
+            case .put(.dataset(let record)) where hasNewerAccess(than: record): return nil
             case .put(let record):
                 let (path, value) = (record.key.path, Self.definition(record).etcdValue)
                 return known[path] == value ? nil : LeaderRequest.Definition(path: path, value: value, was: known[path])
             case .delete(let key): return known[key.path].map { LeaderRequest.Definition(path: key.path, value: nil, was: $0) }
             }
         }
+    }
+
+    /// A flip writes its dataset's record, and the engine may not have heard of the latest REVOKE yet.
+    private func hasNewerAccess(than record: DatasetRecord) -> Bool {
+        let value = known[ControlKey.dataset(record.spec.key).path]
+        guard case .dataset(let current)? = value.flatMap({ ControlRecord(etcdValue: $0) }) else { return false }
+        return current.createdMicros == record.createdMicros && current.spec.access.version > record.spec.access.version
     }
 
     /// The set that a flip would make READY.

@@ -24,7 +24,7 @@ final class StageEngine: Sendable {
         if let known = opened.withLock({ $0 }) { return known }
         let database = try Database(configuration)
         let connection = try database.connect()
-        try connection.installDialect()
+        try connection.installDialectForDatasets()
         let made = (database, try RelationCatalog(attachingTo: connection, name: "lbx"))
         try connection.execute("SET enable_external_access = false")
         defer { withExtendedLifetime(made) {} }

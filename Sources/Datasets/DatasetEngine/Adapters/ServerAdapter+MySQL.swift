@@ -10,7 +10,7 @@ internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 
-private struct MySQLColumn {
+struct MySQLColumn {
     let name: String
     let type: String
     /// With its display width: tinyint(1).
@@ -74,7 +74,9 @@ extension ServerAdapter {
         _ table: inout SourceTable, _ schema: String, _ name: String, _ use: SourceUse, _ connection: Connection
     ) throws(LeibrixError) {
         // By the attachment: the count is of the snapshot that the load reads.
-        if !delegates(use) { table.rowsTotal = try connection.rows("SELECT count(*) FROM \(table.relation)").first?.first?.int64 }
+        if !use.delegates {
+            table.rowsTotal = try connection.rows("SELECT count(*) FROM \(table.relation)").first?.first?.int64
+        }
         let settings = try serverSettings(connection)
         let level = settings["transaction_isolation"] ?? settings["tx_isolation"] ?? "REPEATABLE-READ"
         if !["REPEATABLE-READ", "SERIALIZABLE"].contains(level) { table.looseIsolation = level }
@@ -98,12 +100,17 @@ extension ServerAdapter {
                     column.name, "was BOOLEAN and has other values than 0 and 1 by now", hint: "Create the dataset anew: the column is a TINYINT then.")
             }
         }
+        defer {
+            if use.delegates, catalog.type == .mysql {
+                table.remote = mysqlRemote(schema, name, columns, table.columns)
+            }
+        }
         guard !expressions.isEmpty else { return }
         table.relation = Self.replacing(expressions, in: table.relation)
         table.columns = try SourceAdapters.columns(of: table.relation, connection)
     }
 
-    /// MySQL itself is no engine for large queries.
+    /// Of StarRocks and Doris. MySQL itself has collations and zero dates: see ServerAdapter+Pushdown.
     func delegates(_ use: SourceUse) -> Bool { use.delegates && catalog.type == .starrocks }
 
     func remoteTable(_ schema: String, _ name: String, _ columns: [ColumnDefinition], _ connection: Connection) throws(LeibrixError) -> RemoteTable {
@@ -114,8 +121,7 @@ extension ServerAdapter {
         ) { sql, types, _ in
             // A sum may be declared with more than 38 digits, which the scanner would read as a float.
             let asked = types.enumerated().map { $1 == "HUGEINT" || $1.hasPrefix("DECIMAL") ? "concat(c\($0)) AS c\($0)" : "c\($0)" }
-            let query = sqlString("SELECT \(asked.joined(separator: ", ")) FROM (\(sql)) t")
-            return "SELECT \(types.enumerated().map { "CAST(c\($0) AS \($1))" }.joined(separator: ", ")) FROM mysql_query(\(sqlString(attached)), \(query))"
+            return reading(asked, of: sql, as: types, by: "mysql_query")
         }
     }
 

@@ -5,19 +5,21 @@
 //   NaN in other numerics                                    refused: the scanner reads 0
 //   domains                                                  the type below them, where the scanner reads text
 //   inet                                                     without the /32 that only a cast to text adds
+// A dataset in PostgreSQL's dialect keeps more: see PostgresColumn+Dialect.
 internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 
 /// A column as pg_attribute has it, behind its domains and arrays.
-private struct PostgresColumn {
+struct PostgresColumn {
     let name: String
     let type: String
     let isArray: Bool
     let isDomain: Bool
     let precision: Int64?
     let scale: Int64?
+    let modifier: Int32
 
     /// numeric that a decimal of 38 digits may not hold.
     var isLoose: Bool { type == "numeric" && (precision.map { $0 > 38 } ?? true) }
@@ -86,13 +88,23 @@ extension ServerAdapter {
         _ table: inout SourceTable, _ schema: String, _ name: String, _ use: SourceUse, _ connection: Connection
     ) throws(LeibrixError) {
         let columns = try postgresColumns(schema, name, connection)
-        let (numbers, stated) = try postgresFacts(columns, schema, name, &table, connection)
+        let keeps = { (column: PostgresColumn) in use.dialect == .postgres && column.keptType != nil }
+        let isDelegated = try use.delegates ? canDelegate(columns, table, connection) : false
+        // A delegated query needs no scan of the table, unless a column's type depends on its values.
+        let isScanned = !isDelegated || columns.contains { $0.isLoose && !keeps($0) }
+        let (numbers, stated) =
+            try isScanned ? postgresFacts(columns.filter { !keeps($0) }, schema, name, &table, connection) : ([:], [:])
         let served = Dictionary(use.columns.map { ($0.foldedName, $0.type) }, uniquingKeysWith: { first, _ in first })
         var casts: [String: String] = [:]
         var expressions: [(column: String, sql: String)] = []
         for column in columns {
             let known = served[ColumnDefinition.folded(column.name)]
-            if let facts = numbers[column.name], let scale = try Self.scale(column, facts, known) {
+            if keeps(column), let type = column.keptType {
+                casts[column.name] = column.digitsAtServer
+                let scanned = table.columns.first { $0.name == column.name }?.type ?? type
+                expressions.append(
+                    (column.name, "CAST(\(sqlIdentifier(column.name)) AS \(scanned.withElements(type)))"))
+            } else if let facts = numbers[column.name], let scale = try Self.scale(column, facts, known) {
                 casts[column.name] = "\(sqlIdentifier(column.name))::numeric(38, \(scale)) AS \(sqlIdentifier(column.name))"
             } else if let sql = Self.expression(column, known) {
                 expressions.append((column.name, sql))
@@ -104,10 +116,14 @@ extension ServerAdapter {
             let query = "SELECT \(names.joined(separator: ", ")) FROM \(SQLText.names([schema, name]))"
             table.relation = "postgres_query(\(sqlString(attached)), \(sqlString(query)))"
             let known = Set(expressions.map(\.column))
-            expressions += try restored(table, connection).filter { !known.contains($0.column) }
+            expressions += try restored(table, except: known, connection)
         }
         table.relation = Self.replacing(expressions, in: table.relation)
         if !casts.isEmpty || !expressions.isEmpty { table.columns = try SourceAdapters.columns(of: table.relation, connection) }
+        for (place, column) in zip(table.columns.indices, columns) where use.dialect == .postgres {
+            table.columns[place].declared = column.declared
+        }
+        if isDelegated { table.remote = try postgresRemote(schema, name, columns, table.columns, connection) }
         for column in table.columns where ColumnBound.isStated(for: column.type) {
             guard let found = stated[column.name], let rows = table.rowsTotal else { continue }
             let bound = { (text: String?) in text.flatMap { ColumnBound($0, column.type) } }
@@ -116,9 +132,12 @@ extension ServerAdapter {
     }
 
     /// A query gives enumerations as texts, and lists and structures of them too, which nothing turns back.
-    private func restored(_ table: SourceTable, _ connection: Connection) throws(LeibrixError) -> [(column: String, sql: String)] {
+    private func restored(_ table: SourceTable, except known: Set<String>, _ connection: Connection)
+        throws(LeibrixError) -> [(column: String, sql: String)]
+    {
         var expressions: [(column: String, sql: String)] = []
         for (old, new) in zip(table.columns, try SourceAdapters.columns(of: table.relation, connection)) where old.type != new.type {
+            if known.contains(old.name) { continue }
             switch (old.type, new.type) {
             case (.enumeration, .varchar): expressions.append((old.name, "CAST(\(sqlIdentifier(old.name)) AS \(old.type))"))
             case (_, .varchar):
@@ -143,13 +162,15 @@ extension ServerAdapter {
                 CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE c.mod END, c.is_array OR t.typtype <> 'd', c.depth + 1
               FROM c JOIN pg_type t ON t.oid = c.type AND (t.typtype = 'd' OR (t.typcategory = 'A' AND t.typelem <> 0)))
             SELECT DISTINCT ON (num) name::text AS name, format_type(type, NULL) AS type, is_array, depth > is_array::int AS is_domain,
-              information_schema._pg_numeric_precision(type, mod)::bigint AS p, information_schema._pg_numeric_scale(type, mod)::bigint AS s
+              information_schema._pg_numeric_precision(type, mod)::bigint AS p, information_schema._pg_numeric_scale(type, mod)::bigint AS s,
+              mod::bigint AS modifier
             FROM c ORDER BY num, depth DESC
             """, connection)
         return rows.compactMap { row in
             guard let name = row[0].text, let type = row[1].text else { return nil }
             return PostgresColumn(
-                name: name, type: type, isArray: row[2] == .boolean(true), isDomain: row[3] == .boolean(true), precision: row[4].int64, scale: row[5].int64)
+                name: name, type: type, isArray: row[2] == .boolean(true), isDomain: row[3] == .boolean(true),
+                precision: row[4].int64, scale: row[5].int64, modifier: Int32(clamping: row[6].int64 ?? -1))
         }
     }
 

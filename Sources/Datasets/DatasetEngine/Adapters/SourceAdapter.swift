@@ -61,6 +61,7 @@ struct SourceUse: Sendable {
     var columns: [ColumnDefinition] = []
     /// For a query that the source's engine should run if it can.
     var delegates = false
+    var dialect: DatasetDialect?
 
     init(timeColumn: String?, columns: [ColumnDefinition] = []) {
         self.timeColumn = timeColumn
@@ -70,6 +71,7 @@ struct SourceUse: Sendable {
     init(_ record: DatasetRecord, delegates: Bool = false) {
         self.init(timeColumn: record.spec.timeColumn, columns: record.columns)
         self.delegates = delegates
+        dialect = record.spec.dialect
     }
 }
 

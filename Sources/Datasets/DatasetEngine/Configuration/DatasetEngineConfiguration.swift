@@ -26,6 +26,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var serves: @Sendable (_ tenant: String) -> Bool = { _ in true }
     /// Whether files that no record names are this engine's to delete: of the process that has the directory's lock. Others delete what their own records name.
     public var ownsDirectory = true
+    /// The dialect of a tenant's new datasets, where neither they nor their catalogs name one.
+    public var dialect: @Sendable (_ tenant: String) -> DatasetDialect? = { _ in nil }
     /// Whether a dataset is to be loaded here. Others are known, and read at their source.
     public var loads: @Sendable (_ dataset: TenantName) -> Bool = { _ in true }
     /// Told before a dataset's source is asked for a refresh.

@@ -38,6 +38,13 @@ struct DatasetState: Sendable {
         if spec.isShard, let mark = record.sourceMark, let published { earlier.append((mark, published, nowMS + DatasetLimits.shardGraceMS)) }
     }
 
+    /// Grants and policies stay: they may have changed since the spec was read.
+    mutating func setOptions(of spec: DatasetSpec) {
+        let access = record.spec.access
+        record.spec = spec
+        record.spec.access = access
+    }
+
     var spec: DatasetSpec { record.spec }
     var ready: [EpochRecord] { epochs.values.filter { $0.machine.state == .ready }.map(\.record) }
 }

@@ -25,11 +25,19 @@ extension DatasetEngine {
                 hint: "Shard tables of iceberg, delta and parquet catalogs.")
         }
         try await ddlPool.run { [self] () throws(LeibrixError) in
-            try loader.check(spec, catalog)
-            try admit(spec)
+            try admit(resolved(spec, catalog))
+            announceDefinitions(of: tenant)
         }
         guard wait else { return request(spec.key, isForced: false, waiter: nil) }
         try await refreshDataset(tenant: tenant, name: name)
+    }
+
+    /// A new dataset's spec with its dialect, checked against the source. Blocks.
+    func resolved(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) -> DatasetSpec {
+        var spec = spec
+        spec.dialect = spec.dialect ?? catalog.dialect ?? configuration.dialect(spec.tenant)
+        spec.sourceSchema = try loader.check(spec, catalog)
+        return spec
     }
 
     private static func duplicate(_ name: String) -> LeibrixError {
@@ -69,11 +77,11 @@ extension DatasetEngine {
                     record.spec = spec
                     writes.append(.put(.dataset(record)))
                 }
-                try store.commit(writes)
+                try store.commit(withCurrentAccess(writes))
             }
             state.withLock { state in
                 for spec in [spec] + spec.shards {
-                    state.datasets[spec.key]?.record.spec = spec
+                    state.datasets[spec.key]?.setOptions(of: spec)
                     state.datasets[spec.key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
                 }
             }

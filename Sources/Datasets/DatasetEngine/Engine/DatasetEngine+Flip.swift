@@ -67,7 +67,7 @@ extension DatasetEngine {
         try committing { () throws(LeibrixError) in
             _ = try requireDataset(key, generation: dataset.generation)
             guard !state.withLock({ $0.isStopping }) else { throw LeibrixError(.shuttingDown, "the server is stopping") }
-            try store.commit(writes)
+            try store.commit(withCurrentAccess(writes))
         }
     }
 
@@ -96,7 +96,9 @@ extension DatasetEngine {
                 guard var dataset = state.datasets[key], dataset.generation == plan.generation else { return [] }
                 isThere = true
                 dataset.keepForStages(nowMS: steadyMS)
+                let spec = dataset.spec
                 dataset.record = record
+                dataset.record.spec = spec
                 dataset.needsReload = false
                 dataset.epochs = dataset.epochs.filter { $0.value.machine.state == .ready }
                 for epoch in fresh { dataset.epochs[epoch.record.versionKey] = epoch }

@@ -39,6 +39,7 @@ extension DatasetEngine {
             state.datasets[key]?.record.spec = record.spec
             state.datasets[key]?.schedule = PollSchedule(periodMS: record.spec.refreshMS, nowMS: steadyMS)
         }
+        announceDefinitions(of: key.tenant)
         catchUp(key)
     }
 

@@ -19,7 +19,11 @@ extension DatasetEngine {
             for segment in epoch.segments { groups += try segment.rowGroups(for: relation) }
         }
         let versions = epochs.map(\.record.versionKey)
-        return try RelationSnapshot(columns: relation, rowGroups: groups) { [weak self] in self?.released(key, versions) }
+        let snapshot = try RelationSnapshot(columns: relation, rowGroups: groups) { [weak self] in
+            self?.released(key, versions)
+        }
+        if record(key)?.spec.dialect == .postgres { snapshot.setPostgresDialect() }
+        return snapshot
     }
 
     private static func isEarlier(_ a: ResidentEpoch, _ b: ResidentEpoch) -> Bool {

@@ -32,6 +32,7 @@ extension DatasetEngine {
     /// Has statements read a sharded dataset at another state of its source.
     public func publish(sharded record: DatasetRecord, mark: String, epochs: [EpochRecord], _ snapshot: RelationSnapshot) {
         let key = record.spec.key
+        if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
         var old: DatasetState?
         publishing.withLock { _ in
             let executors = state.withLock { state -> [EngineState.Executor] in

@@ -8,6 +8,7 @@ extension DatasetEngine {
     /// leibrix.catalogs, leibrix.datasets, leibrix.epochs and leibrix.loads, of one tenant or of all.
     public func systemTables(tenant: String? = nil) -> [SystemTable] {
         [catalogsTable(tenant), datasetsTable(tenant), epochsTable(tenant), loadsTable(tenant)]
+            + accessTables(tenant)
     }
 
     private func catalogsTable(_ tenant: String?) -> SystemTable {
@@ -34,6 +35,7 @@ extension DatasetEngine {
             .init("replicas", .bigInt), .init("fallback", .boolean), .init("epochs", .bigInt), .init("rows", .bigInt),
             .init("bytes", .bigInt), .init("snapshot_id", .varchar), .init("created_at", .timestampTZ),
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
+            .init("dialect", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
             let found = shown { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
@@ -53,6 +55,7 @@ extension DatasetEngine {
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
             .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()), .optional(dataset.failure?.message),
             .boolean(dataset.isReread), .optional(spec.sharding?.column), .optional(spec.sharding.map { Int64($0.count) }),
+            .string((spec.dialect ?? .duckDB).rawValue),
         ]
     }
 

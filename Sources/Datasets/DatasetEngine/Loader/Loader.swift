@@ -21,6 +21,8 @@ final class Loader: Sendable {
     let configuration: DatasetEngineConfiguration
     private let state = Lock(State())
     let answers = SharedAnswers<SourceRows>()
+    let gates = SourceGates()
+    let answerEngines = AnswerEngines()
     private let deadlines = Deadlines()
     private let watches = Lock<[ObjectIdentifier: LoaderWorker]>([:])
 
@@ -66,8 +68,8 @@ final class Loader: Sendable {
         return try ask(catalog.tenant, request)
     }
 
-    func ask(_ tenant: String, _ request: JSON) throws(LeibrixError) -> JSON {
-        try use(tenant) { worker throws(LeibrixError) in
+    func ask(_ tenant: String, dataset: String? = nil, _ request: JSON) throws(LeibrixError) -> JSON {
+        try use(tenant, dataset: dataset) { worker throws(LeibrixError) in
             let deadline = deadlines.arm(milliseconds: DatasetLimits.answerMS) { worker.giveUp(afterMS: DatasetLimits.answerMS) }
             defer { deadlines.disarm(deadline) }
             return try worker.ask(request)
@@ -88,6 +90,7 @@ final class Loader: Sendable {
 
     /// A catalog is gone, or a tenant: nothing that knows its keys stays.
     func forget(tenant: String) {
+        gates.closeBreakers(of: tenant)
         let gone = state.withLock { state in
             state.generations[tenant, default: 0] += 1
             defer { state.idle.removeAll { $0.worker.tenant == tenant } }
@@ -120,11 +123,13 @@ extension Loader {
         return answer["tables"]?.all { $0.all(\.string) } ?? []
     }
 
-    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) {
+    /// Returns the schema for a dataset in PostgreSQL's dialect.
+    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) -> SourceSchema? {
         try configuration.check(catalog)
-        _ = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
+        let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
             try worker.ask(["do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json])
         }
+        return SourceSchema(json: answer)
     }
 
     /// The source's mark, and whether another one proves that something changed.

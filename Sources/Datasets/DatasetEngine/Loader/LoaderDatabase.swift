@@ -62,7 +62,7 @@ final class LoaderDatabase: Sendable {
         let made = try Database(own)
         // Clients' statements run here, too, while a dataset is not READY.
         let connection = try made.connect()
-        try connection.installDialect()
+        try connection.installDialectForDatasets()
         connection.installRemoteTables()
         if let directories = access(tenant)?.directories {
             try Self.confine(made, to: directories, isForServers: isForServers, extensions: extensionDirectory)

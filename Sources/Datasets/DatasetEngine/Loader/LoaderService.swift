@@ -7,11 +7,11 @@
 //   tables   catalog                                  tables
 //   poll     catalog, table, snapshot                 mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
-//   check    catalog, spec                            {}
+//   check    catalog, spec                            columns and keys, in PostgreSQL's dialect
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
 //                                                     rows and reserve while it writes; written, and disagreement
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
-//   answer   reads, sql, parameters, time_zone, folder  columns, and files of the rows
+//   answer   reads, sql, parameters, time_zone, scope, folder  columns, and files of the rows
 internal import Base
 internal import Catalog
 internal import ColumnStore
@@ -24,6 +24,7 @@ final class LoaderService: Sendable {
     let link: MessageLink
     let configuration: DatasetEngineConfiguration
     let database: LoaderDatabase
+    let queries = SourceQueries()
     private let running = Lock<Connection?>(nil)
 
     init(_ link: MessageLink, _ configuration: DatasetEngineConfiguration) {
@@ -88,9 +89,12 @@ final class LoaderService: Sendable {
     ) throws(LeibrixError) -> JSON {
         guard let spec = request["spec"].flatMap({ DatasetSpec(json: $0) }) else { throw Self.unknown(request) }
         let poll = try adapter.poll(table, pinned: spec.snapshot, connection)
-        let found = try adapter.describe(table, poll, for: SourceUse(timeColumn: spec.timeColumn), connection)
+        let found = try adapter.describe(
+            table, poll, for: SourceUse(DatasetRecord(spec: spec, createdMicros: 0)), connection)
         let keys = try EpochKeys(spec: spec, filter: spec.filter, columns: found.columns)
         if let start = spec.filter.startMS, let end = spec.filter.endMS { _ = try keys.keys(from: start, to: end) }
-        return [:]
+        guard spec.dialect == .postgres else { return [:] }
+        let sourceKeys = try (adapter as? ServerAdapter)?.keys(of: table, connection) ?? []
+        return SourceSchema(columns: found.columns, keys: sourceKeys).json
     }
 }

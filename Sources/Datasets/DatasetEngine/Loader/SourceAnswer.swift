@@ -26,6 +26,10 @@ struct SourceAnswer {
             table = (json["table"]?.array ?? []).compactMap(\.string)
             self.record = record
         }
+
+        func key(_ poll: SourcePoll) -> SourceQueries.Key {
+            .init(catalog: adapter.catalog, record: record, mark: poll.mark)
+        }
     }
 
     private let reads: [Read]
@@ -51,6 +55,11 @@ struct SourceAnswer {
             try asking(read) { () throws(LeibrixError) in
                 try service.database.prepare(connection, for: read.adapter, table: read.table)
                 let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
+                if let known = service.queries[read.key(poll)] {
+                    return shapes.append([
+                        "name": .string(read.record.spec.name), "columns": .array(known.columns.map(\.json)),
+                    ])
+                }
                 let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: true), connection)
                 let columns = try LoadPlanner(record: read.record, ready: [], nowMS: 0, reloadsAll: false).columns(found).columns
                 shapes.append(["name": .string(read.record.spec.name), "columns": .array(columns.map(\.json))])
@@ -60,29 +69,48 @@ struct SourceAnswer {
     }
 
     func run() throws(LeibrixError) -> JSON {
-        do throws(LeibrixError) { return try run(delegates: true) } catch  where error.code == .io && reads.contains(where: { $0.adapter.catalog.type == .starrocks }) {
-            // Releases of StarRocks and Doris differ in their functions, but all can be scanned.
+        do throws(LeibrixError) { return try run(delegates: true) } catch  where mayBeOfDelegation(error) {
+            // Servers and their releases differ in their functions, but all can be scanned.
             Log.warning("source.delegated", .text("error", error.message))
             try connection.execute("SET TimeZone = 'UTC'")
             return try run(delegates: false)
         }
     }
 
+    private func mayBeOfDelegation(_ error: LeibrixError) -> Bool {
+        let types = reads.map(\.adapter.catalog.type)
+        let isRefused =
+            types.contains(.postgres) && error.message.contains("ERROR: ") && error.code != .sourceUnavailable
+        return isRefused || error.code == .io && types.contains { $0 == .starrocks || $0 == .mysql }
+    }
+
     private func run(delegates: Bool) throws(LeibrixError) -> JSON {
-        guard let sql = request["sql"]?.string, let folder = request["folder"]?.string else { throw LoaderService.unknown(request) }
-        let database = sqlIdentifier("lbx_answer_\(String(Random.integer(UInt64.self), radix: 16))")
+        guard let sql = request["sql"]?.string, let folder = request["folder"]?.string,
+            let scope = request["scope"].flatMap({ SourceScope(json: $0) })
+        else { throw LoaderService.unknown(request) }
         defer {
             try? connection.execute("USE memory")
-            try? connection.execute("DETACH DATABASE IF EXISTS \(database)")
+            try? connection.execute("DETACH DATABASE IF EXISTS leibrix")
         }
-        try connection.execute("ATTACH ':memory:' AS \(database)")
-        try connection.execute("CREATE SCHEMA \(database).public")
-        let tables = try reads.map { (read) throws(LeibrixError) in try asking(read) { () throws(LeibrixError) in try makeView(read, database, delegates) } }
-        try connection.execute("USE \(database).public")
+        var (marks, remote, datasets): ([String], [RemoteTable], [RelationChange]) = ([], [], [])
+        for (place, read) in reads.enumerated() {
+            let (view, path) = ("temp.main.lbx_source_\(place)", read.record.spec.relationPath)
+            try asking(read) { () throws(LeibrixError) in
+                let found = try self.query(read, delegates)
+                try connection.execute("CREATE OR REPLACE TEMPORARY VIEW \(view) AS \(found.sql)")
+                marks.append(found.mark)
+                if let table = found.remote { remote.append(table) }
+            }
+            let policy = scope.policies[read.record.spec.name].map {
+                " WHERE lbx_policy((\($0)\n))" + SQLDialect.postgres.viewMark
+            }
+            let query = "SELECT * FROM \(view) AS \(sqlIdentifier(path.name))" + (policy ?? SQLDialect.duckDB.viewMark)
+            datasets.append(.view(schema: path.schema, name: path.name, query: query))
+        }
+        try scope.install(datasets, into: RelationCatalog(attachingTo: connection, name: "leibrix"), connection)
         try connection.execute("SET TimeZone = \(sqlString(request["time_zone"]?.string ?? "UTC"))")
-        connection.setDialect(.duckDB)
-        let answer = try write(sql, over: tables.compactMap(\.remote), folder)
-        for (read, mark) in zip(reads, tables.map(\.mark)) where read.adapter.mayChangeWhileReading { try check(read, mark) }
+        let answer = try write(sql, in: scope, over: remote, folder)
+        for (read, mark) in zip(reads, marks) where read.adapter.mayChangeWhileReading { try check(read, mark) }
         return answer
     }
 
@@ -92,32 +120,55 @@ struct SourceAnswer {
         }
     }
 
-    /// Views of the dataset's name in the schemas public and main, which are one for clients. Returns the mark of what they read.
-    private func makeView(_ read: Read, _ database: String, _ delegates: Bool) throws(LeibrixError) -> (mark: String, remote: RemoteTable?) {
+    /// The query of the dataset's rows, and the mark of what it reads.
+    private func query(_ read: Read, _ delegates: Bool) throws(LeibrixError) -> (
+        sql: String, mark: String, remote: RemoteTable?
+    ) {
         try service.database.prepare(connection, for: read.adapter, table: read.table)
         let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
+        if let known = service.queries[read.key(poll)] { return (known.sql, poll.mark, nil) }
         let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: delegates), connection)
         let planner = LoadPlanner(record: read.record, ready: [], nowMS: service.configuration.clock.wallMicros() / 1_000, reloadsAll: false)
-        let query =
-            if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
-                "SELECT \(LoadPlan.selection(try planner.columns(found).columns, of: found)) FROM \(rows)"
-            } else { try planner.plan(read.adapter.fetched(found, read.table, poll, connection), connection).wholeQuery() }
-        let name = sqlIdentifier(read.record.spec.name)
-        try connection.execute("CREATE VIEW \(database).public.\(name) AS \(query)")
-        try connection.execute("CREATE VIEW \(database).main.\(name) AS SELECT * FROM \(database).public.\(name)")
-        return (poll.mark, found.remote)
+        if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
+            return (
+                "SELECT \(LoadPlan.selection(try planner.columns(found).columns, of: found)) FROM \(rows)", poll.mark,
+                found.remote
+            )
+        }
+        let plan = try planner.plan(read.adapter.fetched(found, read.table, poll, connection), connection)
+        let sql = try plan.wholeQuery()
+        // Temporary tables and files go with the request, and a retention window moves with the clock.
+        let isPassing = ["__lbx", "temp.", "/notes"].contains { sql.contains($0) } || read.record.spec.retain != nil
+        if read.adapter.marksAreExact, poll.isSettled, !isPassing {
+            service.queries.keep((sql, plan.columns), for: read.key(poll))
+        }
+        return (sql, poll.mark, nil)
     }
 
-    /// The rows in the order in which the query gives them.
-    private func write(_ sql: String, over remote: [RemoteTable], _ folder: String) throws(LeibrixError) -> JSON {
-        let query = try connection.prepare(sql)
+    private func execute(_ sql: String, _ caution: Caution, over remote: [RemoteTable]) throws(LeibrixError)
+        -> QueryResult
+    {
+        let query = try connection.prepare(sql, caution)
         for (index, name) in query.parameterNames.enumerated() {
             guard let parameter = request["parameters"]?.array?.first(where: { $0["number"]?.integer == Int64(name) }),
                 let literal = parameter["value"]?.string, let type = parameter["type"].flatMap({ ColumnDefinition(json: $0) })?.type
             else { throw LeibrixError(.undefinedParameter, "there is no value for parameter $\(name)", hint: "Bind one value a parameter.") }
             try query.bind(index, try connection.rows("SELECT \(literal)").first?.first ?? .null, as: type)
         }
-        var result = try RemoteTable.execute(query, over: remote, connection)
+        do throws(LeibrixError) { return try RemoteTable.execute(query, over: remote, connection) } catch let first {
+            guard caution == Caution(), let next = Caution(against: first, in: sql) else { throw first }
+            do throws(LeibrixError) { return try execute(sql, next, over: remote) } catch { throw first }
+        }
+    }
+
+    /// The rows in the order in which the query gives them.
+    private func write(_ sql: String, in scope: SourceScope, over remote: [RemoteTable], _ folder: String)
+        throws(LeibrixError) -> JSON
+    {
+        try connection.execute("SET SESSION parquet_metadata_cache = true")
+        connection.setDialect(scope.dialect, scope.dayOrder)
+        defer { connection.setDialect(.duckDB) }
+        var result = try execute(sql, Caution(), over: remote)
         let columns = result.columns.map { ColumnDefinition($0.name, $0.type) }
         let writer = try SegmentWriter(directory: folder, name: "rows", columns: columns.enumerated().map { RelationColumn("c\($0)", $1.type) })
         let lane = try writer.makeLane()

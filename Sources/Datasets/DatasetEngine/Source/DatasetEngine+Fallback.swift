@@ -11,21 +11,23 @@ extension DatasetEngine {
 
     /// Whether its source is an engine that runs queries itself.
     public func hasEngine(tenant: String, name: String) -> Bool {
-        [.starrocks, .trino].contains(try? requireCatalog(requireDataset(TenantName(tenant, name)).spec.catalog).type)
+        [.starrocks, .trino, .postgres, .mysql].contains(
+            try? requireCatalog(requireDataset(TenantName(tenant, name)).spec.catalog).type)
     }
 
-    /// The way to these datasets as their sources have them now. Throws `undefinedDataset`, `sourceUnavailable`, and what else keeps a dataset from
-    /// being described.
+    /// The way to these datasets as their sources have them now, for one description or one answer. Throws
+    /// `undefinedDataset`, `queueFull` while a catalog is at its limits, and `sourceUnavailable`.
     public func openSource(tenant: String, datasets names: [String]) async throws(LeibrixError) -> SourceLease {
-        try await ddlPool.run { [self] () throws(LeibrixError) in
-            var reads: [JSON] = []
-            for name in names {
-                let dataset = try requireDataset(TenantName(tenant, name))
-                let catalog = try requireCatalog(dataset.spec.catalog)
-                try configuration.check(catalog)
-                reads.append(["catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json])
+        let records = try names.map { (name) throws(LeibrixError) in try requireDataset(TenantName(tenant, name)).record
+        }
+        let catalogs = try records.map { (record) throws(LeibrixError) in try requireCatalog(record.spec.catalog) }
+        let permit = try loader.gates.enter(Set(catalogs), configuration.clock)
+        return try await ddlPool.run { [self] () throws(LeibrixError) in
+            for catalog in Set(catalogs) { try configuration.check(catalog) }
+            let reads: [JSON] = zip(records, catalogs).map {
+                ["catalog": $1.json, "table": Loader.table($0.spec), "dataset": $0.json]
             }
-            return try SourceLease(loader, tenant: tenant, reads: .array(reads))
+            return try SourceLease(loader, datasets: records.map(\.spec), reads: .array(reads), permit, ddlPool)
         }
     }
 }

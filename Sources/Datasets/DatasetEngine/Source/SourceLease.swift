@@ -10,30 +10,57 @@ internal import Platform
 /// Used by one thread at a time; calls block.
 public final class SourceLease: Sendable {
     public let connection: Connection
+    private let database: Database
     private let relations: RelationCatalog
     private let loader: Loader
     private let tenant: String
+    private let datasets: [DatasetSpec]
     private let reads: JSON
+    private let permit: SourceGates.Permit
+    private let pool: BlockingPool
+    private let heldScope = Lock(SourceScope())
     private let running = Lock<(loader: LoaderWorker?, isStopped: Bool)>((nil, false))
     private let seat = SharedAnswers<SourceRows>.Seat()
 
-    init(_ loader: Loader, tenant: String, reads: JSON) throws(LeibrixError) {
-        self.loader = loader
-        self.tenant = tenant
-        self.reads = reads
-        let found = try loader.ask(tenant, ["do": "shapes", "reads": reads])
-        // One thread: the rows of an answer have an order.
-        connection = try Database(DatabaseConfiguration(threads: 1)).connect()
-        try connection.installDialect()
-        relations = try RelationCatalog(attachingTo: connection, name: "leibrix")
-        var changes: [RelationChange] = []
-        for shape in found["shapes"]?.array ?? [] {
-            guard let name = shape["name"]?.string, let columns = shape["columns"]?.all({ ColumnDefinition(json: $0) }) else { continue }
-            let empty = try RelationSnapshot(columns: columns.map { RelationColumn($0.name, $0.type) }, rowGroups: [])
-            changes.append(.put(schema: "public", name: name, empty))
+    init(_ loader: Loader, datasets: [DatasetSpec], reads: JSON, _ permit: SourceGates.Permit, _ pool: BlockingPool)
+        throws(LeibrixError)
+    {
+        (self.loader, self.datasets, self.reads, self.permit, self.pool) = (loader, datasets, reads, permit, pool)
+        tenant = datasets.first?.tenant ?? ""
+        (database, relations) = try loader.answerEngines.take(for: tenant)
+        connection = try database.connect()
+        connection.revive()
+    }
+
+    deinit {
+        let names = datasets.map(\.relationPath) + scope.views.map { ($0.schema, $0.name) } + [("answer", "rows")]
+        guard (try? relations.publish(names.map { .drop(schema: $0.0, name: $0.1) })) != nil else { return }
+        pool.start { [loader, database, relations, tenant] in
+            loader.answerEngines.giveBack((database, relations), of: tenant)
         }
-        try relations.publish(changes)
-        try connection.execute("USE leibrix.public")
+    }
+
+    /// Set once, before the lease is used.
+    package var scope: SourceScope {
+        get { heldScope.withLock { $0 } }
+        set { heldScope.withLock { $0 = newValue } }
+    }
+
+    /// Asks the sources for their columns, so that a statement can be described on `connection`.
+    package func declareRelations() async throws(LeibrixError) {
+        try await pool.run { [self] () throws(LeibrixError) in
+            let found = try permit.spend(readsRows: false) { () throws(LeibrixError) in
+                try loader.ask(tenant, dataset: datasets.first?.name, ["do": "shapes", "reads": reads])
+            }
+            var changes: [RelationChange] = []
+            for (path, shape) in zip(datasets.map(\.relationPath), found["shapes"]?.array ?? []) {
+                guard let columns = shape["columns"]?.all({ ColumnDefinition(json: $0) }) else { continue }
+                let empty = try RelationSnapshot(
+                    columns: columns.map { RelationColumn($0.name, $0.type) }, rowGroups: [])
+                changes.append(.put(schema: path.schema, name: path.name, empty))
+            }
+            try scope.install(changes, into: relations, connection)
+        }
     }
 
     /// Has a query run where the sources are read, its $n bound by number. Returns the query that gives its rows on `connection`, all of which are
@@ -46,11 +73,13 @@ public final class SourceLease: Sendable {
         }
         let question: [JSON.Member] = [
             .init("do", "answer"), .init("reads", reads), .init("sql", .string(sql)), .init("parameters", .array(bound)), .init("time_zone", .string(timeZone)),
+            .init("scope", scope.json),
         ]
-        let rows =
+        let rows = try permit.spend(readsRows: true) { () throws(LeibrixError) in
             if isShared {
                 try loader.answers.answer(tenant + "\u{1}" + JSON.object(question).text(), seat) { () throws(LeibrixError) in try ask(question) }
             } else { try ask(question) }
+        }
         try relations.publish([.put(schema: "answer", name: "rows", RelationSnapshot(columns: rows.places, rowGroups: rows.groups))])
         let list = zip(rows.places, rows.names).map { "\($0.name) AS \(sqlIdentifier($1))" }
         return "SELECT \(list.joined(separator: ", ")) FROM leibrix.answer.rows"
@@ -62,7 +91,7 @@ public final class SourceLease: Sendable {
         // Files that are mapped stay until they are let go of.
         defer { try? Files.removeTree(folder) }
         let request = JSON.object(question + [.init("folder", .string(folder))])
-        let answer = try loader.use(tenant) { worker throws(LeibrixError) in
+        let answer = try loader.use(tenant, dataset: datasets.first?.name) { worker throws(LeibrixError) in
             let isStopped = running.withLock { running in
                 running.loader = worker
                 return running.isStopped

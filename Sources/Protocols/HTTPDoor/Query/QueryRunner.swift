@@ -83,6 +83,7 @@ final class QueryRunner<Service: HTTPService> {
         case .trust: return user
         case .scramSHA256(let verifier):
             guard let password, try await passwords.run({ () throws(LeibrixError) in Self.proves(password, verifier) }), let authorization else {
+                service.sessions?.loginFailed(opening(user))
                 throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"", sqlState: "28P01")
             }
             proved = (authorization, user)

@@ -121,6 +121,7 @@ extension PostgresConnection {
             output.authenticationSASLFinal(try exchange.finish(try await authenticationData(deadline)))
         } catch {
             guard error.code == .authenticationFailed else { throw error }
+            service.loginFailed(request.opening(peer: socket.peer.description))
             throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(request.user)\"")
         }
     }

@@ -4,6 +4,7 @@ extension Parser {
     /// CREATE, ALTER, DROP, REFRESH, GRANT and REVOKE.
     mutating func administration(_ verb: String) throws(LeibrixError) -> Statement {
         advance()
+        if let policy = try policy(verb) { return .administration(.policy(policy)) }
         switch verb {
         case "create": return try create()
         case "alter": return try alter()

@@ -42,7 +42,8 @@ extension Parser {
             try expect("for")
             isOption = true
         }
-        let privilege = try privilege(objects)
+        var columns: [Identifier] = []
+        let privilege = try privilege(objects, &columns)
         try expect(isGrant ? "to" : "from")
         var users = [try grantee()]
         while accept(.comma) { users.append(try grantee()) }
@@ -58,6 +59,7 @@ extension Parser {
         var statement = GrantStatement(privilege: privilege, users: users, position: start)
         if case .role = privilege, isOption { throw refusal(of: "ADMIN OPTION", "Administrators grant roles.", at: start) }
         statement.isOption = isOption
+        statement.columns = columns
         statement.cascade = isGrant ? false : cascade()
         try expectEnd()
         return isGrant ? .grant(statement) : .revoke(statement)
@@ -69,12 +71,19 @@ extension Parser {
         return try identifier("a user")
     }
 
-    private mutating func privilege(_ objects: Objects) throws(LeibrixError) -> GrantStatement.Privilege {
+    private mutating func privilege(_ objects: Objects, _ columns: inout [Identifier]) throws(LeibrixError)
+        -> GrantStatement.Privilege
+    {
         let first = try identifier("a privilege or role")
         var name = first.name.uppercased()
         if name == "ALL" { _ = accept("privileges") }
         while accept(.comma) { name += ", " + (try identifier("a privilege")).name.uppercased() }
-        if token.kind == .leftParen {
+        if name == "SELECT" || name == "ALL", accept(.leftParen) {
+            repeat { columns.append(try identifier("a column")) } while accept(.comma)
+            try expect(.rightParen, ")")
+            if accept("on") { return try objects(&self, name) }
+        }
+        if token.kind == .leftParen || !columns.isEmpty {
             throw refusal(of: "GRANT of columns", "Grant the whole relation, or a view of the columns.", at: position)
         }
         guard accept("on") else { return .role(first) }

@@ -13,6 +13,22 @@ extension SQLText {
         return rewriter.finish().assemble(session: { _ in "" }).sql
     }
 
+    /// The relations that the text reads, of those whose last name is `wanted`: no columns, aliases or items
+    /// of WITH. Works for both grammars.
+    package func relations(named wanted: (String) -> Bool) -> [(schema: String?, name: String)] {
+        let rewriter = Rewriter(self, 0..<bytes.count)
+        let leaders = ["using", "pivot", "unpivot", "summarize", "describe", "copy"]
+        return tokens.indices.compactMap { place in
+            guard ![.dot, .leftParen].contains(rewriter.kind(place + 1)), let last = name(tokens[place]), wanted(last)
+            else { return nil }
+            var first = place
+            while first > 1, rewriter.kind(first - 1) == .dot { first -= 2 }
+            let isLed = leaders.contains { rewriter.isWord(first - 1, $0) }
+            guard isLed || rewriter.isRelation(first) && !rewriter.isOperand(first) else { return nil }
+            return first < place ? (name(tokens[place - 2]), last) : rewriter.isHidden(last) ? nil : (nil, last)
+        }
+    }
+
     /// With a schema in front of each relation that has none, where `schema` knows one.
     public func qualifying(_ schema: (String) -> String?) -> String {
         var rewriter = Rewriter(self, 0..<bytes.count)

@@ -253,6 +253,7 @@ public enum AdministrationStatement: Sendable, Hashable {
     /// ALTER ROLE … SET and RESET; nil is RESET ALL.
     case alterUserSetting(Identifier, Identifier?, SettingValue, isRole: Bool)
     case dropUser([Identifier], ifExists: Bool, isRole: Bool)
+    case policy(PolicyStatement)
     case grant(GrantStatement)
     case revoke(GrantStatement)
     case createCatalog(Identifier, ifNotExists: Bool, options: [StatementOption])
@@ -274,6 +275,7 @@ public enum AdministrationStatement: Sendable, Hashable {
         case .createUser(_, _, _, let isRole): isRole ? "CREATE ROLE" : "CREATE USER"
         case .alterUser(_, _, let isRole), .alterUserSetting(_, _, _, let isRole): isRole ? "ALTER ROLE" : "ALTER USER"
         case .dropUser(_, _, let isRole): isRole ? "DROP ROLE" : "DROP USER"
+        case .policy(let policy): policy.tag
         case .grant(let grant): grant.tag("GRANT")
         case .revoke(let grant): grant.tag("REVOKE")
         case .createCatalog: "CREATE CATALOG"
@@ -318,6 +320,8 @@ public struct GrantStatement: Sendable, Hashable {
     }
     public var privilege: Privilege
     public var users: [Identifier]
+    /// Of SELECT (a, b); empty for whole relations.
+    public var columns: [Identifier] = []
     /// WITH GRANT OPTION; of REVOKE, GRANT OPTION FOR.
     public var isOption = false
     public var cascade = false

@@ -18,6 +18,12 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     /// Grows with every publication of relations: what was answered or described before may differ after.
     var relationVersion: UInt64 { get }
 
+    var directory: DatasetDirectory { get }
+    /// Changes when `directory` does. Costs one atomic read.
+    var directoryVersion: UInt64 { get }
+    func changeAccess(_ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+
     /// Why a dataset cannot be read: the error that names its state, or nil when it can, or when there is no such dataset.
     func notReady(_ name: String) -> LeibrixError?
     /// Whether the dataset's source may answer while it is not READY.
@@ -31,6 +37,16 @@ public protocol DatasetAdministration: AnyObject, Sendable {
 }
 
 extension DatasetAdministration {
+    public var directory: DatasetDirectory {
+        DatasetDirectory(
+            datasetNames.map { DatasetRecord(spec: DatasetSpec(tenant: "", name: $0, source: []), createdMicros: 0) })
+    }
+    public var directoryVersion: UInt64 { relationVersion }
+    public func changeAccess(
+        _ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) {
+        throw LeibrixError(.notSupported, "this server keeps no grants on datasets", hint: "Name tables.")
+    }
     public func notReady(_ name: String) -> LeibrixError? { nil }
     public func hasFallback(_ name: String) -> Bool { false }
     public func hasEngine(_ name: String) -> Bool { false }

@@ -54,6 +54,7 @@ struct AdministrationHandler: StatementWork {
                 try await datasets.createDataset(
                     name.name, source: create.source.parts.map(\.name), options: create.options.map(\.spec), tenant: context.user.tenant)
             }
+            return context.planner.dialectNotice(forNew: name.name)
         case .alterDataset(let name, let options):
             try ShowHandler(context).checkDataset(name)
             try await datasets.alterDataset(try datasetName(name).name, options: options.map(\.spec))

@@ -32,6 +32,8 @@ struct StatementContext: Sendable {
     var server: SQLServer { session.server }
     var sessionNumber: Int32 { session.cancelKey.processID }
     var user: UserRecord { session.user }
+    var login: UserRecord { session.login }
+    var datasetDirectory: DatasetDirectory { server.datasets?.directory ?? .empty }
     var tenant: TenantRecord? { session.tenant }
     var settings: SessionSettings { session.settings }
     var derived: DerivedSettings { session.derived }

@@ -65,7 +65,7 @@ struct GrantHandler: StatementWork {
         }
     }
 
-    private func grantee(_ name: Identifier) throws(LeibrixError) -> String {
+    func grantee(_ name: Identifier) throws(LeibrixError) -> String {
         name.name == PrivilegeGrant.everybody ? name.name : try context.privileges.existingUser(name)
     }
 
@@ -79,10 +79,7 @@ struct GrantHandler: StatementWork {
                 case .view(let id)?: objects.append(.view(id))
                 case .sequence(let id)?: objects.append(.sequence(id))
                 case nil where context.names.streamObject(name) != nil: objects.append(.stream(context.names.streamObject(name)!))
-                default:
-                    var error = try context.names.missing(name, wanted: "table")
-                    if error.code == .notSupported { error.hint = "Users read all datasets of their tenant." }
-                    throw error
+                default: throw try context.names.missing(name, wanted: "table")
                 }
             }
             return (words, objects)

@@ -79,13 +79,7 @@ struct Describer {
         description.relations = known ?? []
         description.isCacheable = known.map(isCacheable) ?? false
         description.readsTables = known.map(readsTables) ?? !tableNames.isEmpty
-        description.output = outputs(sql, description.relations, executor)
-    }
-
-    private func outputs(_ sql: String, _ relations: [String], _ executor: Executor) -> [AnalyzedColumn]? {
-        let dialect = executor.profile?.dialect
-        let isDuckDB = dialect == .duckDB || dialect == .automatic && relations.contains { datasetNames.contains(Self.lastName($0)) }
-        return output?.ask(executor.connection, engineText: sql, isPostgres: !isDuckDB)
+        description.output = output?.ask(executor.connection, engineText: sql)
     }
 
     /// The relations that the text names; nil where nobody can tell, so that it must be taken for one that reads tables. The engine

@@ -18,8 +18,10 @@ struct ExecutionProfile: Hashable, Sendable {
     var scanRowsMax: Int64?
     /// Functions and types as the session's transaction has changed them.
     var drafts: Drafts?
+    /// Those of the session's user. They are part of `key`.
+    var rowPolicies: [RowPolicy] = []
     /// One spelling of everything that changes answers.
-    let key: String
+    var key: String
 
     static let usualLikeness = SIMD3(0.3, 0.6, 0.5)
 

@@ -42,6 +42,7 @@ final class Executor: @unchecked Sendable {
         connection.setDialect(profile.dialect, profile.dayOrder)
         connection.setLikeness(profile.likeness)
         connection.setDrafts(profile.drafts)
+        connection.setRowPolicies(profile.rowPolicies)
         applied = profile
     }
 

@@ -11,10 +11,11 @@ struct OutputQuestion: Sendable {
     let cache: AnalysisCache
     /// nil: not worth keeping.
     let key: AnalysisCache.Key?
+    let isPostgres: Bool
 
     /// On a pool thread. `engineText` is what is asked when no parser reads the client's text; its casts are not the client's. nil where the engine's
     /// names are to stay.
-    func ask(_ connection: Connection, engineText: String, isPostgres: Bool) -> [AnalyzedColumn]? {
+    func ask(_ connection: Connection, engineText: String) -> [AnalyzedColumn]? {
         cache.analysis(key) {
             if let own = StatementSyntax(text) ?? Self.syntax(text, connection) { return QueryAnalyzer.analyze(own, in: namespace, isPostgres: isPostgres) }
             var analysis = Self.syntax(engineText, connection).map { QueryAnalyzer.analyze($0, in: namespace, isPostgres: isPostgres) }

@@ -43,7 +43,9 @@ extension QueryPlanner {
         guard parsed.analysis == nil, !namesTwins(parsed) else { return nil }
         var key = range == nil && !parsed.text.namesLength ? analysisKey(parsed.fingerprint.text, []) : nil
         key?.isShape = true
-        return OutputQuestion(text: range.map { parsed.text.string($0) } ?? parsed.sql, namespace: namespace, cache: context.server.analyses, key: key)
+        return OutputQuestion(
+            text: range.map { parsed.text.string($0) } ?? parsed.sql, namespace: namespace,
+            cache: context.server.analyses, key: key, isPostgres: !mayBeDuckDB(parsed.text))
     }
 
     /// nil in a transaction that has its own definitions.
@@ -67,22 +69,6 @@ extension QueryPlanner {
 
     /// Whether the text has names that only the engine knows relations and columns by.
     private func namesTwins(_ parsed: ParsedQuery) -> Bool { !context.tableCatalog.twins.isEmpty && TwinNames.shown(parsed.sql) != parsed.sql }
-
-    /// Whether a dataset's name stands in the text, or in a view whose name does. If it is read the engine finds out.
-    func mayBeDuckDB(_ text: SQLText) -> Bool {
-        guard context.derived.profile.dialect == .automatic else { return context.derived.profile.dialect == .duckDB }
-        let datasets = Set((context.server.datasets?.datasetNames ?? []).map { $0.lowercased() })
-        guard !datasets.isEmpty else { return false }
-        var views = Dictionary(grouping: context.tableCatalog.views) { $0.name.lowercased() }
-        var texts = [text]
-        while let next = texts.popLast() {
-            for case let name? in next.tokens.lazy.map({ next.name($0)?.lowercased() }) {
-                if datasets.contains(name) { return true }
-                texts += (views.removeValue(forKey: name) ?? []).compactMap { try? SQLText($0.sql) }
-            }
-        }
-        return false
-    }
 }
 
 extension LeibrixError {

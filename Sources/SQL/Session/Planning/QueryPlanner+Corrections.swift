@@ -45,7 +45,7 @@ extension QueryPlanner {
         text.notes.needsTree = true
         switch error.code {
         case .grouping:
-            text.notes.tables = namespace.keyedColumns
+            text.notes.tables = keyedColumns
             return text
         case .undefinedColumn, .syntax:
             text.notes.showsSystemColumns = TextNotes.systemColumns.contains { error.message.contains("\"\($0)\"") }

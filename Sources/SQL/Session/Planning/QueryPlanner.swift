@@ -23,7 +23,7 @@ struct QueryPlanner: StatementWork {
         }
     }
 
-    /// A query that may read a dataset is left to DuckDB's grammar.
+    /// A query in DuckDB's dialect is left to DuckDB's grammar.
     private func engineText(_ parsed: ParsedQuery, _ range: Range<Int>?) throws(LeibrixError) -> RewrittenSQL {
         let (text, database) = (parsed.text, context.server.configuration.database)
         let isDuckDB = parsed.analysis == nil && !text.notes.needsTree && mayBeDuckDB(text)
@@ -61,7 +61,8 @@ struct QueryPlanner: StatementWork {
                     }
                 }
             } catch {
-                if let source = try await SourceRoute(context).sourceDescription(describer, error) {
+                if var source = try await SourceRoute(context).sourceDescription(describer, error) {
+                    if isClients, let analysis = parsed.analysis { source.description.output = analysis.columns }
                     return EnginePlan(
                         parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,
                         sourceNames: source.names)
@@ -70,6 +71,7 @@ struct QueryPlanner: StatementWork {
             }
             if context.work.definitions == 0 { context.server.descriptions.insert(key, description) }
         }
+        if context.derived.hasVolatilePolicy { description.isCacheable = false }
         if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
         return EnginePlan(
             parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag, types: context.tableCatalog.types)

@@ -29,12 +29,13 @@ extension Privileges {
         if let name = functions.first(where: Self.ofAdministrators.contains) {
             throw LeibrixError(.permissionDenied, "permission denied for function \(name)", hint: "Only administrators call it.")
         }
+        try requireReadableDatasets(named)
         for id in relations(named) where !exempt.contains(id) || !functions.isEmpty {
             if let table = catalog.table(id) { try require(.select, on: table) }
             if let sequence = catalog.sequence(id) { try require(oneOf: [.select], on: sequence) }
             guard let view = catalog.view(id) else { continue }
             try require(.select, on: view)
-            try requireOwnersRights(behind: view)
+            try requireOwnersRights(behind: view, named)
         }
         guard let host = context.server.streams else { return }
         let names = named.relations.filter { ["public", "main"].contains($0.schema) }.map(\.name)
@@ -48,12 +49,13 @@ extension Privileges {
     }
 
     /// A view shows what its owner may read now, not what they might when they made it.
-    private func requireOwnersRights(behind first: ViewDefinition) throws(LeibrixError) {
+    private func requireOwnersRights(behind first: ViewDefinition, _ named: AskedNames) throws(LeibrixError) {
         let catalog = context.tableCatalog
         var (open, seen) = ([first], Set([first.id]))
         while let view = open.popLast() {
             open += view.reads.filter { seen.insert($0).inserted }.compactMap(catalog.view)
             guard view.partition == nil, context.users.user(view.owner)?.isAdministrator == false else { continue }
+            try requireOwnersDatasets(behind: view, named)
             let roles = context.users.roles(of: view.owner)
             for read in view.reads.compactMap(catalog.asTable) where !roles.contains(read.owner) && !read.privileges.allows(.select, to: roles) {
                 throw LeibrixError(

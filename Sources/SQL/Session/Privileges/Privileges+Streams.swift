@@ -17,6 +17,10 @@ extension Privileges {
         guard !context.user.isAdministrator else { return }
         let (tables, names) = try await host.pool.run { () throws(LeibrixError) in (try host.tables(in: stream), try host.relations(in: stream)) }
         for table in tables { try require(.select, on: table) }
+        for spec in context.datasetDirectory.restricted
+        where names.contains(where: { $0.lowercased() == spec.relationPath.name.lowercased() }) {
+            try requireWhole(spec, for: "it in a stream")
+        }
         for name in names { try requireReadable(stream: name, host) }
     }
 

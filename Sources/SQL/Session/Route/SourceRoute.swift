@@ -2,11 +2,12 @@
 // can be read. All datasets it names are then read from their sources, so that no answer mixes epochs and source.
 //
 // The instance that reads sources reaches files and networks. A client's text gets there only after its syntax tree was
-// walked: it reads common table expressions, datasets by their names, and functions that make rows of their arguments.
+// walked: it reads common table expressions, datasets, views of them, and functions that make rows of their arguments.
 internal import Base
 internal import Columnar
 internal import DatasetEngine
 internal import DuckDBKit
+internal import Platform
 internal import SQLSyntax
 internal import Synchronization
 
@@ -21,21 +22,24 @@ struct SourceRoute: StatementWork {
         guard error.code == .undefinedRelation, let datasets = context.server.datasets else { return nil }
         // The very text that would run there, not the client's: nothing may stand between what is checked and what is run.
         let text = describer.rewritten.assemble(session: describer.session).sql
-        let reads = try await context.tracked { (control) async throws(LeibrixError) in try await self.reads(of: text, datasets, control) }
+        let reads = try await context.tracked { (control) async throws(LeibrixError) in
+            try await self.reads(of: text, control)
+        }
         guard let reads, let missing = reads.datasets.first(where: { datasets.notReady($0) != nil }) else { return nil }
         try check(reads, missing, datasets, at: error.position)
         let wanted = reads.datasets.sorted()
         let description = try await context.tracked { (control) async throws(LeibrixError) in
-            let lease = try await openSource(wanted, datasets)
-            return try await context.server.engine.describe(describer, sourceProfile, on: lease, control)
+            let lease = try await openSource(reads, datasets, control)
+            do throws(LeibrixError) { try await lease.declareRelations() } catch { throw reads.explained(error) }
+            return try await context.server.engine.describe(describer, sourceProfile(reads.scope), on: lease, control)
         }
         return (description, wanted)
     }
 
-    func reads(of text: String, _ datasets: any DatasetAdministration, _ control: StatementControl) async throws(LeibrixError) -> SourceReads? {
-        let names = Set(datasets.datasetNames)
+    func reads(of text: String, _ control: StatementControl) async throws(LeibrixError) -> SourceReads? {
+        let (resolver, profile) = (RelationResolver(context), context.profile)
         return try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in
-            SourceReads.read(text, names, executor.connection)
+            SourceReads(text, resolver, profile, executor.connection)
         }
     }
 
@@ -63,65 +67,34 @@ struct SourceRoute: StatementWork {
 
     func hasStages(_ plan: EnginePlan) -> Bool { plan.description.relations.contains { context.server.datasets?.isSharded(Describer.lastName($0)) == true } }
 
-    func openSource(_ names: [String], _ datasets: any DatasetAdministration) async throws(LeibrixError) -> SourceLease {
-        do throws(LeibrixError) { return try await datasets.openSource(names) } catch {
-            var error = error
-            error.detail = error.detail ?? "The source was asked because \(names.joined(separator: ", ")) is not READY (fallback = true)."
-            throw error
+    /// Waits, without a thread, while a catalog is at its limits.
+    func openSource(_ reads: SourceReads, _ datasets: any DatasetAdministration, _ control: StatementControl)
+        async throws(LeibrixError) -> SourceLease
+    {
+        var waitedMS = 0
+        while true {
+            try control.check()
+            do throws(LeibrixError) {
+                let lease = try await datasets.openSource(reads.datasets.sorted())
+                lease.scope = reads.scope
+                return lease
+            } catch  where error.code == .queueFull && waitedMS < Self.waitMSMax {
+                await withCheckedContinuation { (waiting: CheckedContinuation<Void, Never>) in
+                    _ = context.server.deadlines.arm(milliseconds: Self.retryMS) { waiting.resume() }
+                }
+                waitedMS += Self.retryMS
+            } catch { throw reads.explained(error) }
         }
     }
 
-    /// Names are found in the lease's own schema.
-    var sourceProfile: ExecutionProfile { ExecutionProfile(searchPath: "", timeZone: context.profile.timeZone) }
-}
+    private static let retryMS = 10
+    private static let waitMSMax = 30_000
 
-/// What a query reads, by its syntax tree.
-struct SourceReads: Sendable {
-    var datasets: Set<String> = []
-    /// Everything else: relations, table functions, and what the walk does not know.
-    var others: Set<String> = []
-
-    /// Functions that make rows of their arguments and read nothing.
-    private static let harmless: Set<String> = ["range", "generate_series", "unnest"]
-
-    /// nil for a text that the engine's parser does not take for one query.
-    static func read(_ text: String, _ names: Set<String>, _ connection: Connection) -> SourceReads? {
-        guard let tree = connection.syntaxTree(of: text), let statements = tree["statements"]?.array, statements.count == 1 else { return nil }
-        var reads = SourceReads()
-        reads.walk(statements[0], names, [])
-        return reads
-    }
-
-    /// `common` are the names of the common table expressions in sight: those of this node and of the ones around it.
-    private mutating func walk(_ node: JSON, _ names: Set<String>, _ common: Set<String>) {
-        switch node {
-        case .array(let items): for item in items { walk(item, names, common) }
-        case .object(let members):
-            var common = common
-            for entry in node["cte_map"]?["map"]?.array ?? [] {
-                if let key = entry["key"]?.string { common.insert(key.lowercased()) }
-            }
-            note(node, names, common)
-            for member in members { walk(member.value, names, common) }
-        default: break
-        }
-    }
-
-    private mutating func note(_ node: JSON, _ names: Set<String>, _ common: Set<String>) {
-        switch node["type"]?.string {
-        case "BASE_TABLE":
-            let name = node["table_name"]?.string ?? ""
-            let schema = node["schema_name"]?.string ?? ""
-            let catalog = node["catalog_name"]?.string ?? ""
-            if schema.isEmpty, catalog.isEmpty, common.contains(name.lowercased()) { return }
-            let isPlain = ["", "public", "main"].contains(schema) && ["", "leibrix"].contains(catalog)
-            let dataset = names.first { $0.lowercased() == name.lowercased() }
-            if isPlain, let dataset { datasets.insert(dataset) } else { others.insert(name) }
-        case "TABLE_FUNCTION":
-            let name = node["function"]?["function_name"]?.string?.lowercased() ?? "a table function"
-            if !Self.harmless.contains(name) { others.insert(name) }
-        case "SHOW_REF": others.insert("a description")
-        default: break
-        }
+    /// The lease has its own search path.
+    func sourceProfile(_ scope: SourceScope) -> ExecutionProfile {
+        var profile = ExecutionProfile(
+            searchPath: "", timeZone: context.profile.timeZone, dialect: scope.dialect, dayOrder: scope.dayOrder)
+        profile.rowPolicies = context.profile.rowPolicies
+        return profile
     }
 }

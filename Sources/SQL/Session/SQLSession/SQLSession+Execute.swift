@@ -29,6 +29,7 @@ extension SQLSession {
             }
             return later { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
         } catch {
+            auditIfDenied(error)
             failed()
             throw error
         }
@@ -63,7 +64,7 @@ extension SQLSession {
         case .empty: return SQLExecution(tag: .fixed(""))
         case .local(let parsed):
             try refuseInFailedBlock(parsed.statement)
-            return try await perform(parsed)
+            return try await performAudited(parsed)
         case .engine(let plan):
             try enterTransaction(plan.parsed)
             if case .cursor(.declare(let name, _, let scroll, let hold, _)) = plan.parsed.statement {

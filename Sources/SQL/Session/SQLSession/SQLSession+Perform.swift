@@ -8,6 +8,7 @@ extension SQLSession {
     func perform(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         if case .transaction(let statement) = parsed.statement { return try await perform(statement) }
         try enterTransaction(parsed)
+        if let done = try await AccessHandler(context).perform(parsed) { return done }
         if let claim = server.configuration.claimHome, !isReadOnly, Self.defines(parsed.statement) { try await server.engine.pool.run(claim) }
         switch parsed.statement {
         case .setting(let statement): return try await perform(statement)

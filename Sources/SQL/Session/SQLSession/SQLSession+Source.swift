@@ -1,38 +1,41 @@
 internal import Base
 internal import DatasetEngine
+internal import SQLSyntax
 
 extension SQLSession {
     /// Starts a query where it can be answered. `routed` hears of every route but the local one.
     func startOnRoute(
         _ plan: EnginePlan, _ request: EngineRequest, _ control: StatementControl, routed: (String) -> Void
     ) async throws(LeibrixError) -> Engine.Started {
-        var names = plan.sourceNames
-        if !SourceRoute(context).asksSource(plan) {
+        var reason = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
+        if reason == nil {
             if SourceRoute(context).hasStages(plan) { routed("stages") }
-            do throws(LeibrixError) { return try await start(request, control) } catch  where error.code == .outOfReach && !transaction.holdsSnapshot {
-                guard let datasets = server.datasets, let reads = try await SourceRoute(context).reads(of: request.text.sql, datasets, control), reads.others.isEmpty,
-                    reads.datasets.allSatisfy(datasets.hasFallback)
-                else { throw error }
-                names = reads.datasets.sorted()
+            do throws(LeibrixError) { return try await start(request, control) } catch  where error.code == .outOfReach
+            {
+                reason = error
             }
         }
-        routed("source")
-        return try await startOnSource(names, plan, request, control)
+        if let started = try await startOnSource(plan, request, control, routed: routed) { return started }
+        throw reason ?? LeibrixError(.notReady, "a dataset is not READY", hint: "Run the statement again.")
     }
 
-    private func startOnSource(
-        _ names: [String], _ plan: EnginePlan, _ request: EngineRequest, _ control: StatementControl
-    ) async throws(LeibrixError) -> Engine.Started {
-        guard let datasets = server.datasets else { throw LeibrixError(.internal, "there are no datasets") }
-        if transaction.holdsSnapshot {
-            throw datasets.notReady(names.first { datasets.notReady($0) != nil } ?? "")
-                ?? LeibrixError(.notReady, "a dataset is not READY", hint: "Run the statement again.")
-        }
-        transaction.hasRead = true
+    /// nil where the sources cannot answer: the query reads more than datasets with fallback, or needs a snapshot.
+    func startOnSource(
+        _ plan: EnginePlan, _ request: EngineRequest, _ control: StatementControl, routed: (String) -> Void
+    ) async throws(LeibrixError) -> Engine.Started? {
+        guard let datasets = server.datasets, !transaction.holdsSnapshot else { return nil }
         expose(control)
+        let route = SourceRoute(context)
+        guard let reads = try await route.reads(of: request.text.assembled.sql, control), reads.others.isEmpty,
+            reads.datasets.allSatisfy(datasets.hasFallback)
+        else { return nil }
+        routed("source")
+        transaction.hasRead = true
         var request = request
-        request.profile = SourceRoute(context).sourceProfile
         request.isRepeatable = plan.description.isCacheable
-        return try await server.engine.start(request, on: try await SourceRoute(context).openSource(names, datasets), control)
+        do throws(LeibrixError) {
+            return try await server.engine.start(
+                request, on: try await route.openSource(reads, datasets, control), control)
+        } catch  where error.code == .sourceUnavailable { throw reads.explained(error) }
     }
 }

@@ -88,13 +88,16 @@ extension SQLSession {
             throw error
         }
         endTransactionLocks()
+        let accessChanges = exchange(&work.accessChanges, with: [])
         try await SourceInsertHandler(context).pushPending()
         announceNotifications()
+        if !accessChanges.isEmpty { try await AccessHandler(context).store(accessChanges) }
     }
 
     func rollBackTables() {
         work.pendingRows = []
         work.userChanges = []
+        work.accessChanges = []
         work.drafts = nil
         work.notifications = PendingNotifications()
         endTransactionLocks()

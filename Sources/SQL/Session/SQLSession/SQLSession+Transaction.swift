@@ -96,6 +96,7 @@ extension SQLSession {
             TransactionState.Savepoint(
                 name: name.name, settings: settings.layers, cursors: Set(cursors.keys), mark: mark, pendingCount: work.pendingRows.count,
                 notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, userChangeCount: work.userChanges.count,
+                accessChangeCount: work.accessChanges.count,
                 constraints: work.deferred.chosen))
         return SQLExecution(tag: .fixed("SAVEPOINT"))
     }
@@ -110,6 +111,7 @@ extension SQLSession {
         if work.pendingRows.count > savepoint.pendingCount { work.pendingRows.removeSubrange(savepoint.pendingCount...) }
         work.notifications.rollBack(to: savepoint.notificationCount)
         work.userChanges.removeSubrange(min(savepoint.userChangeCount, work.userChanges.count)...)
+        work.accessChanges = Array(work.accessChanges.prefix(savepoint.accessChangeCount))
         endTransactionLocks(downTo: savepoint.lockCount)
         if let mark = savepoint.mark {
             let undone = work.definitions == 0 ? nil : tableCatalog

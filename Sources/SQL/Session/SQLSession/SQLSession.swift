@@ -146,7 +146,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// Ends a transaction that has nothing to commit; false, with nothing done, for any other.
     private func endReading() -> Bool {
         guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty,
-            work.userChanges.isEmpty
+            work.userChanges.isEmpty, work.accessChanges.isEmpty
         else { return false }
         guard let running = tables else { return true }
         guard running.endReading() else { return false }
@@ -229,6 +229,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         do throws(LeibrixError) {
             return try await body()
         } catch {
+            auditIfDenied(error)
             failed()
             throw error
         }
@@ -256,10 +257,22 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     var derived: DerivedSettings {
         let version = planVersion
         // Only read where it can be: every change of `settings` looks at the role again.
-        if let known = settings.derived, known.basis.version == version { return known }
-        return settings.derive(catalog: server.configuration.relationCatalog, user: user.name, version: version, temporary: context.names.temporaryIfAny) {
+        let accessVersion = accessVersion
+        if let known = settings.derived, known.basis.version == version, known.accessVersion == accessVersion {
+            return known
+        }
+        let access = (accessVersion, AccessProfile(context))
+        return settings.derive(
+            catalog: server.configuration.relationCatalog, user: user.name, version: version,
+            temporary: context.names.temporaryIfAny, access: access
+        ) {
             server.tables == nil ? [] : tableCatalog.schemas.map(\.name)
         }
+    }
+
+    /// Changes whenever the user's `AccessProfile` may have.
+    private var accessVersion: UInt64 {
+        user.isAdministrator ? 0 : (server.datasets?.directoryVersion ?? 0) &+ server.principals.version
     }
 
     var profile: ExecutionProfile {

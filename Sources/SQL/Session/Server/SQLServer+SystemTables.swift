@@ -1,3 +1,4 @@
+internal import Audit
 internal import Base
 public import Catalog
 internal import Columnar
@@ -9,6 +10,9 @@ extension SQLServer {
 
     /// What the SQL layer knows, as relations of the schema leibrix: queries, sessions, settings, metrics.
     public var systemTables: [SystemTable] { [queriesTable, sessionsTable, settingsTable, metricsTable, locksTable] }
+
+    /// leibrix.audit of one tenant or of all, if the log is kept.
+    public func auditTables(of tenant: String?) -> [SystemTable] { audit.map { [$0.table(tenant: tenant)] } ?? [] }
 
     private var queriesTable: SystemTable {
         SystemTable(schema: "leibrix", name: "queries", columns: QueryRecord.columns) { [self] () throws(LeibrixError) in

@@ -1,5 +1,6 @@
 // The SQL layer as doors see it: who may enter, the sessions there are, and what they share (the engine, parsed
 // statements, descriptions, cached results, the record of queries).
+internal import Audit
 public import Base
 public import ControlStore
 public import DuckDBKit
@@ -30,6 +31,7 @@ public final class SQLServer: DoorService {
     let tenants: TenantGates
     let notifications = NotificationHub()
     let advisoryLocks = AdvisoryLocks()
+    let audit: AuditLog?
     let deadlines: Deadlines
     let defaults: SettingsDefaults
     let volatileNames: Set<String>
@@ -72,6 +74,10 @@ public final class SQLServer: DoorService {
         queries = home?.queries ?? QueryLog()
         tenants = home?.tenants ?? TenantGates()
         clock = .system
+        audit =
+            if let home { home.audit } else {
+                try configuration.auditDirectory.map { (path) throws(LeibrixError) in try AuditLog(directory: path) }
+            }
         startedMicros = Platform.Clock.system.wallMicros()
         challengeSecret = Random.bytes(32)
         let registry = home?.registry ?? SessionRegistry(sessionsMax: configuration.connectionsMax)
@@ -159,6 +165,7 @@ public final class SQLServer: DoorService {
             registry.close(session.cancelKey.processID)
             throw Self.stopping
         }
+        session.audit(.login)
         counters.opened.add()
         return session
     }

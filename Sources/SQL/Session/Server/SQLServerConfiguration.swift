@@ -8,6 +8,8 @@ public struct SQLServerConfiguration: Sendable {
     public var database = firstDatabase
     /// The catalog of published relations inside the engine; nil leaves DuckDB's own (tests).
     public var relationCatalog: String? = "lbx"
+    /// Where the audit log is kept; nil keeps none.
+    public var auditDirectory: String?
     public var connectionsMax = 2_500
     /// Statements working in the engine at a time.
     public var concurrency = 4

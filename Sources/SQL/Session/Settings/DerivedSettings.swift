@@ -7,6 +7,8 @@ final class DerivedSettings: Sendable {
     let profile: ExecutionProfile
     /// Schemas in which names without one are looked up.
     let searchSchemas: [String]
+    let accessVersion: UInt64
+    let hasVolatilePolicy: Bool
     let application: String
     let statementTimeoutMS: Int
     let idleTimeoutMS: Int
@@ -20,10 +22,15 @@ final class DerivedSettings: Sendable {
     let isUTC: Bool
     let scansRows: Bool
 
-    init(_ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String], temporary: String?) {
+    init(
+        _ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String],
+        temporary: String?, access: (version: UInt64, profile: AccessProfile)
+    ) {
         profile = settings.profile(catalog: catalog, user: user, tableSchemas: tableSchemas, temporary: temporary)
+            .restricted(by: access.profile)
+        (accessVersion, hasVolatilePolicy) = (access.version, access.profile.isVolatile)
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
-        basis = PlanBasis(version: version, path: searchSchemas.hashValue)
+        basis = PlanBasis(version: version, path: (searchSchemas + [access.profile.key]).hashValue)
         application = settings.value("application_name") ?? ""
         statementTimeoutMS = settings.integer("statement_timeout")
         idleTimeoutMS = settings.integer("idle_session_timeout")

@@ -49,8 +49,13 @@ struct SessionSettings: Sendable {
     func integer(_ name: String) -> Int { value(name).flatMap { Int($0) } ?? 0 }
 
     /// What statements ask at every turn. Kept until a setting or the definitions of tables change.
-    mutating func derive(catalog: String?, user: String, version: PlanVersion, temporary: String?, tableSchemas: () -> [String]) -> DerivedSettings {
-        let made = DerivedSettings(self, catalog: catalog, user: user, version: version, tableSchemas: tableSchemas(), temporary: temporary)
+    mutating func derive(
+        catalog: String?, user: String, version: PlanVersion, temporary: String?, access: (UInt64, AccessProfile),
+        tableSchemas: () -> [String]
+    ) -> DerivedSettings {
+        let made = DerivedSettings(
+            self, catalog: catalog, user: user, version: version, tableSchemas: tableSchemas(), temporary: temporary,
+            access: access)
         derived = made
         return made
     }

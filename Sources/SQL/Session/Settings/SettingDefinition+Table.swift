@@ -61,7 +61,9 @@ extension SettingDefinition {
         .init("default_table_access_method", .choice(["columnar", "heap"]), "columnar", "Statements", "Relations are stored in columns, whatever is said."),
         .init("password_encryption", .choice(["scram-sha-256"]), "scram-sha-256", "Statements", "How passwords are kept."),
         .init("array_nulls", .choice(["on"]), "on", "Statements", "NULL is read in arrays."),
-        .init("sql_dialect", .choice(["auto", "postgres", "duckdb"]), "auto", "Statements", "Whose division, functions and types count where the two differ; auto: DuckDB's in statements that read datasets."),
+        .init(
+            "sql_dialect", .choice(["auto", "postgres", "duckdb"]), "auto", "Statements",
+            "Whose division, functions and types count where the two differ; auto: that of the datasets read."),
         .init("transform_null_equals", .choice(["off"]), "off", "Statements", "x = NULL is NULL."),
     ]
 

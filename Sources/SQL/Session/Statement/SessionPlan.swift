@@ -7,7 +7,7 @@ internal import Platform
 /// What the names in a statement depend on.
 struct PlanBasis: Sendable, Equatable {
     var version: PlanVersion
-    /// A hash of the schemas in search_path.
+    /// A hash of the schemas in search_path, and of the user's row policies.
     var path: Int
 }
 

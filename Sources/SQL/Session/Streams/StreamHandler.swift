@@ -1,6 +1,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
 internal import StreamEngine
@@ -154,8 +155,10 @@ struct StreamHandler: StatementWork {
         guard let query else { return }
         let (profile, hidden) = (context.profile, ["pg_catalog", "information_schema", context.names.temporarySchema])
         object.query = query.sql
+        let isPostgres = (try? SQLText(query.sql)).map { !context.planner.mayBeDuckDB($0) } ?? false
         object.meaning = QueryMeaning(
-            text: query.engineText, dialect: profile.dialect, dayOrder: profile.dayOrder, timeZone: profile.timeZone,
+            text: query.engineText, dialect: isPostgres ? .postgres : profile.dialect, dayOrder: profile.dayOrder,
+            timeZone: profile.timeZone,
             searchPath: context.searchSchemas.map { $0 == "main" ? "public" : $0 }.filter { !hidden.contains($0) })
     }
 

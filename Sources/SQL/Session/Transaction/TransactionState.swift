@@ -21,6 +21,7 @@ struct TransactionState: Sendable {
         let lockCount: Int
         /// How many roles were to go with the commit.
         let userChangeCount: Int
+        let accessChangeCount: Int
         /// What SET CONSTRAINTS had said.
         let constraints: DeferredKeys.Chosen
     }

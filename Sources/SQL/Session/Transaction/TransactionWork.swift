@@ -22,6 +22,8 @@ final class TransactionWork: @unchecked Sendable {
     var deferred = DeferredKeys()
     /// What becomes of users and roles when the transaction is committed.
     var userChanges: [UserChange] = []
+    /// The same of grants and policies on datasets.
+    var accessChanges: [AccessChange] = []
     /// What the transaction says with NOTIFY and LISTEN.
     var notifications = PendingNotifications()
 }

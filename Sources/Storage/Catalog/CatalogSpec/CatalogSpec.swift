@@ -65,14 +65,14 @@ extension CatalogSpec {
         var reader = try OptionReader(options, subject: "catalog")
         let type = try takeType(&reader)
         var spec = CatalogSpec(tenant: tenant, name: name, type: type, options: [:])
-        for option in known(type) {
+        for option in known(type) + commonOptions {
             guard let text = try reader.text(option.name) else {
                 guard !option.required else { throw missing(option.name, type) }
                 continue
             }
             if option.secret { spec.secrets[option.name] = text } else { spec.options[option.name] = text }
         }
-        try reader.finish(allowed: known(type).map(\.name) + ["type"])
+        try reader.finish(allowed: (known(type) + commonOptions).map(\.name) + ["type"])
         try spec.check()
         return spec
     }
@@ -96,6 +96,7 @@ extension CatalogSpec {
     }
 
     private func check() throws(LeibrixError) {
+        _ = try readCommonOptions()
         if let port = options["port"], UInt16(port) == nil {
             throw LeibrixError(.invalidOption, "option \"port\" does not take '\(port)'", hint: "It takes 1 to 65535.")
         }

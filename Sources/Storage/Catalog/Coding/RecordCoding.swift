@@ -70,6 +70,7 @@ extension TenantRecord: ControlRecordCoding {
             members.append(JSON.Member("places", .object(lists)))
         }
         if let isolation { members.append(JSON.Member("isolation", .string(isolation.rawValue))) }
+        if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
         return .object(members)
     }
@@ -79,6 +80,7 @@ extension TenantRecord: ControlRecordCoding {
         self.init(name: name)
         for (member, path) in Self.counts { self[keyPath: path] = json[member]?.integer }
         isolation = json["isolation"]?.string.flatMap { Isolation(rawValue: $0) }
+        dialect = json["dialect"]?.string.flatMap { DatasetDialect(rawValue: $0) }
         if let stored = json["places"] {
             var known = TenantPlaces()
             for (name, path) in TenantPlaces.members { known[keyPath: path] = (stored[name]?.array ?? []).compactMap(\.string) }
@@ -152,6 +154,8 @@ extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
         var members = unshardedJSON.members ?? []
+        if let sourceSchema { members.append(JSON.Member("source_schema", sourceSchema.json)) }
+        if access != DatasetAccess() { members.append(JSON.Member("access", access.json)) }
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         guard let sharding else { return .object(members) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
@@ -184,6 +188,11 @@ extension DatasetSpec: ControlRecordCoding {
         }
         replicas = Int(json["replicas"]?.integer ?? 1)
         fallback = json["fallback"]?.bool ?? true
+        sourceSchema = json["source_schema"].flatMap { SourceSchema(json: $0) }
+        if let stored = json["access"] {
+            guard let known = DatasetAccess(json: stored) else { return nil }
+            access = known
+        }
         dialect = json["dialect"]?.string.flatMap { DatasetDialect(rawValue: $0) }
         filter = TimeFilter(startMS: json["start_ms"]?.integer, endMS: json["end_ms"]?.integer)
         snapshot = json["snapshot"]?.string

@@ -22,6 +22,7 @@ extension DatasetSpec {
             var shard = self
             shard.name = key.shard(index).name
             shard.sharding?.index = index
+            (shard.sourceSchema, shard.access) = (nil, DatasetAccess())
             return shard
         }
     }

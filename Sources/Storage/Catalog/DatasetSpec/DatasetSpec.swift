@@ -15,6 +15,9 @@ public struct DatasetSpec: Sendable, Hashable {
     public var fallback: Bool
     /// Fixed at creation, since it decides the types of columns. nil, where nobody chose one, means DuckDB's.
     public var dialect: DatasetDialect?
+    /// Of a dataset in PostgreSQL's dialect.
+    package var sourceSchema: SourceSchema?
+    public var access = DatasetAccess()
     /// Only rows whose time lies in it.
     public var filter: TimeFilter
     /// Every combination of one value a column is an epoch of each period.

@@ -25,12 +25,15 @@ public struct TenantRecord: Sendable, Hashable {
     public var places: TenantPlaces?
     /// nil: as the server says for all.
     public var isolation: Isolation?
+    /// The default for its datasets; nil: the server's.
+    public var dialect: DatasetDialect?
     /// Besides its first, by name.
     public var databases: [DatabaseRecord] = []
 
     public init(name: String) { self.name = name }
 
     public static let optionNames = [
+        "dialect",
         "memory", "cpu", "concurrency", "queue", "statement_timeout", "max_scan_rows", "max_result_rows", "max_datasets",
         "max_epochs", "connections", "isolation",
     ]
@@ -84,6 +87,7 @@ public struct TenantRecord: Sendable, Hashable {
             if option.name == "memory" { record.memoryBytes = nil }
             if option.name == "statement_timeout" { record.statementTimeoutMS = nil }
             if option.name == "isolation" { record.isolation = nil }
+            if option.name == "dialect" { record.dialect = nil }
         }
         for (name, path) in counts where reader.has(name) {
             record[keyPath: path] = try reader.integer(name, in: (name == "queue" ? 0 : 1)...Int64.max)
@@ -99,6 +103,7 @@ public struct TenantRecord: Sendable, Hashable {
             }
             record.isolation = isolation
         }
+        record.dialect = try reader.dialect() ?? record.dialect
         try reader.finish(allowed: Self.optionNames + TenantPlaces.optionNames)
         return record
     }

@@ -26,6 +26,9 @@ final class FakeDatasets: DatasetAdministration {
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) { note("alter dataset \(name)") }
     func dropDataset(_ name: String) async throws(LeibrixError) { note("drop dataset \(name)") }
     func refreshDataset(_ name: String) async throws(LeibrixError) { note("refresh dataset \(name)") }
+    func changeAccess(
+        _ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) { note("change access \(name)") }
     var datasetNames: [String] { ["numbers", "words", "loading"] }
     var catalogNames: [String] { ["lake"] }
     var relationVersion: UInt64 { state.withLock { $0.version } }

@@ -195,17 +195,19 @@ struct ViewHandler: StatementWork {
             if let relation = schemas.lazy.compactMap({ catalog.lookup(schema: $0, engineName: reference.name) }).first { reads.insert(relation.id) }
         }
         let given = ViewText.hasStar(tree) ? plan.description.columns.map(\.name) : nil
-        return (TwinNames.shown(Self.named(whole, given, columns.map(\.name))), reads.sorted())
+        let mark = context.planner.dialectMark(forView: try SQLText(whole))
+        return (TwinNames.shown(Self.named(whole + mark, given, columns.map(\.name))), reads.sorted())
     }
 
     /// The query with the view's names of its columns. By the names that are `given`, where they tell the columns apart, so that a column that a
     /// table gets later changes nothing; by place otherwise.
     static func named(_ sql: String, _ given: [String]?, _ wanted: [String]) -> String {
+        let mark = SQLDialect(markedIn: sql)?.viewMark ?? ""
         if let given, Set(given.map { $0.lowercased() }).count == given.count {
             let list = zip(given, wanted).map { "lbx_view.\(sqlIdentifier($0)) AS \(sqlIdentifier($1))" }
-            return "SELECT \(list.joined(separator: ", ")) FROM (\(sql)\n) AS lbx_view"
+            return "SELECT \(list.joined(separator: ", ")) FROM (\(sql)\n) AS lbx_view" + mark
         }
-        return "SELECT * FROM (\(sql)\n) AS lbx_view (\(wanted.map(sqlIdentifier).joined(separator: ", ")))"
+        return "SELECT * FROM (\(sql)\n) AS lbx_view (\(wanted.map(sqlIdentifier).joined(separator: ", ")))" + mark
     }
 
     /// OR REPLACE may add columns behind those that there are, and change nothing of them.

@@ -1,0 +1,96 @@
+// What pg_catalog tells of datasets beyond their columns: the keys of their sources, and who may read them.
+internal import Base
+internal import Catalog
+internal import ControlStore
+internal import PostgresCatalog
+
+struct DatasetDescription {
+    private let bySource: [[String]: DatasetRecord]
+    private let principals: PrincipalDirectory
+
+    init(_ datasets: [DatasetRecord], _ principals: PrincipalDirectory) {
+        let keyed = datasets.filter { $0.spec.sourceSchema?.primaryKey != nil }.sorted {
+            $0.createdMicros < $1.createdMicros
+        }
+        let paths = keyed.map(\.spec.source).map { $0.count == 2 ? [$0[0], "public", $0[1]] : $0 }
+        bySource = Dictionary(zip(paths, keyed)) { first, _ in first }
+        self.principals = principals
+    }
+
+    func complete(_ relation: CatalogSnapshot.Relation, _ dataset: DatasetRecord) -> CatalogSnapshot.Relation {
+        var relation = relation
+        relation.columns = dataset.knownColumns.map { .init($0) }
+        for key in dataset.spec.sourceSchema?.keys ?? [] {
+            guard let places = Self.places(key.columns, dataset) else { continue }
+            if key.referencedTable.isEmpty {
+                addPrimary(key, places, dataset, to: &relation)
+            } else if let constraint = foreign(key, places, dataset) {
+                relation.constraints.append(constraint)
+            }
+        }
+        let access = dataset.spec.access
+        guard !access.revoked.isEmpty else { return relation }
+        let readers = principals.users.filter { user in
+            let isListed = user.mayLogIn || access.grants[user.name] != nil
+            return user.tenant == dataset.spec.tenant && isListed
+                && access.columns(for: principals.roles(of: user.name, after: [])) == .all
+        }
+        relation.privileges = readers.map {
+            PrivilegeGrant(grantee: $0.name, privileges: [.select], grantor: UserRecord.adminName)
+        }
+        return relation
+    }
+
+    private func addPrimary(
+        _ key: SourceSchema.Key, _ places: [Int], _ dataset: DatasetRecord, to relation: inout CatalogSnapshot.Relation
+    ) {
+        // Several datasets may come from one table, and an index's name is unique in its schema.
+        let (name, list) = ("\(relation.name)_pkey", Self.list(key.columns))
+        var constraint = CatalogSnapshot.Constraint(
+            oid: Self.oid("key", dataset), name: name, kind: .primary, columns: places,
+            definition: "PRIMARY KEY (\(list))")
+        constraint.indexOID = Self.oid("index", dataset)
+        relation.constraints.append(constraint)
+        let table = [relation.schema, relation.name].map(sqlIdentifierIfNeeded).joined(separator: ".")
+        relation.indexes.append(
+            CatalogSnapshot.Index(
+                oid: constraint.indexOID, name: name,
+                parts: zip(places, key.columns).map { .init(column: $0, sql: sqlIdentifierIfNeeded($1)) },
+                isUnique: true, isPrimary: true, nullsNotDistinct: false,
+                definition: "CREATE UNIQUE INDEX \(sqlIdentifierIfNeeded(name)) ON \(table) USING btree (\(list))"))
+        for place in places { relation.columns[place - 1].isNotNull = true }
+    }
+
+    /// nil where no dataset has the referenced table.
+    private func foreign(_ key: SourceSchema.Key, _ places: [Int], _ dataset: DatasetRecord) -> CatalogSnapshot
+        .Constraint?
+    {
+        guard let parent = bySource[[dataset.spec.source[0]] + key.referencedTable],
+            let referenced = Self.places(key.referencedColumns, parent)
+        else { return nil }
+        let path = parent.spec.relationPath
+        let table = (path.schema == "public" ? [path.name] : [path.schema, path.name]).map(sqlIdentifierIfNeeded)
+            .joined(separator: ".")
+        var constraint = CatalogSnapshot.Constraint(
+            oid: Self.oid("foreign key " + key.name, dataset), name: key.name, kind: .foreign, columns: places,
+            definition:
+                "FOREIGN KEY (\(Self.list(key.columns))) REFERENCES \(table)(\(Self.list(key.referencedColumns)))")
+        (constraint.referencedOID, constraint.referencedColumns) = (Self.oid("relation", parent), referenced)
+        if parent.spec.sourceSchema?.primaryKey?.columns == key.referencedColumns {
+            constraint.indexOID = Self.oid("index", parent)
+        }
+        return constraint
+    }
+
+    private static func oid(_ kind: String, _ dataset: DatasetRecord) -> UInt32 {
+        TableID.derived(from: [kind, dataset.spec.relationPath.schema, dataset.spec.relationPath.name])
+    }
+
+    private static func list(_ names: [String]) -> String { names.map(sqlIdentifierIfNeeded).joined(separator: ", ") }
+
+    /// Counted from 1; nil where one is missing.
+    private static func places(_ names: [String], _ dataset: DatasetRecord) -> [Int]? {
+        let places = names.compactMap { name in dataset.knownColumns.firstIndex { $0.name == name }.map { $0 + 1 } }
+        return places.count == names.count ? places : nil
+    }
+}

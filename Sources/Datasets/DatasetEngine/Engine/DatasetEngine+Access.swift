@@ -1,0 +1,92 @@
+public import Base
+public import Catalog
+internal import Columnar
+internal import ControlStore
+internal import DuckDBKit
+internal import Platform
+
+extension DatasetEngine {
+    /// Stores a change of a dataset's grants or policies. Throws `undefinedDataset` and what `change` throws.
+    public func changeAccess(
+        tenant: String, name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) {
+        let key = TenantName(tenant, name)
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            try committing { () throws(LeibrixError) in
+                var record = try requireDataset(key).record
+                let before = record.spec.access
+                try change(&record.spec.access)
+                guard record.spec.access != before else { return }
+                record.spec.access.version += 1
+                try store.commit([.put(.dataset(record))])
+                state.withLock { $0.datasets[key]?.record.spec.access = record.spec.access }
+            }
+            announceDefinitions(of: tenant)
+        }
+    }
+
+    /// Gives a tenant's relations a new version, after a change that publishes no rows.
+    func announceDefinitions(of tenant: String) {
+        for executor in state.withLock({ $0.executors }) where executor.tenant == nil || executor.tenant == tenant {
+            _ = try? executor.catalog.publish([])
+        }
+    }
+
+    /// Writes that were put together before `committing`, without undoing a REVOKE that came meanwhile.
+    func withCurrentAccess(_ writes: [ControlWrite]) -> [ControlWrite] {
+        writes.map { write in
+            guard case .put(.dataset(var written)) = write, let current = record(written.spec.key) else { return write }
+            written.spec.access = current.spec.access
+            return .put(.dataset(written))
+        }
+    }
+
+    /// leibrix.grants and leibrix.policies
+    func accessTables(_ tenant: String?) -> [SystemTable] {
+        let names = DataType.list(.varchar)
+        let grants = accessTable(
+            "grants", tenant,
+            [
+                .init("role", .varchar), .init("by_default", .boolean), .init("granted", .boolean),
+                .init("columns", names),
+            ]
+        ) { access in
+            access.revoked.union(access.grants.keys).union([PrivilegeGrant.everybody]).sorted().map { role in
+                let columns: Value = access.grants[role]?.names.map { .list($0.map { .string($0) }) } ?? .null
+                let byDefault = access.revoked.isDisjoint(with: [role, PrivilegeGrant.everybody])
+                return [.string(role), .boolean(byDefault), .boolean(access.grants[role] != nil), columns]
+            }
+        }
+        let policies = accessTable(
+            "policies", tenant,
+            [
+                .init("policy", .varchar), .init("permissive", .boolean), .init("roles", names),
+                .init("condition", .varchar), .init("enabled", .boolean),
+            ]
+        ) { access in
+            access.policies.sorted { $0.key < $1.key }.map { name, policy in
+                let roles = Value.list(policy.roles.sorted().map { .string($0) })
+                return [
+                    .string(name), .boolean(!policy.isRestrictive), roles, .string(policy.condition),
+                    .boolean(access.filtersRows),
+                ]
+            }
+        }
+        return [grants, policies]
+    }
+
+    private func accessTable(
+        _ name: String, _ tenant: String?, _ fields: [DataType.Field],
+        _ rows: @escaping @Sendable (DatasetAccess) -> [[Value]]
+    ) -> SystemTable {
+        let columns: [DataType.Field] = [.init("tenant", .varchar), .init("dataset", .varchar)] + fields
+        return SystemTable(schema: "leibrix", name: name, columns: columns) { [self] () throws(LeibrixError) in
+            let specs = state.withLock { $0.datasets.values.map(\.spec) }.filter {
+                !$0.isShard && (tenant == nil || $0.tenant == tenant)
+            }
+            return specs.sorted { $0.key < $1.key }.flatMap { spec in
+                rows(spec.access).map { [.string(spec.tenant), .string(spec.name)] + $0 }
+            }
+        }
+    }
+}

@@ -1,0 +1,31 @@
+internal import Catalog
+internal import Platform
+
+/// A loader's queries that read whole datasets from lakes. While the source's mark is the same, fallback uses one again
+/// without reading manifests and footers or counting rows.
+final class SourceQueries: Sendable {
+    struct Key: Hashable {
+        let catalog: CatalogSpec
+        let record: DatasetRecord
+        let mark: String
+    }
+
+    typealias Query = (sql: String, columns: [ColumnDefinition])
+
+    /// A query may list every file.
+    private static let bytesMax = 16 << 20
+    private static let countMax = 64
+    private let known = Lock<[(key: Key, query: Query)]>([])
+
+    subscript(key: Key) -> Query? { known.withLock { $0.last { $0.key == key }?.query } }
+
+    func keep(_ query: Query, for key: Key) {
+        known.withLock { known in
+            known.removeAll { $0.key.record.spec.key == key.record.spec.key }
+            known.append((key, query))
+            while known.count > Self.countMax || known.reduce(0, { $0 + $1.query.sql.utf8.count }) > Self.bytesMax {
+                known.removeFirst()
+            }
+        }
+    }
+}

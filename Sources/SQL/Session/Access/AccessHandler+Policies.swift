@@ -1,0 +1,105 @@
+internal import Base
+internal import Catalog
+internal import DuckDBKit
+internal import SQLSyntax
+internal import TableEngine
+
+extension AccessHandler {
+    func perform(_ statement: PolicyStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        guard let dataset = try dataset(statement.dataset) else {
+            guard try context.names.lookup(statement.dataset) != nil else {
+                throw try context.names.missing(statement.dataset, wanted: "dataset")
+            }
+            throw LeibrixError(
+                .notSupported, "row policies are supported only on datasets", hint: "Grant a view of the rows instead.",
+                position: statement.dataset.position)
+        }
+        try requireAdministrator(statement.tag, on: dataset)
+        let roles = Set(try roles(statement.roles))
+        let condition: String? =
+            if let written = statement.condition { try await checked(written, on: dataset.spec) } else { nil }
+        return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
+            if case .drop(let name, ifExists: true) = statement.action, try access(of: dataset).policies[name] == nil {
+                return [LeibrixError(.undefinedObject, "policy \"\(name)\" does not exist, skipping")]
+            }
+            try await change(dataset) { (access) throws(LeibrixError) in
+                try access.apply(statement.action, roles, condition)
+            }
+            return []
+        }
+    }
+
+    /// The condition as it is stored: with the schemas of its relations, so that no reader's search_path changes it.
+    private func checked(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> String {
+        guard written.utf8.count <= DatasetAccess.conditionBytesMax else {
+            throw LeibrixError(
+                .limitExceeded, "a policy's condition has at most \(DatasetAccess.conditionBytesMax) bytes",
+                hint: "Keep long lists in a table or dataset, and read it in a subquery.")
+        }
+        let resolver = RelationResolver(context)
+        let condition = try SQLText(written).qualifying { resolver.resolve(nil, $0)?.schema }
+        var trial = AccessProfile(context)
+        try trial.add(condition, on: spec, context)
+        let (profile, query) = (context.profile.restricted(by: trial), "SELECT 1 FROM \(spec.sqlName)")
+        let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken
+        do throws(LeibrixError) {
+            try await context.tracked { (control) async throws(LeibrixError) in
+                try await context.server.engine.withExecutor(profile, scanToken: token, control) {
+                    (executor) throws(LeibrixError) in
+                    _ = try executor.connection.prepare(query)
+                }
+            }
+        } catch  where error.code == .undefinedRelation {
+            // A dataset that is not READY here is described by its source.
+            _ = try await context.planner.enginePlan(
+                context.server.parsed.parse("\(query) WHERE (\(condition))"), [], tag: "SELECT")
+        } catch  where error.message.contains("lbx_policy") {
+            throw LeibrixError(
+                .typeMismatch, "argument of POLICY must be type boolean", hint: "Write a condition, as in WHERE.",
+                sqlState: "42804")
+        } catch {
+            var error = context.planner.explained(error)
+            error.position = nil
+            throw error
+        }
+        return condition
+    }
+}
+
+extension DatasetAccess {
+    fileprivate mutating func apply(_ action: PolicyStatement.Action, _ roles: Set<String>, _ condition: String?)
+        throws(LeibrixError)
+    {
+        switch action {
+        case .create(let name, let isRestrictive):
+            try add(
+                Policy(
+                    roles: roles.isEmpty ? [PrivilegeGrant.everybody] : roles, isRestrictive: isRestrictive,
+                    condition: condition ?? "false"), name)
+        case .alter(let name):
+            var policy = try remove(name)
+            if !roles.isEmpty { policy.roles = roles }
+            policy.condition = condition ?? policy.condition
+            try add(policy, name)
+        case .rename(let name, let new): try add(remove(name), new)
+        case .drop(let name, _): _ = try remove(name)
+        case .setRowSecurity(let isOn): rowSecurity = isOn
+        }
+    }
+
+    private mutating func add(_ policy: Policy, _ name: String) throws(LeibrixError) {
+        guard policies.updateValue(policy, forKey: name) == nil else {
+            throw LeibrixError(.duplicateObject, "policy \"\(name)\" already exists", hint: "ALTER POLICY changes it.")
+        }
+        guard policies.count <= Self.policiesMax else {
+            throw LeibrixError(
+                .limitExceeded, "a dataset has at most \(Self.policiesMax) policies",
+                hint: "One policy serves many users by current_user.")
+        }
+    }
+
+    private mutating func remove(_ name: String) throws(LeibrixError) -> Policy {
+        if let policy = policies.removeValue(forKey: name) { return policy }
+        throw LeibrixError(.undefinedObject, "policy \"\(name)\" does not exist", hint: "leibrix.policies lists them.")
+    }
+}

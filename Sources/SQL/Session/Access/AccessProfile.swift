@@ -1,0 +1,72 @@
+internal import Analyzer
+internal import Base
+internal import Catalog
+internal import DuckDBKit
+internal import SQLSyntax
+
+/// What a user's grants and row policies make of the datasets. The session's values stand in the conditions as
+/// constants, so users who see the same rows and columns share plans and cached results.
+struct AccessProfile: Sendable {
+    var policies: [RowPolicy] = []
+    /// Empty for a user who reads everything.
+    var key = ""
+    /// A condition calls now() or the like.
+    var isVolatile = false
+
+    init(_ context: StatementContext) {
+        let restricted = context.user.isAdministrator ? [] : context.datasetDirectory.restricted
+        guard !restricted.isEmpty else { return }
+        let (roles, loginRoles) = (context.privileges.roles, context.privileges.loginRoles)
+        for spec in restricted {
+            if let names = spec.access.columns(for: roles, loginRoles: loginRoles).names {
+                key += JSON(names: ["columns", spec.name] + names).text()
+            }
+            guard let condition = spec.access.condition(for: roles) else { continue }
+            // It was read when it was stored. Should it be unreadable now, no row is shown.
+            do throws(LeibrixError) { try add(condition, on: spec, context) } catch {
+                try? add("false", on: spec, context)
+            }
+        }
+    }
+
+    mutating func add(_ condition: String, on spec: DatasetSpec, _ context: StatementContext) throws(LeibrixError) {
+        let text = try SQLText(condition)
+        let rewritten = try text.forEngine(database: context.server.configuration.database)
+        guard rewritten.parameters.isEmpty, rewritten.references.allSatisfy({ Self.sql($0, context) != nil }) else {
+            throw LeibrixError(
+                .notSupported, "a policy cannot use parameters or this state of a session",
+                hint: "Use current_user, session_user and current_setting('name').")
+        }
+        let sql = rewritten.assemble { Self.sql($0, context) ?? "NULL" }.sql
+        policies.append(RowPolicy(schema: spec.relationPath.schema, name: spec.relationPath.name, condition: sql))
+        key += JSON(names: ["rows", spec.name, sql]).text()
+        let names = Set(((try? SQLText(sql)).map { engine in engine.tokens.compactMap { engine.name($0) } }) ?? [])
+        // Catalog functions such as pg_has_role answer by the roles of the moment.
+        if names.contains(where: {
+            context.server.volatileNames.contains($0) || $0.hasPrefix("pg_") || $0.hasPrefix("local")
+        }) {
+            isVolatile = true
+        }
+    }
+
+    /// A setting that is not set is NULL, which hides rows.
+    private static func sql(_ reference: SessionReference, _ context: StatementContext) -> String? {
+        switch reference {
+        case .currentUser: sqlString(context.user.name)
+        case .sessionUser: sqlString(context.login.name)
+        case .currentDatabase: sqlString(context.server.configuration.database)
+        case .currentSetting(.text(let name), _):
+            context.settings.value(name.lowercased()).map(sqlString) ?? "CAST(NULL AS VARCHAR)"
+        default: nil
+        }
+    }
+}
+
+extension ExecutionProfile {
+    func restricted(by access: AccessProfile) -> ExecutionProfile {
+        var profile = self
+        profile.rowPolicies = access.policies
+        profile.key += access.key
+        return profile
+    }
+}

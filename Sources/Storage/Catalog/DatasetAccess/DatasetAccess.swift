@@ -1,0 +1,92 @@
+/// Who may read which columns and rows of a dataset. Administrators read everything.
+///
+/// The tenant's users read a new dataset by default. REVOKE takes that default from a role and its members, or with
+/// PUBLIC from all; what is granted adds up over a user's roles, as in PostgreSQL.
+public struct DatasetAccess: Sendable, Hashable {
+    package enum Columns: Sendable, Hashable {
+        case all
+        /// By folded name.
+        case only(Set<String>)
+
+        package static let nothing = Columns.only([])
+
+        /// The empty name asks for any column, as count(*) does.
+        package func allows(_ column: String) -> Bool {
+            guard case .only(let names) = self else { return true }
+            return column.isEmpty ? !names.isEmpty : names.contains(ColumnDefinition.folded(column))
+        }
+
+        /// nil for all.
+        package var names: [String]? { if case .only(let names) = self { names.sorted() } else { nil } }
+
+        func union(_ other: Columns) -> Columns {
+            guard case .only(let own) = self, case .only(let others) = other else { return .all }
+            return .only(own.union(others))
+        }
+    }
+
+    package struct Policy: Sendable, Hashable {
+        package var roles: Set<String>
+        package var isRestrictive: Bool
+        /// In PostgreSQL's dialect, its relations with their schemas.
+        package var condition: String
+
+        package init(roles: Set<String>, isRestrictive: Bool, condition: String) {
+            (self.roles, self.isRestrictive, self.condition) = (roles, isRestrictive, condition)
+        }
+    }
+
+    package static let policiesMax = 256
+    package static let conditionBytesMax = 4_096
+
+    /// Grows with each change.
+    package var version: Int64 = 0
+    /// Roles that do not read by default.
+    package var revoked: Set<String> = []
+    package var grants: [String: Columns] = [:]
+    package var policies: [String: Policy] = [:]
+    /// ENABLE or DISABLE ROW LEVEL SECURITY; nil before either.
+    package var rowSecurity: Bool?
+
+    public init() {}
+
+    package var filtersRows: Bool { rowSecurity ?? !policies.isEmpty }
+    package var isRestricted: Bool { filtersRows || !revoked.isEmpty }
+
+    /// `loginRoles` are those before SET ROLE, which must not bring back a default that was revoked.
+    package func columns(for roles: Set<String>, loginRoles: Set<String> = []) -> Columns {
+        let roles = roles.union([PrivilegeGrant.everybody])
+        if revoked.isDisjoint(with: roles), revoked.isDisjoint(with: loginRoles) { return .all }
+        return roles.compactMap { grants[$0] }.reduce(.nothing) { $0.union($1) }
+    }
+
+    /// What a row must meet: one of the roles' permissive policies, and all their restrictive ones. nil for all rows.
+    package func condition(for roles: Set<String>) -> String? {
+        guard filtersRows else { return nil }
+        let roles = roles.union([PrivilegeGrant.everybody])
+        let own = policies.sorted { $0.key < $1.key }.map(\.value).filter { !$0.roles.isDisjoint(with: roles) }
+        let permissive = own.filter { !$0.isRestrictive }.map { "(\($0.condition))" }
+        guard !permissive.isEmpty else { return "false" }
+        let all = [permissive.joined(separator: " OR ")] + own.filter(\.isRestrictive).map(\.condition)
+        return all.map { "(\($0))" }.joined(separator: " AND ")
+    }
+
+    package mutating func grant(_ columns: Columns, to role: String) {
+        grants[role] = columns.union(grants[role] ?? .nothing)
+    }
+
+    /// A role that had all of the dataset's `existing` columns keeps the others. `memberships` include the role.
+    package mutating func revoke(_ columns: Columns, from role: String, memberships: Set<String>, existing: Set<String>)
+    {
+        let hadDefault = revoked.isDisjoint(with: memberships.union([PrivilegeGrant.everybody]))
+        let held = hadDefault ? .all : grants[role] ?? .nothing
+        let left = (held.names.map(Set.init) ?? existing).filter { !columns.allows($0) }
+        grants[role] = left.isEmpty ? nil : .only(left)
+        revoked.insert(role)
+    }
+
+    /// Whether a grant or a policy is for the role.
+    package func names(_ role: String) -> Bool {
+        grants[role] != nil || policies.values.contains { $0.roles.contains(role) }
+    }
+}

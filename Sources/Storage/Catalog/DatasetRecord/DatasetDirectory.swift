@@ -1,0 +1,34 @@
+/// One tenant's datasets at one moment, by the names that statements use.
+public final class DatasetDirectory: Sendable {
+    package static let empty = DatasetDirectory([])
+
+    package let all: [DatasetRecord]
+    /// Those that not every user reads whole.
+    package let restricted: [DatasetSpec]
+    package let hasDuckDBDialect: Bool
+    private let byName: [String: [DatasetRecord]]
+
+    public init(_ records: [DatasetRecord]) {
+        all = records
+        restricted = records.map(\.spec).filter(\.access.isRestricted)
+        hasDuckDBDialect = records.contains { $0.spec.dialect != .postgres }
+        byName = Dictionary(grouping: records) { TableCatalog.folded($0.spec.relationPath.name) }
+    }
+
+    /// Whether a dataset of any schema has the name.
+    package func has(name: String) -> Bool { byName[TableCatalog.folded(name)] != nil }
+
+    /// Without regard to case, as the engine finds relations.
+    package func dataset(schema: String, name: String) -> DatasetRecord? {
+        let schema = TableCatalog.folded(schema) == "main" ? TableCatalog.publicSchema : TableCatalog.folded(schema)
+        let found = byName[TableCatalog.folded(name)]?.filter {
+            TableCatalog.folded($0.spec.relationPath.schema) == schema
+        }
+        return found?.first { $0.spec.relationPath.name == name } ?? found?.first
+    }
+}
+
+extension DatasetSpec {
+    /// What statements call it.
+    package var relationPath: (schema: String, name: String) { (TableCatalog.publicSchema, name) }
+}
