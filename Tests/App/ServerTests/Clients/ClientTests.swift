@@ -34,6 +34,12 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", try port(), folder.path], seconds: 900)
     }
 
+    @Test(arguments: ["dataset_dialect", "dataset_access"]) func datasets(script: String) throws {
+        let folder = TemporaryFolder("datasets")
+        let arguments = ["\(Self.folder)/datasets/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     /// Each starts a server of its own.
     @Test(arguments: ["sources/lake_outages.py", "sources/saved_files.py"]) func sources(script: String) throws {
         let folder = TemporaryFolder("sources")

@@ -28,6 +28,13 @@ import Waiting
         do { return "answered: \(try admin.query(sql).last?.textRows.prefix(3) ?? [])" } catch { return "\(error)" }
     }
 
+    @Test func postgresDialectAndPolicies() throws {
+        let (script, processes) = ("\(ClientTests.folder)/datasets/dataset_shards.py", cluster.processes)
+        let arguments = ["-B", script, "\(processes.gateways[0].pgPort)", processes.folder.path + "/tills"]
+        let result = try CommandResult.run(BuiltExecutable.python("venv-lake"), arguments, seconds: 300)
+        #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)")
+    }
+
     @Test func generatedQueriesAgree() throws {
         print("LEIBRIX_SEED=\(DifferentialTests.seed)")
         var generator = QueryGenerator(seed: DifferentialTests.seed)
