@@ -44,7 +44,7 @@ struct Room {
 // swift-format-ignore
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
-    Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "crypto"], units: ["CDuckDB.c", "units"]),
+    Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "roaring", "crypto"], units: ["CDuckDB.c", "units"]),
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
@@ -77,8 +77,9 @@ let rooms: [Room] = [
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
     Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     // Floor 3: engines.
+    Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
-    Room(3, "Datasets/DatasetEngine", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
+    Room(3, "Datasets/DatasetEngine", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
     Room(3, "Tables/TableEngine", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
     ]),
@@ -91,12 +92,15 @@ let rooms: [Room] = [
     Room(4, "Streams/StreamHost", uses: [
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
+    Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Doorway", "DuckDBKit", "Acceleration"]),
+    Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
     Room(4, "SQL/Session", uses: [
+        "Acceleration", "QueryRouter", "QueryExecution",
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
     Room(4, "Cluster/ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
-    Room(4, "Cluster/Shards", uses: ["Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
+    Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
     // Floor 5: doors.
     Room(5, "Protocols/PostgresDoor", uses: ["Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog"]),
     Room(5, "Protocols/HTTPDoor", uses: [
@@ -109,6 +113,7 @@ let rooms: [Room] = [
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
+        "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
@@ -129,6 +134,9 @@ let tests: [(path: String, uses: [String])] = [
     ("SQL/SQLSyntaxTests", ["SQLSyntax", "Base"]),
     ("Tables/LearnedIndexTests", ["LearnedIndex", "Columnar", "Base", "Platform"]),
     ("Query/DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Query/AccelerationTests", ["Acceleration", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Query/QueryRouterTests", ["QueryRouter", "Acceleration", "Doorway", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Query/QueryExecutionTests", ["QueryExecution", "DuckDBKit", "Columnar", "Base"]),
     ("SQL/AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningTests", ["SQLPlanning", "Analyzer", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningOracleTests", ["SQLPlanning", "Analyzer", "DuckDBKit", "Columnar", "Base", "Platform"]),

@@ -1,4 +1,5 @@
 #include "catalog.hpp"
+#include "facts/facts.hpp"
 #include "named.hpp"
 #include "postgres/dialect.hpp"
 #include "scan.hpp"
@@ -140,7 +141,14 @@ optional_ptr<CatalogEntry> RelationSchema::LookupEntry(CatalogTransaction transa
 		if (found->second && found->second->type == CatalogType::VIEW_ENTRY && transaction.context) {
 			found->second->Cast<ViewEntry>().Settle(*transaction.context);
 		}
+		if (transaction.context) {
+			NoteDependency(*transaction.context, relations, name, lookup.GetEntryName(), found->second);
+		}
 		return found->second.get();
+	}
+	if (transaction.context) {
+		// A relation that gets this name later hides one further along the search path.
+		NoteDependency(*transaction.context, relations, name, lookup.GetEntryName(), nullptr);
 	}
 	return nullptr;
 }

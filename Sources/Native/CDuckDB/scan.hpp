@@ -54,7 +54,6 @@ class ScanBudget final : public duckdb::ClientContextState {
 public:
 	static constexpr const char *VARIABLE = "lbx_scan_rows_max";
 
-	// nullptr without a bound.
 	static shared_ptr<ScanBudget> Of(ClientContext &context);
 	// Counts rows that are about to be read; throws when they pass the bound.
 	void Spend(idx_t rows);

@@ -13,11 +13,9 @@ using namespace duckdb;
 
 shared_ptr<ScanBudget> ScanBudget::Of(ClientContext &context) {
 	Value most;
-	if (!ClientConfig::GetConfig(context).GetUserVariable(VARIABLE, most) || most.IsNull()) {
-		return nullptr;
-	}
+	bool is_limited = ClientConfig::GetConfig(context).GetUserVariable(VARIABLE, most) && !most.IsNull();
 	auto budget = context.registered_state->GetOrCreate<ScanBudget>("lbx_scan_budget");
-	budget->most = uint64_t(most.GetValue<int64_t>());
+	budget->most = is_limited ? uint64_t(most.GetValue<int64_t>()) : UINT64_MAX;
 	return budget;
 }
 

@@ -18,6 +18,14 @@ struct Sharding {
 	string version;
 };
 
+// See lbx_dataset. Empty for other relations.
+struct DatasetInfo {
+	string id, source_snapshot;
+	int64_t loaded_micros = 0;
+	duckdb::optional_idx time_column;
+	vector<std::pair<uint64_t, uint32_t>> epochs;
+};
+
 class Snapshot {
 public:
 	// Null when the shapes do not fit the types.
@@ -53,6 +61,7 @@ public:
 	idx_t GroupStart(idx_t group) const {
 		return starts[group];
 	}
+	idx_t GroupOf(idx_t row) const { return std::upper_bound(starts.begin(), starts.end(), row) - starts.begin() - 1; }
 	// Throws once a page of the group's memory could not be read: what was read from it may be wrong.
 	void CheckMemory(idx_t group) const {
 		auto damage = groups[group]->damage;
@@ -70,6 +79,9 @@ public:
 	// when the column has nulls. Built at the first call, shared by all threads.
 	const duckdb::buffer_ptr<duckdb::VectorChildBuffer> &Dictionary(idx_t group, idx_t column) const;
 
+	// Unique in the process.
+	const uint64_t serial = ++last_serial;
+	DatasetInfo dataset;
 	vector<string> names;
 	vector<LogicalType> types;
 	vector<bool> not_null;
@@ -77,6 +89,7 @@ public:
 	unique_ptr<Sharding> sharding; // then it has facts, and no rows
 
 private:
+	static inline std::atomic<uint64_t> last_serial{0};
 	[[noreturn]] static void ThrowDamaged();
 
 	struct DictionarySlot {

@@ -40,6 +40,8 @@ enum TPCHBench {
         defer { server.stop() }
         let wire = try server.connect()
         _ = try server.load(folder: data.folder, tables: TPCHData.tables, wire)
+        // Later rounds would come from cached partial aggregates.
+        _ = try wire.query("SET acceleration = off")
         var ratios: [Double] = []
         for (index, sql) in try TPCHData.queries(native).enumerated() {
             let (mine, peer) = try alternate(context, sql, { try drain(native, $0) }, { _ = try wire.count($0) })

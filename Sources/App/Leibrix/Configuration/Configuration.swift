@@ -28,6 +28,9 @@ public struct Configuration: Sendable {
     public var datasetMemory = Machine.memoryBytes / 2
     /// Bytes that tables hold in memory beside their files, in total.
     public var tableMemory = Machine.memoryBytes * 4 / 10
+    /// Bytes of cached results, for each tenant.
+    public var resultCache = 64 << 20
+    public var autoRollups = true
     public var maxConnections = 4_096
     /// Where `serve` has tenants other than the first, unless their own record says.
     public var isolation = Isolation.process

@@ -18,6 +18,10 @@ extension Setting {
         Setting("memory", \.memory, .bytes, default: "40 % of memory", "Working memory of all statements together."),
         Setting("dataset_memory", \.datasetMemory, .bytes, default: "50 % of memory", "Memory that epochs of datasets may fill."),
         Setting("table_memory", \.tableMemory, .bytes, default: "40 % of memory", "Memory that a tenant's tables may hold beside their files."),
+        Setting(
+            "result_cache", \.resultCache, .bytes,
+            "Cached results of each tenant. They count against its memory, and take an eighth of that at most."),
+        Setting("auto_rollups", \.autoRollups, .boolean, "Whether rollups are chosen from the queries that are seen."),
         Setting("max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL connections at a time."),
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),

@@ -34,12 +34,19 @@ public struct Demo: Sendable {
             return try compare(client, progress)
         }
         progress.line(comparison.summary)
+        let tilesAgree = try await pool.run { () throws(LeibrixError) in
+            let client = try DemoClient(server.postgres)
+            defer { client.close() }
+            return try showDashboard(client, progress)
+        }
+        let equal = comparison.lines.count(where: \.isEqual)
+        progress.line("\nTiles: \(tilesAgree ? "all equal" : "DIFFERENT"). TPC-H: \(equal) of \(comparison.lines.count) equal.")
         if !once {
             progress.line(connectText(server))
             await shutdown.wait()
         }
         await server.stop()
-        return comparison.allEqual ? 0 : 1
+        return comparison.allEqual && tilesAgree ? 0 : 1
     }
 
     private func makeLake(_ progress: DemoProgress) async throws(LeibrixError) {

@@ -83,7 +83,7 @@ extension Demo {
         return connection
     }
 
-    private func best(of runs: Int, _ body: () throws(LeibrixError) -> Void) throws(LeibrixError) -> Double {
+    func best(of runs: Int, _ body: () throws(LeibrixError) -> Void) throws(LeibrixError) -> Double {
         var best = Double.infinity
         for _ in 0..<runs {
             let start = Clock.system.monotonicNanos()

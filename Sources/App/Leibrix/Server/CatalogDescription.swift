@@ -24,7 +24,9 @@ final class CatalogDescription: Sendable {
     private let sql = Lock<SQLServer?>(nil)
     private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
     /// What the default tenant's users see of all tenants.
-    private static let common: Set<String> = ["catalogs", "datasets", "epochs", "loads", "queries", "sessions"]
+    private static let common: Set<String> = [
+        "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions",
+    ]
 
     init(
         _ engine: DatasetEngine?, _ tables: TableEngine, _ streams: StreamHost?, _ principals: PrincipalDirectory, tenant: String, database: String?,

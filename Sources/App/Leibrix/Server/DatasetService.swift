@@ -1,4 +1,5 @@
 // The dataset engine as one tenant's SQL layer asks for it: every name is the tenant's own.
+internal import Acceleration
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -73,6 +74,16 @@ final class DatasetService: DatasetAdministration {
     func notReady(_ name: String) -> LeibrixError? {
         guard case .notReady(let error, _) = engine.readiness(tenant: tenant, name: name) else { return nil }
         return error
+    }
+
+    var accelerator: Accelerator? { engine.accelerator }
+
+    func dataset(withRollup name: String) -> String? {
+        engine.datasets(tenant: tenant).first { $0.spec.rollups[name] != nil }?.spec.name
+    }
+
+    func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String) async throws(LeibrixError) {
+        try await engine.setRollup(rollup, named: name, on: TenantName(tenant, dataset))
     }
 
     func hasEngine(_ name: String) -> Bool { engine.hasEngine(tenant: tenant, name: name) }

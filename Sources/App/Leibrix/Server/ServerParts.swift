@@ -6,6 +6,7 @@
 // over a link.
 //
 // The SQL layer locks the engine's settings and its way to files and networks, so it comes after all that is installed.
+internal import Acceleration
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -116,6 +117,7 @@ final class ServerParts: Sendable {
             loaderThreads: configuration.threads, loaderMemoryBytes: max(256 << 20, configuration.memory / 2),
             memoryBudgetBytes: Int64(configuration.datasetMemory), epochsMax: { principals.tenant($0)?.maxEpochs },
             faultPoint: Environment.variables["LEIBRIX_FAULT"])
+        datasets.learnsRollups = configuration.autoRollups
         datasets.access = { rules.access(of: $0) }
         if let cluster {
             datasets.loads = { cluster.mayLoad($0) }
@@ -162,6 +164,12 @@ final class ServerParts: Sendable {
     private func publishGauges() {
         let datasets = datasets
         let (principals, processes) = (principals, processes)
+        metrics.computed("leibrix_rollup_bytes", "Bytes of rollups in this process.") {
+            datasets.accelerator.bytes.rollups
+        }
+        metrics.computed("leibrix_partial_cache_bytes", "Bytes of cached partial aggregates in this process.") {
+            datasets.accelerator.bytes.partials
+        }
         metrics.computed("leibrix_datasets", "Datasets there are.") {
             let others = processes?.reports.reduce(0) { $0 + $1.datasets } ?? 0
             return principals.tenants.reduce(others) { $0 + datasets.datasets(tenant: $1.name).count }

@@ -30,6 +30,9 @@ final class TenantParts: Sendable {
     private let connection: Connection
     private let defaults: (memory: Int, tableMemory: Int, threads: Int)
     private let database: String?
+    private let resultCacheBytesMax: Int
+    /// Cached results take at most this part of the working memory.
+    private static let resultCacheDivisor = 8
 
     /// Blocks. `home` is nil for the first database of the process's first tenant. The default tenant's engines have the server's memory and threads.
     init(
@@ -38,6 +41,7 @@ final class TenantParts: Sendable {
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
+        resultCacheBytesMax = configuration.resultCache
         let storage = try cluster?.storage(of: tenant.name) ?? TenantStorage(folder: Self.folder(of: tenant.name, directory))
         let folder = Self.folder(of: name, in: storage.folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
@@ -64,7 +68,7 @@ final class TenantParts: Sendable {
         try catalog.install(into: connection, relations: relations)
         let catalog = catalog
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, storage, isHome: isHome), engine: engine, principals: principals,
+            Self.sql(tenant, name, configuration, storage), engine: engine, principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: { schema, name in
@@ -172,7 +176,9 @@ final class TenantParts: Sendable {
             settings: ["temp_directory": scratch, "allow_persistent_secrets": "false"])
     }
 
-    private static func sql(_ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ storage: TenantStorage, isHome: Bool) -> SQLServerConfiguration {
+    private static func sql(
+        _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ storage: TenantStorage
+    ) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
@@ -180,7 +186,9 @@ final class TenantParts: Sendable {
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current
-        if !isHome { sql.resultCacheBytesMax /= 4 }
+        let memory = tenant.share(
+            of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name)
+        sql.resultCacheBytesMax = min(configuration.resultCache, memory / resultCacheDivisor)
         return sql
     }
 
@@ -189,6 +197,7 @@ final class TenantParts: Sendable {
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory, database: database)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? defaults.threads
         tables.memoryMax = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.tableMemory, database: database)
+        sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
         try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")
     }
 }

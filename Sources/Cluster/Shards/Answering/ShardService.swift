@@ -1,4 +1,5 @@
 // Answers for the shards that this worker holds.
+internal import Acceleration
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -56,9 +57,13 @@ final class ShardService: Sendable {
         guard engine.pool.queued < ShardLimits.queuedStagesMax else { throw LeibrixError(.queueFull, "too many stages wait at a worker", hint: "Try again later.") }
         // Ending a query waits for its threads, which a loop must not.
         defer { engine.pool.start { _ = slot.run.withLock { $0.take() } } }
-        let next = { @Sendable [shards] () throws(LeibrixError) -> [UInt8]? in
+        let next = { @Sendable [shards, accelerator = datasets.accelerator] () throws(LeibrixError) -> [UInt8]? in
             let run = if let run = slot.run.withLock({ $0 }) { run } else { try engine.makeRun(plan, over: shards) }
             slot.run.withLock { $0 = run }
+            // An aggregate has read all its input before it gives its first piece.
+            let plans = try run.plan(admitting: accelerator.makeAdmission()).map(accelerator.plan)
+            for plan in plans { accelerator.start(plan) }
+            defer { for plan in plans { accelerator.finish(plan) } }
             return try run.next()
         }
         while let piece = try await engine.pool.run(next) { try await link.send(piece + [ShardFrame.piece.rawValue]) }

@@ -32,6 +32,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var willRefresh: @Sendable (_ dataset: TenantName) -> Void = { _ in }
     /// In a cluster: the source's mark of the set that is READY there.
     public var readyMark: @Sendable (_ dataset: TenantName) -> String? = { _ in nil }
+    /// Whether rollups are chosen from the queries that are seen.
+    public var learnsRollups = true
     public var clock: Clock
     /// The process is killed when a load reaches this point. For crash tests alone; debug builds only.
     public var faultPoint: String?

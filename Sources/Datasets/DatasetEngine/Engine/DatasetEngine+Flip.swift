@@ -20,8 +20,8 @@ extension DatasetEngine {
         guard kept.count == load.plan.kept.count else {
             throw LeibrixError(.internal, "an epoch of dataset \"\(key.name)\" that was to be kept is gone")
         }
-        let snapshot = try makeSnapshot(key, load.plan.columns, kept + fresh)
         let record = flipped(dataset.record, load.plan)
+        let snapshot = try makeSnapshot(record, kept + fresh)
         var writes: [ControlWrite] = [.put(.dataset(record))]
         writes += fresh.map { .put(.epoch($0.record)) }
         writes += load.plan.retired.compactMap { gone in
@@ -47,7 +47,7 @@ extension DatasetEngine {
         try commitUnlessDropped(plan.dataset, dataset, writes)
         let kept = plan.kept.compactMap { dataset.epochs[$0] }
         let snapshot = record.columns == dataset.record.columns && dataset.published != nil
-            ? nil : try makeSnapshot(plan.dataset, record.columns, kept)
+            ? nil : try makeSnapshot(record, kept)
         _ = show(plan, record, snapshot, [])
     }
 
@@ -65,7 +65,13 @@ extension DatasetEngine {
         _ key: TenantName, _ dataset: DatasetState, _ writes: [ControlWrite]
     ) throws(LeibrixError) {
         try committing { () throws(LeibrixError) in
-            _ = try requireDataset(key, generation: dataset.generation)
+            // ALTER DATASET or CREATE ROLLUP may have committed since the record was made.
+            let spec = try requireDataset(key, generation: dataset.generation).spec
+            let writes = writes.map { write -> ControlWrite in
+                guard case .put(.dataset(var record)) = write else { return write }
+                record.spec = spec
+                return .put(.dataset(record))
+            }
             guard !state.withLock({ $0.isStopping }) else { throw LeibrixError(.shuttingDown, "the server is stopping") }
             try store.commit(writes)
         }
@@ -96,7 +102,10 @@ extension DatasetEngine {
                 guard var dataset = state.datasets[key], dataset.generation == plan.generation else { return [] }
                 isThere = true
                 dataset.keepForStages(nowMS: steadyMS)
+                let spec = dataset.spec
                 dataset.record = record
+                // It may have been altered since the commit.
+                dataset.record.spec = spec
                 dataset.needsReload = false
                 dataset.epochs = dataset.epochs.filter { $0.value.machine.state == .ready }
                 for epoch in fresh { dataset.epochs[epoch.record.versionKey] = epoch }
@@ -115,6 +124,7 @@ extension DatasetEngine {
             guard let snapshot, isThere else { return }
             for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }
         }
+        updateAccelerator()
         withExtendedLifetime(old) {}
         startDeleting(unpinned)
         return isThere

@@ -10,16 +10,22 @@ internal import Platform
 
 extension DatasetEngine {
     /// A snapshot of these epochs that counts as one pin of each until it is let go of.
-    func makeSnapshot(
-        _ key: TenantName, _ columns: [ColumnDefinition], _ epochs: [ResidentEpoch]
-    ) throws(LeibrixError) -> RelationSnapshot {
-        let relation = columns.map { RelationColumn($0.name, $0.type) }
+    func makeSnapshot(_ record: DatasetRecord, _ epochs: [ResidentEpoch]) throws(LeibrixError) -> RelationSnapshot {
+        let relation = record.columns.map { RelationColumn($0.name, $0.type) }
+        let sorted = epochs.sorted(by: Self.isEarlier)
         var groups: [RowGroup] = []
-        for epoch in epochs.sorted(by: Self.isEarlier) {
+        var identity = record.identity
+        for (epoch, id) in zip(sorted, record.contentIDs(of: sorted.map(\.record))) {
+            let before = groups.count
             for segment in epoch.segments { groups += try segment.rowGroups(for: relation) }
+            identity.epochs.append((id, groups.count - before))
         }
-        let versions = epochs.map(\.record.versionKey)
-        return try RelationSnapshot(columns: relation, rowGroups: groups) { [weak self] in self?.released(key, versions) }
+        let (key, versions) = (record.spec.key, epochs.map(\.record.versionKey))
+        let snapshot = try RelationSnapshot(columns: relation, rowGroups: groups) { [weak self] in
+            self?.released(key, versions)
+        }
+        snapshot.identify(as: identity)
+        return snapshot
     }
 
     private static func isEarlier(_ a: ResidentEpoch, _ b: ResidentEpoch) -> Bool {

@@ -122,7 +122,7 @@ extension DatasetEngine {
         _ key: TenantName, _ record: DatasetRecord, _ epochs: [ResidentEpoch], isWhole: Bool
     ) throws(LeibrixError) {
         let ready = epochs.filter { $0.machine.state == .ready }
-        let snapshot = isWhole ? try makeSnapshot(key, record.columns, ready) : nil
+        let snapshot = isWhole ? try makeSnapshot(record, ready) : nil
         publishing.withLock { _ in
             let executors = state.withLock { state -> [EngineState.Executor] in
                 guard var dataset = state.datasets[key] else { return [] }

@@ -9,6 +9,7 @@ extension DatasetEngine {
     /// Starts what is due. Runs on the ticker's thread and does not block.
     func tick() {
         verifyAfterDamage()
+        updateAccelerator()
         releaseEarlierShards()
         let now = steadyMS
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in

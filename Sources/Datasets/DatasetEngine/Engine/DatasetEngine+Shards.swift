@@ -32,13 +32,17 @@ extension DatasetEngine {
     /// Has statements read a sharded dataset at another state of its source.
     public func publish(sharded record: DatasetRecord, mark: String, epochs: [EpochRecord], _ snapshot: RelationSnapshot) {
         let key = record.spec.key
+        var identity = record.identity
+        let newest = epochs.max { $0.createdMicros < $1.createdMicros }
+        (identity.sourceSnapshot, identity.loadedMicros) = (newest?.snapshotID ?? "", newest?.readyMicros ?? 0)
+        snapshot.identify(as: identity)
         var old: DatasetState?
         publishing.withLock { _ in
             let executors = state.withLock { state -> [EngineState.Executor] in
                 guard var dataset = state.datasets[key], dataset.record.createdMicros == record.createdMicros else { return [] }
                 (dataset.published, dataset.shardedEpochs, dataset.failure) = (snapshot, epochs, nil)
                 (dataset.record.columns, dataset.record.sourceMark) = (record.columns, mark)
-                dataset.record.snapshotID = epochs.max { $0.createdMicros < $1.createdMicros }?.snapshotID
+                dataset.record.snapshotID = newest?.snapshotID
                 old = state.datasets.updateValue(dataset, forKey: key)
                 return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }

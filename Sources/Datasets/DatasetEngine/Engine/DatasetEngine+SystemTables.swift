@@ -7,7 +7,7 @@ internal import Platform
 extension DatasetEngine {
     /// leibrix.catalogs, leibrix.datasets, leibrix.epochs and leibrix.loads, of one tenant or of all.
     public func systemTables(tenant: String? = nil) -> [SystemTable] {
-        [catalogsTable(tenant), datasetsTable(tenant), epochsTable(tenant), loadsTable(tenant)]
+        [catalogsTable(tenant), datasetsTable(tenant), epochsTable(tenant), loadsTable(tenant), rollupsTable(tenant)]
     }
 
     private func catalogsTable(_ tenant: String?) -> SystemTable {

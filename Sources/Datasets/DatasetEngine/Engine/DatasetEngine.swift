@@ -4,6 +4,7 @@
 // Invariants: (1) what is published of a dataset is exactly the READY set that the store committed last; (2) an epoch is
 // READY only after its rows agree with the source, and only by the commit that makes its whole set READY; (3) files of an
 // epoch go after the last snapshot that holds it; (4) one refresh of a dataset runs at a time.
+public import Acceleration
 public import Base
 internal import Catalog
 public import ControlStore
@@ -17,6 +18,9 @@ public final class DatasetEngine: Sendable {
     /// Reads sources: nothing else here does.
     let loader: Loader
     let faults: FaultInjector
+    public let accelerator: Accelerator
+    /// Orders what the accelerator is told.
+    let acceleratorUpdates = Lock(())
     let state: Lock<EngineState>
     /// Held while the attached instances are told of a change, so that they hear changes in the order of the state.
     let publishing = Lock(())
@@ -41,6 +45,9 @@ public final class DatasetEngine: Sendable {
         self.configuration = configuration
         self.store = store
         loader = Loader(configuration)
+        accelerator = Accelerator(
+            directory: configuration.dataDirectory + "/rollups", learns: configuration.learnsRollups,
+            clock: configuration.clock)
         faults = FaultInjector(named: configuration.faultPoint)
         loadPool = BlockingPool(name: "dataset-load", threads: max(configuration.concurrentLoads, 1))
         keeperPool = BlockingPool(name: "dataset-keep", threads: max(configuration.loaderThreads, 1))
@@ -58,6 +65,8 @@ public final class DatasetEngine: Sendable {
     /// Recovers from the store, publishes what is READY, and begins to poll. Sources are asked only after that.
     public func start() async throws(LeibrixError) {
         try await recover()
+        updateAccelerator()
+        accelerator.removeOrphans(ofTenants: state.withLock { Set($0.catalogs.keys.map(\.tenant)) })
         startVerifying()
         let made = Ticker(name: "dataset-tick", milliseconds: DatasetLimits.tickMS) { [weak self] in self?.tick() }
         ticker.withLock { $0 = made }
@@ -65,6 +74,7 @@ public final class DatasetEngine: Sendable {
 
     /// Ends running loads and waits for none: what they wrote is deleted at the next start at the latest.
     public func shutdown() {
+        accelerator.stop()
         ticker.withLock { ticker in
             ticker?.stop()
             ticker = nil

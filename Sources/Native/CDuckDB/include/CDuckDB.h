@@ -6,6 +6,7 @@
 
 #include <duckdb.h>
 
+#include "lbx_acceleration.h"
 #include "lbx_adbc.h"
 #include "lbx_dialect.h"
 #include "lbx_remote.h"

@@ -52,6 +52,8 @@ lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog);
 void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot);
 // Both return NULL, or a malloc'ed error. The bytes of `next` are valid until the next call; there are none at the end.
 char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size);
+// After the start, which leaves the facts of a partial aggregate on the connection.
+char *lbx_stage_execute(lbx_stage *stage);
 char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size);
 void lbx_stage_release(lbx_stage *stage);
 

@@ -1,5 +1,6 @@
 // A stage at a shard: the plan is read, its scans find the shard's rows, its inputs those that came with it. It is not optimised again, but for the
 // filters that joins give to scans, which a plan does not carry.
+#include "../facts/facts.hpp"
 #include "stages.hpp"
 
 #include "duckdb/execution/operator/scan/physical_column_data_scan.hpp"
@@ -15,6 +16,7 @@ struct lbx_stage {
 	lbx::RelationCatalog &catalog;
 	lbx::unique_ptr<duckdb::QueryResult> result;
 	duckdb::MemoryStream piece;
+	lbx::Plan plan;
 };
 
 namespace lbx {
@@ -57,6 +59,17 @@ void Complete(Plan &plan, ClientContext &context, MemoryStream &stream) {
 	}
 }
 
+// The plan's table indexes are another binder's.
+void SkipTableIndexes(Binder &binder, LogicalOperator &plan) {
+	for (auto &binding : plan.GetColumnBindings()) {
+		while (binder.GenerateTableIndex() < binding.table_index) {
+		}
+	}
+	for (auto &child : plan.children) {
+		SkipTableIndexes(binder, *child);
+	}
+}
+
 Plan ReadPlan(ClientContext &context, MemoryStream &stream) {
 	auto plan = ReadObject<LogicalOperator>(stream, context);
 	Complete(plan, context, stream);
@@ -65,6 +78,11 @@ Plan ReadPlan(ClientContext &context, MemoryStream &stream) {
 	}
 	auto binder = Binder::CreateBinder(context);
 	Optimizer optimizer(*binder, context);
+	if (auto state = FactsState::Of(context); state && state->admit && IsPartial(*plan)) {
+		SkipTableIndexes(*binder, *plan);
+		state->facts = make_uniq<QueryFacts>();
+		MatchAggregates(optimizer, plan, *state);
+	}
 	JoinFilterPushdownOptimizer(optimizer).VisitOperator(*plan);
 	plan->ResolveOperatorTypes();
 	return plan;
@@ -101,9 +119,14 @@ char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size) {
 		MemoryStream stream(const_cast<uint8_t *>(request), size);
 		ApplySettings(stream, stage->connection);
 		ClientConfig::GetConfig(context).enable_optimizer = false;
-		Plan plan;
-		context.RunFunctionInTransaction([&] { plan = ReadPlan(context, stream); });
-		stage->result = context.Query(make_uniq<LogicalPlanStatement>(std::move(plan)), QueryResultOutputType::ALLOW_STREAMING);
+		context.RunFunctionInTransaction([&] { stage->plan = ReadPlan(context, stream); });
+	});
+}
+
+char *lbx_stage_execute(lbx_stage *stage) {
+	return Guarded(*stage, [&] {
+		auto statement = make_uniq<LogicalPlanStatement>(std::move(stage->plan));
+		stage->result = stage->connection.context->Query(std::move(statement), QueryResultOutputType::ALLOW_STREAMING);
 	});
 }
 

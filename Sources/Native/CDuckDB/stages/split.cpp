@@ -4,6 +4,7 @@
 //
 // The other side of a join is computed here and sent to every shard, so tables and streams are read at the statement's one snapshot. Rows never go from shard
 // to shard.
+#include "../facts/facts.hpp"
 #include "stages.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"
@@ -96,7 +97,9 @@ private:
 		if (std::none_of(places.begin(), places.end(), [](auto &place) { return place.has_value(); })) {
 			return op.type == LogicalOperatorType::LOGICAL_GET ? Scan(op.Cast<LogicalGet>()) : std::nullopt;
 		}
-		auto reason = Unshippable(op);
+		auto has_partials = [](Plan &child) { return IsPartial(*child); };
+		bool merges = std::any_of(op.children.begin(), op.children.end(), has_partials);
+		auto reason = merges ? "partial aggregates are merged" : Unshippable(op);
 		if (reason.empty()) {
 			reason = "the " + Words(op) + " above it needs the rows of all shards";
 			if (auto place = places.size() == 1 ? Unary(op, *places[0], reason) : Join(op, places, reason)) {
@@ -204,6 +207,9 @@ private:
 		if (!spread.keys.empty() && aggregate.grouping_sets.size() <= 1) {
 			return spread;
 		}
+		if (IsPartial(aggregate)) {
+			return Spread{below.shards, {}};
+		}
 		auto whole = SplitAggregate(context, binder, aggregate);
 		reason = whole.empty() ? "partial aggregates are merged" : whole + "() needs all rows of a group";
 		return std::nullopt;
@@ -299,6 +305,7 @@ private:
 		}
 		if (op.type == LogicalOperatorType::LOGICAL_GET) {
 			auto &get = op.Cast<LogicalGet>();
+			NoteScan(context, get, true);
 			stage.versions.push_back(ShardingOf(get)->version);
 			stage.steps.push_back("scan " + get.bind_data->Cast<ScanBindData>().name);
 		} else if (op.children.size() == 2) {

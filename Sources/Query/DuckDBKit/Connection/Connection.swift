@@ -12,6 +12,8 @@ public final class Connection: @unchecked Sendable {
     let database: Database
     /// The engine holds a lock of the connection's while it works for it, and may call back meanwhile.
     let watch = LockWatch()
+    /// The C side calls it without a reference of its own.
+    var admission: AggregateAdmission?
 
     package init(taking handle: duckdb_connection, of database: Database) {
         unsafe self.handle = unsafe handle

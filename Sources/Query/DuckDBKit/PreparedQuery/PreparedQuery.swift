@@ -81,6 +81,17 @@ public struct PreparedQuery: ~Copyable {
     /// connection has begun another statement (`isOver`).
     public func settle(isOver: Bool) -> Bool { unsafe lbx_prepared_settle(handle, isOver) }
 
+    /// Does now the bind that `execute` would do, and returns whether that needs none any more. The plan survives changes
+    /// of the catalog that leave `kept` alone.
+    package func rebind(keeping kept: Dependencies?, mayReplace: Bool) -> Bool {
+        watch.willTake()
+        defer { watch.didGive() }
+        return withExtendedLifetime(kept) { unsafe lbx_prepared_bind(handle, kept?.handle, mayReplace) }
+    }
+
+    /// The statement is bound again before it runs.
+    package func expire() { unsafe lbx_prepared_expire(handle) }
+
     /// Runs the statement with what is bound.
     public func execute(streaming: Bool = false) throws(LeibrixError) -> QueryResult {
         watch.willTake()

@@ -25,6 +25,8 @@ public final class RelationSnapshot: @unchecked Sendable {
     public let columns: [RelationColumn]
     public let rowCount: Int
     let handle: OpaquePointer
+    /// Of a dataset: its epochs that have rows. Set before it is published.
+    package internal(set) var epochIDs: [UInt64] = []
 
     /// Throws `internal` when a layout's encoding or width does not fit its column's type.
     /// Complexity: O(row groups * columns).

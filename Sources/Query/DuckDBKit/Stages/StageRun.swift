@@ -8,6 +8,7 @@ public final class StageRun: @unchecked Sendable {
     private let handle: OpaquePointer?
     /// Until it starts.
     private var request: [UInt8]?
+    private var isRunning = false
 
     /// `shards`: the rows that each relation's name stands for. `catalog` is one of the database's.
     public init(_ request: [UInt8], over shards: [String: RelationSnapshot], _ database: Database, _ catalog: RelationCatalog) throws(LeibrixError) {
@@ -22,9 +23,23 @@ public final class StageRun: @unchecked Sendable {
 
     public func interrupt() { connection.interrupt() }
 
+    /// Reads the plan, once, and returns the aggregates that it computes per epoch.
+    package func plan(admitting admission: AggregateAdmission?) throws(LeibrixError) -> [EpochAggregate] {
+        guard let request = request.take() else { return [] }
+        var facts: QueryFacts?
+        connection.setAdmission(admission)
+        try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
+            if let message = unsafe lbx_stage_start(handle, request, request.count) { throw unsafe .taken(message) }
+        }
+        return facts?.aggregates ?? []
+    }
+
     /// The next piece of the answer; nil at its end.
     public func next() throws(LeibrixError) -> [UInt8]? {
-        if let request = request.take(), let message = unsafe lbx_stage_start(handle, request, request.count) { throw unsafe .taken(message) }
+        _ = try plan(admitting: nil)
+        if !exchange(&isRunning, with: true), let message = unsafe lbx_stage_execute(handle) {
+            throw unsafe .taken(message)
+        }
         var bytes: UnsafePointer<UInt8>?
         var count = 0
         if let message = unsafe lbx_stage_next(handle, &bytes, &count) { throw unsafe .taken(message) }

@@ -56,6 +56,7 @@ extension Parser {
             let name = try identifier("a tenant")
             return .administration(.createTenant(name, ifNotExists: exists, options: try withOptions(required: false)))
         }
+        if accept("rollup") { return .administration(try createRollup()) }
         if accept("database") { return .administration(try createDatabase()) }
         if accept("user") {
             let exists = try ifNotExists()
@@ -125,6 +126,7 @@ extension Parser {
     private mutating func drop() throws(LeibrixError) -> Statement {
         if let object = try inStreams({ (parser) throws(LeibrixError) in try parser.dropStreamObject() }) { return object }
         if let relation = try dropRelation() { return .table(relation) }
+        if accept("rollup") { return .administration(try dropRollup()) }
         if accept("database") { return .administration(try dropDatabase()) }
         if accept("extension") { return try dropExtension() }
         let isRole = isAt("role") || isAt("group")

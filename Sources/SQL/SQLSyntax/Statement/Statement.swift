@@ -241,6 +241,7 @@ public struct CopyStatement: Sendable, Hashable {
 }
 
 public enum AdministrationStatement: Sendable, Hashable {
+    case rollup(RollupStatement)
     case createTenant(Identifier, ifNotExists: Bool, options: [StatementOption])
     case alterTenant(Identifier, options: [StatementOption])
     case dropTenant(Identifier, ifExists: Bool)
@@ -265,6 +266,7 @@ public enum AdministrationStatement: Sendable, Hashable {
     /// The command tag: "CREATE DATASET".
     public var tag: String {
         switch self {
+        case .rollup(let rollup): rollup.definition == nil ? "DROP ROLLUP" : "CREATE ROLLUP"
         case .createTenant: "CREATE TENANT"
         case .alterTenant: "ALTER TENANT"
         case .dropTenant: "DROP TENANT"

@@ -16,6 +16,7 @@ final class QueryRecord: Sendable {
         var bytes = 0
         var peakMemoryBytes: Int?
         var route = "local"
+        var report: RouteReport?
         var isPlanCached: Bool?
         var error: String?
     }
@@ -41,6 +42,11 @@ final class QueryRecord: Sendable {
         self.fingerprint = fingerprint
         startedMicros = micros
         startedNanos = nanos
+    }
+
+    func note(_ routed: RoutedQuery) {
+        let report = RouteReport(routed)
+        progress.withLock { $0.report = report }
     }
 
     var current: Progress { progress.withLock { $0 } }
@@ -244,6 +250,8 @@ extension QueryRecord {
         .init("ended_at", .timestampTZ), .init("elapsed_ms", .double), .init("rows", .bigInt), .init("bytes", .bigInt),
         .init("route", .varchar), .init("plan_cached", .boolean), .init("error", .varchar),
         .init("progress", .double), .init("tenant", .varchar), .init("peak_memory", .bigInt),
+        .init("route_reason", .varchar), .init("snapshot", .varchar), .init("snapshot_age_ms", .bigInt),
+        .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt),
     ]
 
     /// `progress` is how far a running statement is, 0 to 1.
@@ -253,9 +261,17 @@ extension QueryRecord {
         return [
             .integer(Int64(id)), .integer(Int64(session)), .string(user), .string(door), .string(now.outcome.rawValue),
             .string(text), .string(fingerprint), .timestampTZ(startedMicros), .optional(micros: now.endedMicros),
-            .double(Double(nanos) / 1e6), .integer(Int64(now.rows)), .integer(Int64(now.bytes)), .string(now.route),
+            .double(Double(nanos) / 1e6), .integer(Int64(now.rows)), .integer(Int64(now.bytes)),
+            .string(now.report?.decision.route.rawValue ?? now.route),
             now.isPlanCached.map { .boolean($0) } ?? .null, .optional(now.error), progress.map { .double($0) } ?? .null, .string(tenant),
             .optional(now.peakMemoryBytes.map { Int64($0) }),
-        ]
+        ] + routeValues(now.report)
+    }
+
+    private func routeValues(_ report: RouteReport?) -> [Value] {
+        let rows: [Value] = [report?.estimatedRows, report?.scannedRows].map { .optional($0.map(Int64.init)) }
+        return [
+            .optional(report?.reasons), .optional(report?.snapshots), .optional(report?.ageMS(atMicros: startedMicros)),
+        ] + rows
     }
 }

@@ -1,3 +1,4 @@
+public import Acceleration
 public import Base
 public import Catalog
 public import DatasetEngine
@@ -12,6 +13,10 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func dropDataset(_ name: String) async throws(LeibrixError)
     func refreshDataset(_ name: String) async throws(LeibrixError)
 
+    var accelerator: Accelerator? { get }
+    func dataset(withRollup name: String) -> String?
+    /// nil drops it.
+    func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String) async throws(LeibrixError)
     /// Names, for IF [NOT] EXISTS and for hints.
     var datasetNames: [String] { get }
     var catalogNames: [String] { get }
@@ -31,6 +36,14 @@ public protocol DatasetAdministration: AnyObject, Sendable {
 }
 
 extension DatasetAdministration {
+    public var accelerator: Accelerator? { nil }
+    public func dataset(withRollup name: String) -> String? { nil }
+    public func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String)
+        async throws(LeibrixError)
+    {
+        throw LeibrixError(.notSupported, "this server has no rollups", hint: "Query the dataset directly.")
+    }
+
     public func notReady(_ name: String) -> LeibrixError? { nil }
     public func hasFallback(_ name: String) -> Bool { false }
     public func hasEngine(_ name: String) -> Bool { false }

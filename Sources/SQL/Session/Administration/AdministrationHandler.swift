@@ -44,6 +44,7 @@ struct AdministrationHandler: StatementWork {
         case .createCatalog(let name, let ifNotExists, let options):
             if ifNotExists, datasets.catalogNames.contains(name.name) { return exists("catalog", name) }
             try await datasets.createCatalog(name.name, options: options.map(\.spec))
+        case .rollup(let rollup): return try await RollupHandler(context).run(rollup, datasets)
         case .dropCatalog(let name, let ifExists):
             if ifExists, !datasets.catalogNames.contains(name.name) { return missing("catalog", name) }
             try await located(name) { () async throws(LeibrixError) in try await datasets.dropCatalog(name.name) }

@@ -1,5 +1,6 @@
 internal import Base
 internal import Columnar
+internal import DuckDBKit
 internal import Platform
 
 /// Prepared statements that ask nothing of their session, for all sessions: a text sent again is neither parsed nor planned again,
@@ -13,6 +14,12 @@ final class StatementCache: Sendable {
         var clientTypes: [DataType?]
         /// Sizes of the lifted constants; empty for a text as it was sent.
         var classes: [UInt16] = []
+
+        fileprivate var unversioned: Key {
+            var key = self
+            (key.relations, key.tables) = (0, PlanVersion(catalog: 0, transaction: 0))
+            return key
+        }
 
         /// The text tells nearly all apart; the rest is compared.
         func hash(into hasher: inout Hasher) { hasher.combine(sql) }
@@ -28,10 +35,31 @@ final class StatementCache: Sendable {
     }
 
     private let statements = Lock(LRUCache<Key, PreparedStatement>(countMax: SessionLimits.plansMax))
+    private let overDatasets = Lock(LRUCache<Key, PreparedStatement>(countMax: SessionLimits.plansMax))
     private let shapes = Lock(LRUCache<Key, Shape>(countMax: SessionLimits.plansMax))
 
     func statement(_ key: Key) -> PreparedStatement? { statements.withLock { $0.value(for: key) } }
-    func keep(_ statement: PreparedStatement, for key: Key) { statements.withLock { $0.insert(statement, for: key) } }
+
+    func keep(_ statement: PreparedStatement, for key: Key) {
+        statements.withLock { $0.insert(statement, for: key) }
+        if Self.dependencies(of: statement) != nil {
+            overDatasets.withLock { $0.insert(statement, for: key.unversioned) }
+        }
+    }
+
+    /// A query over datasets from before a change of the catalog that did not touch it.
+    func survivor(_ key: Key) -> PreparedStatement? {
+        let known = overDatasets.withLock { $0.value(for: key.unversioned) }
+        return known.flatMap(Self.dependencies)?.hold == true ? known : nil
+    }
+
+    private static func dependencies(of statement: PreparedStatement) -> Dependencies? {
+        guard case .engine(let plan)? = statement.sessionPlan, plan.description.isCacheable,
+            let facts = plan.description.datasetFacts
+        else { return nil }
+        return facts.dependencies
+    }
+
     func shape(_ key: Key) -> Shape? { shapes.withLock { $0.value(for: key) } }
     func keep(_ shape: Shape, for key: Key) { shapes.withLock { $0.insert(shape, for: key) } }
 }

@@ -37,9 +37,17 @@ struct Describer {
         whole.arrays = arrayTypes(executor)
         whole.leaders = AbridgedText(text([:]).sql)?.leaders ?? [:]
         var names = AskedNames()
-        var description = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in try whole.described(executor) }
+        let (described, facts) = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in
+            try whole.described(executor)
+        }
+        var description = described
         description.named = names
+        if let facts, facts.readsDatasets {
+            whole.add(facts, to: &description, executor)
+            return description
+        }
         whole.addRelations(to: &description, executor)
+        if let facts, facts.volatility != .immutable { description.isCacheable = false }
         // The list of relations may be that of the text alone, without what its functions read.
         if !names.functions.isEmpty || names.relations.contains(where: { tableNames.contains($0.name.lowercased()) }) {
             (description.readsTables, description.isCacheable) = (!tableNames.isEmpty, false)
@@ -47,7 +55,7 @@ struct Describer {
         return description
     }
 
-    private func described(_ executor: Executor) throws(LeibrixError) -> Description {
+    private func described(_ executor: Executor) throws(LeibrixError) -> (Description, QueryFacts?) {
         let numbers = rewritten.parameters
         var casts: [Int: DataType] = [:]
         var plan = try planned(executor, casts)
@@ -66,9 +74,34 @@ struct Describer {
         }
         let bindTypes = Dictionary(
             uniqueKeysWithValues: numbers.compactMap { number in (types[number].flatMap { $0 } ?? casts[number]).map { (number, $0) } })
-        return Description(
+        let description = Description(
             parameterTypes: parameterTypes(bindTypes.merging(documents.map { ($0, .jsonb) }) { $1 }), bindTypes: bindTypes, columns: columns ?? [],
             casts: arrays.merging(casts) { $1 }, relations: [], isCacheable: false, readsTables: false)
+        return (description, plan.facts)
+    }
+
+    /// The first bind tells all about a query over datasets.
+    private func add(_ facts: QueryFacts, to description: inout Description, _ executor: Executor) {
+        (description.datasetFacts, description.executor) = (facts.shared, executor.number)
+        description.relations = facts.relations.map { relation in
+            (relation.schema == "public" ? [relation.name] : [relation.schema, relation.name]).map(
+                sqlIdentifierIfNeeded
+            ).joined(separator: ".")
+        }
+        description.isCacheable = facts.volatility != .volatile && description.named.functions.isEmpty && !hasEffects
+        // A volatile function may read tables through its session.
+        description.readsTables = !tableNames.isEmpty && !(facts.readsOnlyDatasets && description.isCacheable)
+        description.output = output?.ask(
+            executor.connection, engineText: text(description.casts).sql, isPostgres: facts.dialect == .postgres)
+    }
+
+    private var hasEffects: Bool {
+        rewritten.references.contains {
+            switch $0 {
+            case .setConfig, .sequence: true
+            default: false
+            }
+        }
     }
 
     private func addRelations(to description: inout Description, _ executor: Executor) {
@@ -261,14 +294,8 @@ struct Describer {
     }
 
     private func isCacheable(_ relations: [String]) -> Bool {
-        guard !readsTables(relations) else { return false }
+        guard !readsTables(relations), !hasEffects else { return false }
         guard relations.allSatisfy({ datasetNames.contains(Self.lastName($0)) }) else { return false }
-        for reference in rewritten.references {
-            switch reference {
-            case .setConfig, .sequence: return false
-            default: break
-            }
-        }
         for token in parsed.text.tokens where token.kind == .word || token.kind == .quotedWord {
             guard let name = parsed.text.name(token) else { continue }
             if volatileNames.contains(name) || name.hasPrefix("pg_") || name.hasPrefix("has_") || name.hasPrefix("duckdb_") { return false }
@@ -304,12 +331,5 @@ extension DataType {
         case .unsignedTinyInt, .unsignedSmallInt, .unsignedInteger, .unsignedBigInt, .unsignedHugeInt: true
         default: false
         }
-    }
-}
-
-extension DataType {
-    var isDecimal: Bool {
-        if case .decimal = base { return true }
-        return self == .numeric
     }
 }

@@ -21,19 +21,6 @@ enum SessionLimits {
     static let descriptionsMax = 2_048
     /// Prepared statements, and shapes of statements, kept for all sessions.
     static let plansMax = 2_048
-    /// Bytes that kept plans must have held for a statement that found no memory to be tried again.
-    static let memoryWorthGivingUp = 1 << 20
-    /// Plans an executor keeps.
-    static let plansPerExecutorMax = 128
-    /// A plan with more bytes of large constants is not kept.
-    static let planConstantBytesMax = 256 << 10
-    /// Rows of relations read at most by a plan that serves all values of its parameters: reading more takes longer than planning anew.
-    static let openPlanRowsMax = 50_000
-    /// Such a plan compares each row with each parameter of an IN (…); of constants the engine makes a hash table.
-    static let openPlanParametersMax = 64
-    /// Batches fetched in one hop, and the bytes after which a hop ends earlier.
-    static let groupBatchesMax = 16
-    static let groupBytesMax = 2 << 20
     /// Bytes of a statement's text shown in leibrix.queries.
     static let shownTextBytesMax = 4_096
     /// Bytes of rows that a cursor without SCROLL may have given and still be moved back.

@@ -80,11 +80,4 @@ struct QueryPlanner: StatementWork {
         let own = context.tableCatalog.functions.filter(\.runsStatements)
         return own.isEmpty ? context.server.volatileNames : context.server.volatileNames.union(own.map { $0.name.lowercased() })
     }
-
-    /// What an answer depends on.
-    func resultKey(_ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile) -> ResultKey {
-        var key = ResultKey(sql: text.sql, parameters: parameters, settings: profile.key, version: context.server.relationVersion)
-        key.definitions = context.planVersion
-        return key
-    }
 }

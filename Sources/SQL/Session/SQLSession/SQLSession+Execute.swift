@@ -87,9 +87,9 @@ extension SQLSession {
             try enterTransaction(statement.parsed)
             return try await point(statement, values, shown: sql)
         case .gathered(let plan, let lists): return try await run(plan, lists.values(parameters))
-        case .route(let plan):
+        case .route(let plan, let isPoint):
             try enterTransaction(plan.parsed)
-            return try await ExplainHandler(context).routeReport(plan, parameters)
+            return try await ExplainHandler(context).routeReport(plan, parameters, isPoint: isPoint)
         case .written(let statement):
             try enterTransaction(statement.parsed)
             return try await WrittenHandler(context).write(statement)
@@ -154,26 +154,39 @@ extension SQLSession {
         let token = try beginReading(plan)
         let resolved = try resolve(plan.rewritten.references, parameters)
         let text = plan.text { resolved[$0] ?? "NULL" }
-        let profile = profile
         let record = isInner ? nil : begin(plan.parsed)
-        let key = cacheKey(plan, text, parameters, profile)
-        if let key, let result = server.results.lookup(key) {
-            record?.update { $0.route = "cache" }
+        let routed = routed(plan, text, parameters)
+        // A cursor's first row must not wait for its last.
+        if isCursor { routed.waitsForWholeResult = false }
+        defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
+        if routed.findByText(), let result = routed.cached {
+            record?.note(routed)
             return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
         }
-        let request = EngineRequest(
-            text: text, profile: profile, parameters: bound(plan, parameters), expected: plan.description.columns,
-            scanToken: token, requireReadable: context.privileges.lateCheck(plan))
+        let request = request(plan, text, parameters, token, routed)
         let control = StatementControl()
         let deadline = arm(control)
+        let finish: @Sendable (SQLExecution.End) -> Void = { [end = ending(record, deadline, control)] in
+            if !$0.isPartial { record?.note(routed) }
+            end($0)
+        }
         do throws(LeibrixError) {
+            defer { record?.note(routed) }
+            let first = try await joinEqualQuery(routed, control)
+            defer { first.map(server.results.running.end) }
+            if let result = routed.cached {
+                return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: finish)
+            }
             let isCounted = try await enterTenant(control)
             defer { if isCounted { server.tenants.leave(user.tenant) } }
             // What a view has asked of this session is no answer for others.
             var hasAsked = false
             let started = try await takingLocks(control) { () async throws(LeibrixError) in
                 defer { hasAsked = calls.withLock { $0.isUsed } }
-                return try await startOnRoute(plan, request, control) { route in record?.update { $0.route = route } }
+                return try await startOnRoute(plan, request, control) { route in
+                    if route == Route.source.rawValue { routed.facts.sourceReason = SourceRoute.notReadyReason }
+                    record?.update { $0.route = route }
+                }
             }
             if !started.isOfSource { lastExecutor = started.stream.executorNumber }
             // A cursor's time is that of each FETCH, not of its life.
@@ -181,22 +194,22 @@ extension SQLSession {
             let notices = takeFunctionNotices()
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
-            if let key, started.isFinished, !started.isOfSource, !hasAsked { keep(key, plan, started) }
+            if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }
             let execution = SQLExecution(
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
                 rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices,
-                onEnd: ending(record, deadline, control))
+                onEnd: finish)
             if held != nil && !started.isFinished { openOnHeld = execution }
             return execution
         } catch {
             let error = context.planner.explained(error)
-            ending(record, deadline, control)(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: true))
+            finish(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: true))
             throw error
         }
     }
 
     /// A new snapshot of the tables for a query that names some, and the right to read them.
-    private func beginReading(_ plan: EnginePlan) throws(LeibrixError) -> UInt64 {
+    func beginReading(_ plan: EnginePlan) throws(LeibrixError) -> UInt64 {
         try context.privileges.requireReadable(plan)
         let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
         guard plan.description.readsTables || usesSequences, server.tables != nil else {
@@ -253,19 +266,6 @@ extension SQLSession {
         guard case .decimal = type, case .string(let text) = value else { return (value, type) }
         if let decimal = try? DecimalInput.value(text) { return (decimal, type) }
         return (try? NumericInput.text(text)).map { (.string($0), .numeric) } ?? (value, type)
-    }
-
-    private func cacheKey(
-        _ plan: EnginePlan, _ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile
-    ) -> ResultKey? {
-        guard plan.description.isCacheable, plan.sourceNames.isEmpty, !transaction.holdsSnapshot, plan.prefix.isEmpty else { return nil }
-        return context.planner.resultKey(text, parameters, profile)
-    }
-
-    private func keep(_ key: ResultKey, _ plan: EnginePlan, _ started: Engine.Started) {
-        let bytes = started.batches.reduce(0) { $0 + $1.compactBytes }
-        guard bytes <= server.results.entryBytesMax, key.version == server.relationVersion else { return }
-        server.results.insert(key, CachedResult(columns: plan.columns, batches: started.batches))
     }
 
     /// Arms statement_timeout.

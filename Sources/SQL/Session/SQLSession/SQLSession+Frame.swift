@@ -109,9 +109,12 @@ extension SQLSession {
         try context.privileges.requireReadable(plan, except: exempt)
         context.privileges.noteReads(plan, try tableTransaction())
         let resolved = try resolve(plan.rewritten.references, parameters)
-        let request = EngineRequest(
+        var request = EngineRequest(
             text: plan.text { resolved[$0] ?? "NULL" }, profile: profile, parameters: bound(plan, parameters),
             expected: plan.description.columns, scanToken: try tableTransaction().scanToken, requireReadable: context.privileges.lateCheck(plan, except: exempt))
+        if plan.description.datasetFacts != nil {
+            request.routed = RoutedQuery(cache: server.results, accelerator: server.datasets?.accelerator)
+        }
         let started: Engine.Started
         do throws(LeibrixError) {
             started = try await takingLocks(control) { () async throws(LeibrixError) in try await start(request, control) }

@@ -27,6 +27,13 @@ extension SQLSession {
             sight.known = known.renewed(statement)
             return sight
         }
+        if let known = server.statements.survivor(key) {
+            let renewed = known.made(of: PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis))
+            server.statements.keep(renewed, for: key)
+            server.counters.knownTexts.add()
+            sight.known = renewed.renewed(statement)
+            return sight
+        }
         guard types.isEmpty, server.tables != nil, let lifted = lifted(statement) else { return sight }
         var shapeKey = key
         shapeKey.sql = lifted.sql

@@ -70,7 +70,8 @@ extension SQLSession {
         case .explain(let explain): return try await explainPlan(parsed, text, types, explain)
         case .explainRoute(let query):
             let plan = try await context.planner.enginePlan(parsed, types, range: query, tag: "EXPLAIN")
-            return rows(text, plan, RouteReport.columns, .route(plan))
+            let point = try await PointPlanning(context).explainedPoint(parsed, text, types, query)
+            return rows(text, plan, ExplainHandler.routeColumns, .route(plan, isPoint: point != nil))
         case .copy(let copy): return try await CopyHandler(context).copyPlan(parsed, text, copy)
         case .show(let show): return try await ShowHandler(context).showPlan(parsed, text, show)
         case .prepared(.execute(let name, let arguments, _)):

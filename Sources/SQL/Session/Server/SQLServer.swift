@@ -1,5 +1,6 @@
 // The SQL layer as doors see it: who may enter, the sessions there are, and what they share (the engine, parsed
 // statements, descriptions, cached results, the record of queries).
+internal import Acceleration
 public import Base
 public import ControlStore
 public import DuckDBKit
@@ -84,6 +85,7 @@ public final class SQLServer: DoorService {
         try database.connect().sealSessionFunctions()
         try database.connect().installDialect()
         let connection = try database.connect()
+        try connection.installFacts()
         if let catalog = tables?.catalog { for type in catalog.types { try catalog.withInherited(type).announce(to: connection) } }
         var names: Set<String> = []
         for (name, functions) in Dictionary(grouping: tables?.catalog.functions ?? [], by: { $0.name.lowercased() }) {
@@ -93,9 +95,14 @@ public final class SQLServer: DoorService {
         let facts = try EngineFacts(database)
         volatileNames = facts.volatileNames
         defaults = SettingsDefaults(configuration, zones: facts.zones)
-        engine = Engine(database: database, configuration, metrics)
         results = ResultCache(
-            bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax)
+            bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax
+        ) { connection.reserveMemory($0) }
+        engine = Engine(
+            database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
+            results: results,
+            aggregates: datasets?.accelerator?.makeAdmission()
+                ?? AggregateAdmission { _ in "this server has no accelerator" }, metrics)
         deadlines = home?.deadlines ?? Deadlines()
         counters = home?.counters ?? ServerCounters(metrics)
         measured = home?.measured ?? Measured(engine, results)
@@ -117,6 +124,8 @@ public final class SQLServer: DoorService {
     public func setKeeper(_ keeper: any TenantKeeper) { self.keeper.withLock { $0 = keeper } }
 
     var tenantKeeper: (any TenantKeeper)? { (home ?? self).keeper.withLock { $0 } }
+
+    public func resizeResultCache(to bytes: Int) { results.resize(to: bytes) }
 
     /// New sessions are refused from now on.
     public func stopAccepting() { isShutDown.store(true, ordering: .sequentiallyConsistent) }

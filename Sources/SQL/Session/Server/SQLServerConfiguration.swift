@@ -16,7 +16,7 @@ public struct SQLServerConfiguration: Sendable {
     /// Connections to the engine, those held by cursors, portals and transactions included.
     public var executorsMax = 256
     public var resultCacheBytesMax = 64 << 20
-    public var resultCacheEntryBytesMax = 256 << 10
+    public var resultCacheEntryBytesMax = 2 << 20
     /// Bytes of rows that a session may keep in memory for WITH HOLD and SCROLL cursors.
     public var heldRowsBytesMax = 64 << 20
     /// Shown as server_version: what clients compare, and what it really is.

@@ -21,7 +21,9 @@ final class DerivedSettings: Sendable {
     let scansRows: Bool
 
     init(_ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String], temporary: String?) {
-        profile = settings.profile(catalog: catalog, user: user, tableSchemas: tableSchemas, temporary: temporary)
+        var profile = settings.profile(catalog: catalog, user: user, tableSchemas: tableSchemas, temporary: temporary)
+        profile.accelerates = settings.isOn("acceleration")
+        self.profile = profile
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
         basis = PlanBasis(version: version, path: searchSchemas.hashValue)
         application = settings.value("application_name") ?? ""

@@ -62,6 +62,9 @@ extension SettingDefinition {
         .init("password_encryption", .choice(["scram-sha-256"]), "scram-sha-256", "Statements", "How passwords are kept."),
         .init("array_nulls", .choice(["on"]), "on", "Statements", "NULL is read in arrays."),
         .init("sql_dialect", .choice(["auto", "postgres", "duckdb"]), "auto", "Statements", "Whose division, functions and types count where the two differ; auto: DuckDB's in statements that read datasets."),
+        .init(
+            "acceleration", .boolean, "on", "Statements",
+            "Whether the result cache, partial aggregates and rollups may answer."),
         .init("transform_null_equals", .choice(["off"]), "off", "Statements", "x = NULL is NULL."),
     ]
 

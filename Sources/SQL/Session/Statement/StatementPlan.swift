@@ -10,7 +10,7 @@ enum StatementPlan: Sendable {
     case engine(EnginePlan)
     /// With the point statement where an index answers, if the plan is wanted as text.
     case explain(EnginePlan, PointStatement?, ExplainStatement)
-    case route(EnginePlan)
+    case route(EnginePlan, isPoint: Bool)
     case copy(EnginePlan)
     /// EXECUTE: the named statement, and the expressions of its arguments.
     case named(PreparedStatement, arguments: [EnginePlan])

@@ -151,9 +151,9 @@ extension DatasetRecord: ControlRecordCoding {
 extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
-        guard let sharding else { return unshardedJSON }
+        guard let sharding else { return .object((unshardedJSON.members ?? []) + rollupMembers) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
-        return .object((unshardedJSON.members ?? []) + (own.members ?? []))
+        return .object((unshardedJSON.members ?? []) + (own.members ?? []) + rollupMembers)
     }
 
     private var unshardedJSON: JSON {
@@ -176,6 +176,7 @@ extension DatasetSpec: ControlRecordCoding {
         timeColumn = json["time_column"]?.string
         granularity = json["granularity"]?.string.flatMap { Granularity($0) }
         guard (timeColumn == nil) == (granularity == nil) else { return nil }
+        readRollups(json)
         refreshMS = json["refresh_ms"]?.integer
         if let months = json["retain_months"]?.integer {
             retain = CalendarDuration(months: Int(months), milliseconds: json["retain_ms"]?.integer ?? 0)

@@ -11,6 +11,8 @@ public struct DatasetSpec: Sendable, Hashable {
     public var refreshMS: Int64?
     public var retain: CalendarDuration?
     public var replicas: Int
+    /// By name.
+    public var rollups: [String: Rollup] = [:]
     /// Whether statements may be answered by the source while the dataset cannot.
     public var fallback: Bool
     /// Only rows whose time lies in it.

@@ -92,7 +92,11 @@ public final class SegmentWriter: RowSink {
 
     /// Writes what is left, completes the files, and gives them their names; the order of rows is that of the lanes' batches
     /// only when there was one lane. On failure nothing is left behind. Called once, after every lane has finished.
-    public func finish() throws(LeibrixError) -> [SegmentSummary] {
+    public func finish() throws(LeibrixError) -> [SegmentSummary] { try finish(adding: [:]) }
+
+    /// With metadata that is known only once all rows are written.
+    package func finish(adding late: [String: String]) throws(LeibrixError) -> [SegmentSummary] {
+        let metadata = options.metadata.merging(late) { $1 }
         do throws(LeibrixError) {
             if let rest = state.withLock({ $0.takeRest() }) { try write(rest) }
             let files = state.withLock { state in
@@ -100,7 +104,7 @@ public final class SegmentWriter: RowSink {
             }
             guard !files.isEmpty else { throw LeibrixError(.internal, "segment writer \(name) was finished or abandoned before") }
             var summaries: [SegmentSummary] = []
-            for file in files { summaries.append(try file.complete(columns: columns, metadata: options.metadata)) }
+            for file in files { summaries.append(try file.complete(columns: columns, metadata: metadata)) }
             for file in files { try file.publish() }
             state.withLock { $0.isClosed = true }
             return summaries

@@ -1,4 +1,5 @@
 // Texts that become dates and times while a statement runs: what the engine does not read, PostgreSQL may.
+#include "../../../facts/facts.hpp"
 #include "../binding.hpp"
 #include "../../dialect.hpp"
 #include "moments.hpp"
@@ -24,6 +25,7 @@ string Now(ClientContext &context) {
 	if (!context.transaction.HasActiveTransaction()) {
 		return string();
 	}
+	NoteClockRead(context);
 	auto now = Value::TIMESTAMPTZ(timestamp_tz_t(context.ActiveTransaction().start_timestamp));
 	Value local;
 	string error;

@@ -1,0 +1,95 @@
+// What the accelerator hears of datasets. Its memory is what epochs leave of the budget: a load never counts it, and it
+// shrinks while the load writes.
+internal import Acceleration
+public import Base
+public import Catalog
+internal import Columnar
+internal import ControlStore
+internal import DuckDBKit
+internal import Platform
+
+extension DatasetEngine {
+    private static let rollupsPerDatasetMax = 256
+
+    func updateAccelerator() {
+        acceleratorUpdates.withLock { _ in accelerator.update(state.withLock { $0.statuses }) }
+    }
+
+    func rollupsTable(_ tenant: String?) -> SystemTable {
+        SystemTable(schema: "leibrix", name: "rollups", columns: Accelerator.rollupColumns) { [accelerator] in
+            accelerator.rollupRows(tenant: tenant)
+        }
+    }
+
+    /// Declares a rollup, or drops it with nil, and waits until this process has built it. One that cannot be built is
+    /// not kept. Throws `undefinedDataset`, `limitExceeded` and `invalidOption`.
+    public func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on key: TenantName)
+        async throws(LeibrixError)
+    {
+        try ObjectName.check(name, kind: "rollup")
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            try committing { () throws(LeibrixError) in try commitRollup(rollup, named: name, on: key) }
+            updateAccelerator()
+        }
+        let id = try requireDataset(key).record.accelerationID
+        try await accelerator.catchUp(id)
+        guard rollup != nil, let reason = accelerator.failure(ofRollup: name, dataset: id) else { return }
+        try await setRollup(nil, named: name, on: key)
+        throw LeibrixError(
+            .invalidOption, "rollup \"\(name)\" cannot be built: \(reason)",
+            hint: "Its expressions must work on every row, and its groups must fit the spare dataset_memory.")
+    }
+
+    private func commitRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on key: TenantName)
+        throws(LeibrixError)
+    {
+        var spec = try requireWhole(key)
+        spec.rollups[name] = rollup
+        guard spec.rollups.count <= Self.rollupsPerDatasetMax else {
+            throw LeibrixError(
+                .limitExceeded, "a dataset has at most \(Self.rollupsPerDatasetMax) rollups", hint: "Drop one.")
+        }
+        var records: [DatasetRecord] = []
+        for spec in [spec] + spec.shards {
+            records.append(try requireDataset(spec.key).record)
+            records[records.count - 1].spec = spec
+        }
+        try store.commit(records.map { .put(.dataset($0)) })
+        state.withLock { for record in records { $0.datasets[record.spec.key]?.record.spec = record.spec } }
+    }
+}
+
+extension EngineState {
+    fileprivate var statuses: [DatasetStatus] {
+        let resident = residentBytes
+        return datasets.values.map { dataset in
+            var status = DatasetStatus(
+                id: dataset.record.accelerationID, tenant: dataset.spec.tenant, name: dataset.spec.name)
+            status.snapshot = dataset.published
+            status.bytes = dataset.epochs.values.reduce(0) { $0 + Int($1.bytes) }
+            status.declared = dataset.spec.rollups.mapValues(\.definition)
+            if let budgetBytes {
+                status.spareBytes = Int(
+                    Double(max(budgetBytes - resident, 0)) * Double(status.bytes) / Double(resident + 1))
+            }
+            return status
+        }
+    }
+}
+
+extension DatasetRecord {
+    /// Differs from that of an earlier dataset with the same name.
+    var accelerationID: String { stableDigest([spec.tenant, spec.name, String(createdMicros)]) }
+
+    var identity: DatasetIdentity {
+        var identity = DatasetIdentity(id: accelerationID, timeColumn: spec.timeColumn)
+        (identity.sourceSnapshot, identity.loadedMicros) = (snapshotID ?? "", flippedMicros ?? 0)
+        return identity
+    }
+
+    /// By content, so an epoch that is loaded again with the same bytes keeps what was derived from it.
+    func contentIDs(of epochs: [EpochRecord]) -> [UInt64] {
+        let schema = stableDigest(columns.map { "\($0.name) \($0.type)" })
+        return epochs.map { stableHash([schema, $0.epochID] + $0.segments.map { String($0.checksum) }) }
+    }
+}

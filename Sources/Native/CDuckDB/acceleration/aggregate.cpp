@@ -1,0 +1,149 @@
+#include "aggregate.hpp"
+
+#include <numeric>
+
+namespace lbx {
+using namespace duckdb;
+
+shared_ptr<StringIds> StringIds::Of(const string &dataset, const string &column) {
+	static std::mutex registry_lock;
+	static std::map<std::pair<string, string>, weak_ptr<StringIds>> registry;
+	static uint64_t last_serial = 0;
+	std::lock_guard<std::mutex> guard(registry_lock);
+	for (auto entry = registry.begin(); entry != registry.end();) {
+		entry = entry->second.expired() ? registry.erase(entry) : std::next(entry);
+	}
+	auto &slot = registry[{dataset, column}];
+	if (auto known = slot.lock()) {
+		// Strings of retired epochs stay, so a column with ever new values starts again.
+		if (std::lock_guard<std::mutex> own(known->lock); known->numbering.Count() < 2 * COUNT_MAX) {
+			return known;
+		}
+	}
+	auto ids = make_shared_ptr<StringIds>();
+	ids->serial = ++last_serial;
+	slot = ids;
+	return ids;
+}
+
+LogicalType Term::Type() const {
+	switch (role) {
+	case LBX_COUNT:
+		return LogicalType::BIGINT;
+	case LBX_SUM:
+		return expression->return_type.IsFloating() ? LogicalType::DOUBLE : LogicalType::HUGEINT;
+	case LBX_BITMAP:
+		return LogicalType::BLOB;
+	default:
+		return expression->return_type;
+	}
+}
+
+EpochAggregate::EpochAggregate(const shared_ptr<Snapshot> &snapshot, ExpressionSettings settings_p)
+	: snapshot(snapshot), settings(std::move(settings_p)), dataset(snapshot->dataset.id),
+	  settings_text(settings.Text()) {}
+
+idx_t EpochAggregate::Add(lbx_role role, Bound expression) {
+	Term term{role, std::move(expression)};
+	term.signature = Signature(*term.expression, settings);
+	if (term.IsMeasure() && !term.signature.empty()) {
+		term.signature.insert(0, std::to_string(role));
+	}
+	if (role == LBX_BITMAP && term.expression->return_type.InternalType() == PhysicalType::VARCHAR) {
+		term.ids = StringIds::Of(dataset, term.signature);
+		term.signature += term.signature.empty() ? "" : std::to_string(term.ids->serial);
+	}
+	for (idx_t i = 0; i < terms.size(); i++) {
+		if (terms[i].role == role && terms[i].signature == term.signature) {
+			return i;
+		}
+	}
+	terms.push_back(std::move(term));
+	return terms.size() - 1;
+}
+
+idx_t EpochAggregate::AddBucket(Bound column, int64_t grain) {
+	auto bucket = std::find_if(terms.begin(), terms.end(), [](auto &term) { return term.is_bucket; });
+	if (bucket == terms.end()) {
+		bucket = terms.insert(bucket, Term{LBX_KEY, std::move(column)});
+	}
+	bucket->is_bucket = true;
+	bucket->grain = std::gcd(bucket->grain, grain);
+	bucket->signature = "bucket " + std::to_string(bucket->grain) + Signature(*bucket->expression, settings);
+	return bucket - terms.begin();
+}
+
+shared_ptr<Snapshot> EpochAggregate::Dataset() const {
+	if (auto held = snapshot.lock()) {
+		return held;
+	}
+	throw BinderException("lbx:replan relation \"%s\" was replaced after the statement was planned", relation);
+}
+
+vector<LogicalType> EpochAggregate::Types() const {
+	vector<LogicalType> types;
+	for (auto index : outputs) {
+		types.push_back(terms[index].Type());
+	}
+	return types;
+}
+
+void EpochAggregate::Assign(shared_ptr<Assignment> next) {
+	std::lock_guard<std::mutex> guard(lock);
+	assignment.swap(next);
+}
+
+shared_ptr<Assignment> EpochAggregate::Assigned() {
+	std::lock_guard<std::mutex> guard(lock);
+	return assignment;
+}
+
+bool IsInStatistics(const EpochAggregate &aggregate, const lbx_row_group &group) {
+	return std::all_of(aggregate.terms.begin(), aggregate.terms.end(), [&](const Term &term) {
+		auto column = ColumnOf(*term.expression);
+		if (term.role == LBX_COUNT) {
+			return column || (ConstantOf(*term.expression) && !ConstantOf(*term.expression)->IsNull());
+		}
+		if (column && (term.role == LBX_MIN || term.role == LBX_MAX)) {
+			auto &known = group.columns[column->binding.column_index].statistics;
+			return known.kind == LBX_BOUND_INTEGER || known.kind == LBX_BOUND_DOUBLE || known.null_count == group.rows;
+		}
+		return term.role == LBX_COLUMN;
+	});
+}
+
+void EpochAggregate::Finish() {
+	vector<std::pair<column_t, lbx_time_range>> bounds;
+	for (idx_t i = 0; i < terms.size(); i++) {
+		if (terms[i].role == LBX_KEY) {
+			outputs.insert(outputs.begin() + key_count++, i);
+		} else if (terms[i].IsMeasure()) {
+			outputs.push_back(i);
+		} else if (lbx_time_range bound; terms[i].role == LBX_FILTER) {
+			if (auto column = RangeOf(*terms[i].expression, settings.IsUTC(), bound); column.IsValid()) {
+				bounds.emplace_back(column.GetIndex(), bound);
+			}
+		}
+	}
+	auto rows = Dataset();
+	idx_t next = 0;
+	for (auto [epoch, groups] : rows->dataset.epochs) {
+		for (idx_t i = 0; i < groups; i++, next++) {
+			if (i % SLICE_GROUPS == 0) {
+				slices.push_back({epoch, rows->GroupStart(next), 0, INT64_MAX, INT64_MIN, false, true, true});
+			}
+			auto &slice = slices.back();
+			auto &group = rows->Group(next);
+			auto zone = time_column.IsValid() ? ZoneOf(group, time_column.GetIndex()) : Zone{0, 0, false};
+			auto excludes = [&](auto &bound) { return !ZoneOf(group, bound.first).Overlaps(bound.second); };
+			slice.rows += group.rows;
+			slice.time_min = MinValue(slice.time_min, zone.min);
+			slice.time_max = MaxValue(slice.time_max, zone.max);
+			slice.has_null_times |= zone.has_nulls;
+			slice.is_pruned &= std::any_of(bounds.begin(), bounds.end(), excludes);
+			slice.is_in_statistics &= key_count == 0 && IsInStatistics(*this, group);
+		}
+	}
+}
+
+} // namespace lbx

@@ -1,0 +1,123 @@
+// The part of an aggregate that depends on one dataset alone: keys, filters and mergeable measures. Its result over any
+// rows is a Partial, and the plan above it merges the partials of disjoint sets of rows.
+#pragma once
+#include "expressions.hpp"
+#include "numbering.hpp"
+
+namespace lbx {
+
+// Numbers for the strings of a column, the same in all its epochs, so that bitmaps of them can be merged.
+struct StringIds {
+	// The one that cached bitmaps of this column use, or a new one.
+	static shared_ptr<StringIds> Of(const string &dataset, const string &column);
+	static constexpr idx_t COUNT_MAX = 1 << 20;
+
+	uint64_t serial;
+	std::mutex lock;
+	StringNumbering numbering;
+};
+
+struct Term {
+	lbx_role role;
+	Bound expression;
+	string signature;
+	vector<uint32_t> columns;
+	int64_t grain = 0;
+	bool is_opaque = false;
+	// A key whose expression is the time column, grouped by buckets of `grain`.
+	bool is_bucket = false;
+	shared_ptr<StringIds> ids;
+
+	bool IsMeasure() const { return role != LBX_KEY && role != LBX_FILTER && role != LBX_COLUMN; }
+	// In a partial. Exact sums are 128-bit integers without their decimal point.
+	LogicalType Type() const;
+};
+
+struct Partial {
+	DataChunk rows;
+	idx_t bytes = 0;
+	vector<shared_ptr<StringIds>> ids;
+};
+
+struct Step {
+	shared_ptr<Partial> cached;
+	shared_ptr<Snapshot> rollup;
+	idx_t first_row, rows;
+	lbx_time_range range;
+};
+
+// The steps of one run, and the results that it leaves for the cache.
+struct Assignment {
+	vector<Step> steps;
+	std::mutex lock;
+	vector<shared_ptr<Partial>> results;
+	idx_t bytes_left = 0;
+};
+
+struct EpochAggregate {
+	EpochAggregate(const shared_ptr<Snapshot> &snapshot, ExpressionSettings settings);
+
+	// The index of the term, which is added unless an equal one is there.
+	idx_t Add(lbx_role role, Bound expression);
+	// Groups by buckets of the time column that divide `grain`.
+	idx_t AddBucket(Bound column, int64_t grain);
+	// Once all terms are there.
+	void Finish();
+	// Throws "lbx:replan" once it has retired.
+	shared_ptr<Snapshot> Dataset() const;
+	vector<LogicalType> Types() const;
+	void Assign(shared_ptr<Assignment> next);
+	shared_ptr<Assignment> Assigned();
+
+	weak_ptr<Snapshot> snapshot;
+	const ExpressionSettings settings;
+	const string dataset, settings_text;
+	string relation;
+	vector<Term> terms;
+	// Indexes of the terms that are a partial's columns: keys, then measures.
+	vector<idx_t> outputs;
+	idx_t key_count = 0;
+	duckdb::optional_idx time_column;
+	int32_t time_term = -1;
+	lbx_time_range range = ALL_TIMES;
+	bool has_joins = false;
+	bool runs_at_shards = false;
+	// The query of CREATE ROLLUP, whose terms must also serve rows that are not loaded yet.
+	bool is_declaration = false;
+	vector<lbx_slice> slices;
+	idx_t estimated_rows = 1;
+
+private:
+	static constexpr idx_t SLICE_GROUPS = 4;
+	// A query that was abandoned may still start its pipelines.
+	std::mutex lock;
+	shared_ptr<Assignment> assignment;
+};
+
+// Whether a row group's zone maps give all measures of an aggregate without keys and filters.
+bool IsInStatistics(const EpochAggregate &aggregate, const lbx_row_group &group);
+
+// source.cpp: the operator that gives the partials of aggregate number `index` of the connection's facts.
+unique_ptr<duckdb::LogicalOperator> MakePartialSource(ClientContext &context, idx_t index, idx_t table);
+duckdb::TableFunction PartialSourceFunction();
+
+// merge.cpp
+struct MergeOptions {
+	enum Kind : uint8_t { COUNT, SUM, AVERAGE, DISTINCT } kind;
+	// The values are inputs that stand for `count` rows each, and not sums.
+	bool is_weighted = false;
+	uint8_t scale = 0;
+};
+// Arguments: the sum, the count, and the scale to show. For DISTINCT the first is a bitmap.
+Bound MakeMerge(MergeOptions options, vector<Bound> arguments, const LogicalType &type);
+duckdb::AggregateFunction MergeCatalogFunction();
+
+} // namespace lbx
+
+struct lbx_aggregate {
+	lbx::shared_ptr<lbx::EpochAggregate> aggregate;
+};
+
+struct lbx_partial {
+	lbx::shared_ptr<lbx::Partial> partial;
+};

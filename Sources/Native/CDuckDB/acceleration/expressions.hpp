@@ -1,0 +1,81 @@
+// Questions about bound expressions over one dataset. A column reference has the column's number in the snapshot as its
+// index and the column's name as its alias.
+#pragma once
+#include "../facts/facts.hpp"
+#include "../postgres/functions/binding.hpp"
+
+#include "duckdb/execution/expression_executor.hpp"
+#include "duckdb/main/connection.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
+#include "duckdb/planner/binder.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
+#include "duckdb/planner/operator/list.hpp"
+
+namespace lbx {
+
+using duckdb::BoundColumnRefExpression;
+using duckdb::Expression;
+
+inline ClientContext &ContextOf(duckdb_connection connection) {
+	return *reinterpret_cast<duckdb::Connection *>(connection)->context;
+}
+
+// Each is null or empty for anything else.
+ScanBindData *ScanOf(duckdb::LogicalOperator &op);
+const BoundColumnRefExpression *ColumnOf(const Expression &expression);
+const duckdb::Value *ConstantOf(const Expression &expression);
+const string &FunctionName(const Expression &expression);
+string ConstantText(const Expression &expression);
+
+void EachColumn(const Expression &expression, const std::function<void(const BoundColumnRefExpression &)> &visit);
+void ReplaceColumns(Bound &expression, const std::function<Bound(const BoundColumnRefExpression &)> &replace);
+
+// What an expression's value depends on besides its columns.
+struct ExpressionSettings {
+	bool is_postgres;
+	int day_order;
+	string zone;
+
+	static ExpressionSettings Of(ClientContext &context);
+	static ExpressionSettings Parse(const string &text);
+	string Text() const;
+	bool IsUTC() const { return zone == "UTC" || zone == "Etc/UTC" || zone == "GMT"; }
+};
+
+// Equal only for expressions with equal values. Empty where the expression does not show all that it depends on.
+string Signature(const Expression &expression, const ExpressionSettings &settings);
+// Whether it means the same after it was serialized, or on another connection.
+bool IsPortable(const Expression &expression);
+
+// time.cpp
+
+constexpr lbx_time_range ALL_TIMES{false, INT64_MIN, INT64_MAX};
+
+// The bounds of an integer-like column in a row group.
+struct Zone {
+	int64_t min, max;
+	bool has_nulls;
+	bool Overlaps(const lbx_time_range &range) const {
+		return !range.is_set || std::max(min, range.low) <= std::min(max, range.high);
+	}
+};
+Zone ZoneOf(const lbx_row_group &group, column_t column);
+
+// 0 for a type that is no date or timestamp.
+int64_t TicksPerDay(const LogicalType &type);
+// The widest bucket, up to a day, in which a unit such as 'month' or 'hour' is constant. 0 for seconds and the unknown.
+int64_t UnitMicros(const string &unit);
+// The start of a value's bucket. Infinities stay.
+int64_t BucketOf(int64_t ticks, int64_t width);
+// Intersects a range with a comparison. False, with nothing changed, if that is no range of integers.
+bool Narrow(lbx_time_range &range, duckdb::ExpressionType comparison, const duckdb::Value &constant);
+// The column of a condition that is exactly a range of its values.
+duckdb::optional_idx RangeOf(const Expression &condition, bool is_utc, lbx_time_range &range);
+// The width of buckets of the column in which this call is constant, as date_trunc('month', t) is in days. Or 0.
+int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
+
+// null_order.cpp
+void DropNullOrders(duckdb::LogicalOperator &plan);
+
+} // namespace lbx

@@ -1,0 +1,26 @@
+// The running values of one measure, for each group of a step.
+#pragma once
+#include "aggregate.hpp"
+
+namespace lbx {
+
+struct GroupedRows {
+	idx_t count, groups;
+	const uint32_t *numbers;
+	// False: all rows are of group numbers[0].
+	bool differ;
+};
+
+class Measure {
+public:
+	// `merges`: its inputs are results of the same term, from a rollup.
+	static unique_ptr<Measure> Make(const Term &term, bool merges);
+	static bool Supports(const LogicalType &type);
+
+	virtual ~Measure() = default;
+	virtual void Add(Vector &values, const GroupedRows &rows) = 0;
+	// Returns the bytes that it added to memory outside the result.
+	virtual idx_t Finish(Vector &result) = 0;
+};
+
+} // namespace lbx

@@ -1,0 +1,152 @@
+// One operator gives the partials of all steps, so a plan does not grow with the number of epochs. No filter or limit
+// is pushed into it: a result that it leaves for the cache is complete for its key.
+#include "step_runner.hpp"
+
+#include "duckdb/common/serializer/deserializer.hpp"
+#include "duckdb/common/serializer/serializer.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+// Fewer rows are read before a second thread has woken up.
+constexpr idx_t ROWS_PER_THREAD = 250000;
+
+struct SourceData final : TableFunctionData {
+	SourceData(ClientContext &context, idx_t index)
+		: index(index), aggregate(FactsState::Of(context)->facts->aggregates[index]) {}
+	unique_ptr<FunctionData> Copy() const override { return make_uniq<SourceData>(*this); }
+	bool Equals(const FunctionData &other) const override { return index == other.Cast<SourceData>().index; }
+
+	const idx_t index;
+	const shared_ptr<EpochAggregate> aggregate;
+};
+
+struct SourceState final : GlobalTableFunctionState {
+	idx_t MaxThreads() const override { return 1 + rows / ROWS_PER_THREAD; }
+
+	shared_ptr<Snapshot> dataset;
+	shared_ptr<Assignment> assignment;
+	idx_t rows = 0;
+	std::atomic<idx_t> next{0};
+};
+
+struct SourceThread final : LocalTableFunctionState {
+	unique_ptr<StepRunner> over_dataset, over_rollup;
+	shared_ptr<Partial> partial;
+	idx_t position = 0;
+};
+
+unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &, TableFunctionInitInput &input) {
+	auto &aggregate = *input.bind_data->Cast<SourceData>().aggregate;
+	auto state = make_uniq<SourceState>();
+	state->dataset = aggregate.Dataset();
+	state->assignment = aggregate.Assigned();
+	if (!state->assignment) {
+		state->assignment = make_shared_ptr<Assignment>();
+		for (auto &slice : aggregate.slices) {
+			state->assignment->steps.push_back({nullptr, nullptr, slice.first_row, slice.rows, aggregate.range});
+		}
+	}
+	for (auto &step : state->assignment->steps) {
+		// Merging a byte of a partial takes about as long as scanning a row.
+		state->rows += step.cached ? step.cached->bytes : step.rows;
+	}
+	return std::move(state);
+}
+
+shared_ptr<Partial> RunStep(ClientContext &context, TableFunctionInput &input, Assignment &assignment, idx_t index) {
+	auto &step = assignment.steps[index];
+	if (step.cached) {
+		return step.cached;
+	}
+	auto &thread = input.local_state->Cast<SourceThread>();
+	auto &runner = step.rollup ? thread.over_rollup : thread.over_dataset;
+	if (!runner || (step.rollup && runner->source != step.rollup)) {
+		runner = make_uniq<StepRunner>(context, *input.bind_data->Cast<SourceData>().aggregate, step.rollup);
+	}
+	auto partial = runner->Run(step);
+	std::lock_guard<std::mutex> guard(assignment.lock);
+	if (!step.rollup && partial->bytes <= assignment.bytes_left) {
+		assignment.bytes_left -= partial->bytes;
+		assignment.results[index] = partial;
+	}
+	return partial;
+}
+
+void ReadSource(ClientContext &context, TableFunctionInput &input, DataChunk &output) {
+	// Bitmaps are large: a chunk does not copy more than this.
+	constexpr idx_t CHUNK_BYTES = 256 << 10;
+	auto &state = input.global_state->Cast<SourceState>();
+	auto &thread = input.local_state->Cast<SourceThread>();
+	for (idx_t bytes = 0; output.size() < STANDARD_VECTOR_SIZE && bytes < CHUNK_BYTES;) {
+		if (!thread.partial || thread.position == thread.partial->rows.size()) {
+			auto index = state.next++;
+			if (index >= state.assignment->steps.size()) {
+				return;
+			}
+			thread.partial = RunStep(context, input, *state.assignment, index);
+			thread.position = 0;
+			continue;
+		}
+		auto &rows = thread.partial->rows;
+		auto count = MinValue(rows.size() - thread.position, STANDARD_VECTOR_SIZE - output.size());
+		for (idx_t i = 0; i < rows.ColumnCount(); i++) {
+			VectorOperations::Copy(rows.data[i], output.data[i], thread.position + count, thread.position,
+			                       output.size());
+		}
+		thread.position += count;
+		bytes += thread.partial->bytes;
+		output.SetCardinality(output.size() + count);
+	}
+}
+
+} // namespace
+
+TableFunction PartialSourceFunction() {
+	TableFunction function("lbx_partial_aggregate", {}, ReadSource, nullptr, StartSource);
+	function.bind = [](auto &, auto &, auto &, auto &) -> unique_ptr<FunctionData> {
+		throw BinderException("lbx_partial_aggregate is part of plans; name the relation instead");
+	};
+	function.init_local = [](auto &, auto &, auto *) -> unique_ptr<LocalTableFunctionState> {
+		return make_uniq<SourceThread>();
+	};
+	function.cardinality = [](ClientContext &, const FunctionData *data) {
+		return make_uniq<NodeStatistics>(data->Cast<SourceData>().aggregate->estimated_rows);
+	};
+	function.table_scan_progress = [](ClientContext &, const FunctionData *, const GlobalTableFunctionState *global) {
+		auto &state = global->Cast<SourceState>();
+		return MinValue(100.0, 100.0 * double(state.next) / double(state.assignment->steps.size() + 1));
+	};
+	function.to_string = [](TableFunctionToStringInput &input) {
+		InsertionOrderPreservingMap<string> result;
+		result["Relation"] = input.bind_data->Cast<SourceData>().aggregate->relation;
+		return result;
+	};
+	// The optimizer copies and compares plans in their serialized form.
+	function.serialize = [](Serializer &serializer, const optional_ptr<FunctionData> data, const TableFunction &) {
+		serializer.WriteProperty(100, "aggregate", data->Cast<SourceData>().index);
+	};
+	function.deserialize = [](Deserializer &deserializer, TableFunction &) -> unique_ptr<FunctionData> {
+		auto index = deserializer.ReadProperty<idx_t>(100, "aggregate");
+		return make_uniq<SourceData>(deserializer.Get<ClientContext &>(), index);
+	};
+	return function;
+}
+
+unique_ptr<LogicalOperator> MakePartialSource(ClientContext &context, idx_t index, idx_t table) {
+	auto data = make_uniq<SourceData>(context, index);
+	auto types = data->aggregate->Types();
+	vector<string> names;
+	for (idx_t i = 0; i < types.size(); i++) {
+		names.push_back("partial_" + std::to_string(i));
+	}
+	auto get = make_uniq<LogicalGet>(table, PartialSourceFunction(), std::move(data), types, std::move(names));
+	for (idx_t i = 0; i < types.size(); i++) {
+		get->AddColumnId(i);
+	}
+	return std::move(get);
+}
+
+} // namespace lbx

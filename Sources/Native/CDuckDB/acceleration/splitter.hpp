@@ -1,0 +1,49 @@
+// Splits the expressions of an aggregate into terms, which are computed per epoch, and what is computed from partials.
+// It works on copies, so an aggregate that is declined leaves the plan as it was.
+#pragma once
+#include "aggregate.hpp"
+
+namespace lbx {
+
+class TermSplitter {
+public:
+	// Columns of the dataset are bound to `dataset_table`. The results refer to terms by `partial_table`.
+	TermSplitter(ClientContext &context, EpochAggregate &aggregate, idx_t dataset_table, idx_t partial_table);
+
+	// Whether it reads no other relation.
+	bool IsOfDataset(const Expression &expression) const;
+	Bound Column(column_t column) const;
+	// First. Chooses the time column, and turns its conditions into a range.
+	void AddFilters(vector<Bound> conditions, const vector<Bound> &others);
+	// Rewrites an expression or an aggregate call over rows into one over partials.
+	void Split(Bound &expression);
+	// Last. Returns the estimated number of groups in a slice.
+	double Finish();
+
+	// Why the aggregate cannot be split.
+	string declined;
+
+private:
+	void ChooseTime(const vector<Bound> &conditions, const vector<Bound> &others);
+	void SplitColumns(Bound &expression);
+	void SplitCall(Bound &expression);
+	Bound SplitSum(duckdb::BoundAggregateExpression &call, MergeOptions::Kind kind);
+	Bound SplitCount(Bound argument);
+	Bound Reference(idx_t term) const;
+	Bound Count(Bound argument);
+	int64_t Grain(const Expression &expression) const;
+	void FindInputs(const Expression &expression, std::set<column_t> &columns, int64_t &grain) const;
+	bool IsOpaque(const Expression &expression, bool is_filter) const;
+	bool FitsBitmap(const Expression &argument) const;
+	idx_t Distinct(column_t column) const;
+	double EstimateValues(const Term &key) const;
+
+	ClientContext &context;
+	EpochAggregate &aggregate;
+	const shared_ptr<Snapshot> dataset;
+	const idx_t dataset_table, partial_table;
+	// The largest row group, which estimates look at.
+	idx_t sample = 0;
+};
+
+} // namespace lbx

@@ -1,0 +1,109 @@
+// Aggregates that are computed per epoch and merged. This side matches plans and runs steps. The caller decides which
+// aggregates are worth it, who provides each epoch, and what is cached.
+#pragma once
+#include "lbx_facts.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// Groups with typed sums, counts, extremes and bitmaps. Immutable.
+typedef struct lbx_partial lbx_partial;
+
+typedef struct lbx_estimate {
+	const char *dataset;
+	uint64_t rows, epochs;
+	uint64_t slice_rows, slice_groups; // of a typical slice
+	bool has_joins;
+} lbx_estimate;
+
+// Returns NULL to admit an aggregate, or a malloc'ed reason.
+typedef char *(*lbx_admit)(void *context, const lbx_estimate *estimate);
+// NULL turns matching off. The context must live until the next call. `declares`: plans define rollups and never run.
+void lbx_connection_set_admission(duckdb_connection connection, lbx_admit admit, void *context, bool declares);
+// Once for each instance.
+char *lbx_acceleration_install(duckdb_connection connection);
+
+typedef enum lbx_role { LBX_KEY, LBX_FILTER, LBX_COUNT, LBX_SUM, LBX_MIN, LBX_MAX, LBX_BITMAP, LBX_COLUMN } lbx_role;
+
+// An expression over the dataset's columns, and what the aggregate does with it.
+typedef struct lbx_term {
+	lbx_role role;
+	const char *signature; // equal signatures mean equal values
+	// A key or filter can also be computed from these terms of role LBX_COLUMN and time buckets that divide `grain`.
+	const uint32_t *columns;
+	size_t column_count;
+	int64_t grain;  // in the time column's unit; 0: it does not use buckets
+	bool is_opaque; // its columns have too many values to group by them instead
+} lbx_term;
+
+// A few row groups of one epoch: the unit of work and of caching.
+typedef struct lbx_slice {
+	uint64_t epoch;
+	uint64_t first_row, rows;
+	int64_t time_min, time_max; // min > max: all are NULL
+	bool has_null_times;
+	bool is_pruned;        // zone maps show that no row passes the other filters
+	bool is_in_statistics; // zone maps answer it, if the time range covers it
+} lbx_slice;
+
+// Inclusive bounds of the time column. The least and greatest integer mean no bound, but exclude NULL.
+typedef struct lbx_time_range {
+	bool is_set;
+	int64_t low, high;
+} lbx_time_range;
+
+typedef struct lbx_aggregate_view {
+	const char *dataset, *relation;
+	const char *settings; // what the terms' meaning depends on
+	size_t term_count;
+	int32_t time_term; // -1: none
+	int64_t day;       // in the time column's unit; 0: it is a plain number
+	lbx_time_range range;
+	const lbx_slice *slices;
+	size_t slice_count;
+	bool has_joins;
+} lbx_aggregate_view;
+
+typedef struct lbx_step {
+	const lbx_partial *cached;  // if set, the rest is ignored
+	const lbx_snapshot *rollup; // its columns are named by signatures; NULL: the dataset
+	uint64_t first_row, rows;
+	lbx_time_range range;
+} lbx_step;
+
+lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *aggregate);
+lbx_term lbx_aggregate_term(const lbx_aggregate *aggregate, size_t index);
+// Both malloc'ed. A label hides constants. A stored term is NULL if it cannot be bound on another connection.
+char *lbx_aggregate_label(const lbx_aggregate *aggregate, size_t term);
+char *lbx_aggregate_store(const lbx_aggregate *aggregate, size_t term);
+
+// For the plan's next run, which otherwise scans every slice. Results of steps over the dataset are retained up to
+// `retained_bytes_max`.
+void lbx_aggregate_assign(lbx_aggregate *aggregate, const lbx_step *steps, size_t count, uint64_t retained_bytes_max);
+// Ends the assignment. Sets one entry for each step: its complete result, or NULL.
+void lbx_aggregate_collect(lbx_aggregate *aggregate, lbx_partial **results, size_t count);
+
+typedef struct lbx_definition {
+	const char *settings;
+	const char *const *terms; // as stored; keys first
+	size_t term_count;
+	int64_t bucket; // above 0: the first term is the time column, grouped by buckets of this width
+} lbx_definition;
+
+// These change the connection's settings, and return NULL or a malloc'ed error.
+char *lbx_aggregate_define(duckdb_connection connection, const lbx_snapshot *dataset, const lbx_definition *definition,
+                           lbx_aggregate **result);
+// Leaves *result NULL if there are more than `groups_max` groups.
+char *lbx_aggregate_compute(duckdb_connection connection, const lbx_aggregate *aggregate, const lbx_step *step,
+                            uint64_t groups_max, lbx_partial **result);
+void lbx_aggregate_release(lbx_aggregate *aggregate);
+
+uint64_t lbx_partial_bytes(const lbx_partial *partial);
+// Keys, then measures. Borrowed, flat, and of any number of rows.
+duckdb_data_chunk lbx_partial_rows(const lbx_partial *partial);
+void lbx_partial_release(lbx_partial *partial);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,89 @@
+// What binding a query found out about it: the input of the router. Strings and arrays live as long as their handle.
+#pragma once
+#include "lbx_scan.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct lbx_facts lbx_facts;
+typedef struct lbx_aggregate lbx_aggregate;
+
+typedef struct lbx_epoch {
+	uint64_t id; // equal ids mean equal rows
+	uint32_t row_groups;
+} lbx_epoch;
+
+typedef struct lbx_dataset {
+	const char *id;
+	const char *time_column; // empty: none
+	const char *source_snapshot;
+	int64_t loaded_micros;
+	const lbx_epoch *epochs; // in the order of the snapshot's row groups
+	size_t epoch_count;
+} lbx_dataset;
+
+// Before the snapshot is published.
+void lbx_snapshot_set_dataset(lbx_snapshot *snapshot, const lbx_dataset *dataset);
+
+typedef enum lbx_relation_kind { LBX_DATASET, LBX_SHARDED_DATASET, LBX_LIVE, LBX_SYSTEM } lbx_relation_kind;
+
+// For how long an answer holds while its relations stay unchanged.
+typedef enum lbx_volatility { LBX_IMMUTABLE, LBX_PER_MINUTE, LBX_PER_TRANSACTION, LBX_VOLATILE } lbx_volatility;
+
+typedef struct lbx_relation_facts {
+	const char *schema, *name, *source_snapshot;
+	lbx_relation_kind kind;
+	uint64_t version; // of a dataset's rows; of another relation's columns
+	int64_t loaded_micros;
+	// The values of the time column that its scans may read, inclusive, in microseconds. Empty if low > high.
+	int64_t time_low, time_high;
+	// Rows that its plain scans read: the least when the query runs to its end, and the most.
+	uint64_t scan_rows_min, scan_rows_max;
+} lbx_relation_facts;
+
+typedef struct lbx_facts_view {
+	lbx_volatility volatility;
+	bool is_postgres;
+	size_t relation_count, aggregate_count;
+	const uint8_t *plan; // the bound plan without positions and aliases; empty if it cannot be compared
+	size_t plan_size;
+	const char *declined; // why an aggregate is not computed per epoch, or empty
+} lbx_facts_view;
+
+// Once for each instance, after the dialect.
+char *lbx_facts_install(duckdb_connection connection);
+// The connection's binds leave facts from now on.
+void lbx_connection_collect_facts(duckdb_connection connection);
+// Those of the last bind, or NULL if there was none since the last call.
+lbx_facts *lbx_connection_take_facts(duckdb_connection connection);
+// Binds since the last call.
+uint64_t lbx_connection_take_binds(duckdb_connection connection);
+// Rows that the scans of the connection's last statement have read so far.
+uint64_t lbx_connection_scanned_rows(duckdb_connection connection);
+
+// Counts memory against the instance's limit, or gives it back if negative. False if there is no room.
+bool lbx_connection_reserve(duckdb_connection connection, int64_t bytes);
+
+lbx_facts_view lbx_facts_read(const lbx_facts *facts);
+lbx_relation_facts lbx_facts_relation(const lbx_facts *facts, size_t index);
+// A new reference.
+lbx_aggregate *lbx_facts_aggregate(const lbx_facts *facts, size_t index);
+void lbx_facts_release(lbx_facts *facts);
+
+// The names that a bind looked up, with what they stood for. They must not be checked after their instance is closed.
+typedef struct lbx_dependencies lbx_dependencies;
+lbx_dependencies *lbx_facts_dependencies(const lbx_facts *facts);
+// Whether every name stands for the same in the published catalog.
+bool lbx_dependencies_hold(const lbx_dependencies *dependencies);
+void lbx_dependencies_release(lbx_dependencies *dependencies);
+
+// Does now the bind that executing would do, so that the facts can be read before anything runs. With `kept` the plan
+// survives changes of the catalog that leave these dependencies alone. False: executing binds, and reports the error.
+bool lbx_prepared_bind(duckdb_prepared_statement statement, const lbx_dependencies *kept, bool may_replace);
+// The plan holds parameter values or the time as constants: it is not run again.
+void lbx_prepared_expire(duckdb_prepared_statement statement);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,96 @@
+package import DuckDBKit
+internal import Platform
+
+/// A dataset as its engine tells it to the accelerator.
+package struct DatasetStatus: Sendable {
+    package let id: String
+    package let tenant: String
+    package let name: String
+    /// Weak, so that retired epochs are released at once. nil while the dataset is not served here.
+    package weak var snapshot: RelationSnapshot?
+    package var bytes = 0
+    /// Its share of the memory that no epoch needs.
+    package var spareBytes = Int.max / 4
+    /// Stored definitions by name.
+    package var declared: [String: String] = [:]
+
+    package init(id: String, tenant: String, name: String) { (self.id, self.tenant, self.name) = (id, tenant, name) }
+}
+
+/// What is derived from one dataset. Queries read and count under the lock; only maintenance changes the rollups.
+final class AcceleratedDataset: Sendable {
+    struct State {
+        var status: DatasetStatus
+        var rollups: [Rollup] = []
+        var partials = PartialCache()
+        var demands: [RollupNeed: Demand] = [:]
+        var checks: [RollupCheck] = []
+        /// Its snapshot or its declared rollups changed since the last maintenance.
+        var hasChanged = true
+        var hasNewDemand = false
+        var advisedAt: Double
+
+        func rollupBytes(declared: Bool) -> Int {
+            rollups.reduce(0) { $0 + ($1.isDeclared == declared ? $1.bytes : 0) }
+        }
+
+        /// For automatic rollups and partials together.
+        var budget: Int {
+            let share = max(
+                AccelerationLimits.memoryBytesMin, Int(Double(status.bytes) * AccelerationLimits.memoryShare))
+            return max(0, min(share, status.spareBytes - rollupBytes(declared: true)))
+        }
+
+        func needsAdvice(at now: Double) -> Bool {
+            let pause = hasNewDemand ? AccelerationLimits.adviceSeconds : AccelerationLimits.reviewSeconds
+            return !demands.isEmpty && now - advisedAt >= pause || rollupBytes(declared: false) > budget
+        }
+    }
+
+    let state: Lock<State>
+
+    init(_ status: DatasetStatus, now: Double) { state = Lock(State(status: status, advisedAt: now)) }
+
+    /// Returns whether maintenance is due.
+    func update(_ status: DatasetStatus, now: Double) -> Bool {
+        let (old, new) = (state.withLock { $0.status }, status.snapshot)
+        // Compared outside the lock: the last reference to a snapshot runs its owner's callback.
+        let isReplaced = old.snapshot !== new
+        return state.withLock { state in
+            state.hasChanged = state.hasChanged || isReplaced || old.declared != status.declared
+            state.status = status
+            state.partials.limit(to: new == nil ? 0 : state.budget - state.rollupBytes(declared: false))
+            return new != nil && (state.hasChanged || !state.checks.isEmpty || state.needsAdvice(at: now))
+        }
+    }
+
+    func noteDemand(_ plan: AggregatePlan) {
+        guard plan.plainRows > 0, let key = RollupNeed(plan.aggregate, isComplete: false),
+            let need = state.withLock({ $0.demands[key]?.need }) ?? RollupNeed(plan.aggregate, isComplete: true)
+        else { return }
+        let share = Double(plan.plainRows) / Double(plan.aggregate.slices[...].rows.count)
+        state.withLock { state in
+            var demand = state.demands.removeValue(forKey: need) ?? Demand(need: need)
+            if state.demands.count >= AccelerationLimits.demandsMax,
+                let coldest = state.demands.values.min(by: { $0.heat < $1.heat })
+            {
+                state.demands[coldest.need] = nil
+            }
+            // A need that no rollup pays for asks for advice less and less often.
+            if plan.uses.isEmpty, Int(demand.heat.rounded()).nonzeroBitCount <= 1 { state.hasNewDemand = true }
+            demand.heat += 1
+            demand.scans += share
+            state.demands[need] = demand
+        }
+    }
+
+    func noteUse(_ use: AggregatePlan.Use, by aggregate: EpochAggregate) {
+        let isSampled = use.rollup.usage.counts.withLock { counts in
+            counts.hits += 1
+            counts.savedRows += use.savedRows
+            return counts.hits % AccelerationLimits.checkInterval == 1
+        }
+        guard isSampled, let check = RollupCheck(use, of: aggregate) else { return }
+        state.withLock { if $0.checks.count <= $0.rollups.count { $0.checks.append(check) } }
+    }
+}

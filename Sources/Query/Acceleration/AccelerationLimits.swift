@@ -1,0 +1,43 @@
+/// The limits and thresholds of partial aggregates and rollups. docs/dashboards.md states those that users meet.
+enum AccelerationLimits {
+    /// A smaller dataset is scanned in less time than matching takes.
+    static let datasetRowsMin = 50_000
+    /// Below a join a partial aggregate gives up the join's filters, which pays only if there is much to reuse.
+    static let joinedSingleEpochRowsMin = 2_000_000
+    /// Rows for each group, below which neither a partial nor a rollup saves enough.
+    static let reductionMin = 4
+
+    /// Automatic rollups and cached partials together take this share of their dataset's size, or the minimum.
+    static let memoryShare = 0.2
+    static let memoryBytesMin = 8 << 20
+    /// The part of that which automatic rollups may take.
+    static let rollupShare = 0.6
+    /// Partials of ragged time edges, for each query shape: a window that moves with now() never asks for one twice.
+    static let edgePartialsMax = 16
+
+    static let demandsMax = 512
+    static let candidatesMax = 256
+    static let automaticRollupsMax = 24
+    static let failedRollupsMax = 16
+    static let dimensionsMax = 12
+    static let measuresMax = 48
+    static let termBytesMax = 8 << 10
+    /// Queries that a rollup must cover to be built, and to be kept. Both counts decay.
+    static let heatToBuild = 2.5
+    static let heatToKeep = 0.25
+    static let heatHalfLifeSeconds = 86_400.0
+    /// The time between two choices of rollups: after queries that none covered, and otherwise.
+    static let adviceSeconds = 2.0
+    static let reviewSeconds = 60.0
+    /// Reading this many rows takes about as long as planning a query, so a still smaller rollup gains nothing.
+    static let freeRows = 100_000
+
+    static let epochGroupsMax = 2_000_000
+    static let sampleRowsMax = 4_000_000
+    /// Files of a rollup, beyond which they are merged.
+    static let partsMax = 8
+    /// Rows of a rollup that one thread reads in one step.
+    static let stepRowsMax = 250_000
+    /// A rollup's first answer is checked against the dataset, and then one in this many.
+    static let checkInterval = 64
+}

@@ -1,0 +1,131 @@
+// Partial aggregates and rollups of all datasets in this process. Each dataset has its own lock and its own budget, so
+// tenants share only the one thread that builds rollups.
+package import Base
+package import DuckDBKit
+internal import Glibc
+package import Platform
+internal import Synchronization
+
+public final class Accelerator: Sendable {
+    /// Whether rollups are chosen automatically.
+    let learns: Bool
+    let datasets = Lock<[String: RollupMaintenance]>([:])
+    private let directory: String
+    private let clock: Clock
+    private let pool = BlockingPool(name: "rollups", threads: 1)
+    private let builder = Lock<Connection?>(nil)
+    private let isScheduled = Atomic(false)
+    private let stopped = Atomic(false)
+    private let quarantines = Atomic<UInt64>(0)
+
+    /// Lower than queries and loads, and still a seventh of a processor that they saturate.
+    private static let niceness: Int32 = 8
+
+    package init(directory: String, learns: Bool = true, clock: Clock = .system) {
+        (self.directory, self.learns, self.clock) = (directory, learns, clock)
+    }
+
+    var now: Double { Double(clock.monotonicNanos()) / 1e9 }
+    var isStopped: Bool { stopped.load(ordering: .relaxed) }
+    package func stop() { stopped.store(true, ordering: .relaxed) }
+
+    /// Grows when a rollup was found wrong. Results that were cached before must not be served.
+    package var generation: UInt64 { quarantines.load(ordering: .acquiring) }
+    func distrustResults() { quarantines.add(1, ordering: .releasing) }
+
+    private func dataset(_ id: String) -> AcceleratedDataset? { datasets.withLock { $0[id]?.dataset } }
+
+    package func makeAdmission() -> AggregateAdmission {
+        AggregateAdmission { [self] estimate in
+            if dataset(estimate.dataset)?.state.withLock({ $0.status.declared.isEmpty }) == false { return nil }
+            let isLoneJoin = estimate.hasJoins && estimate.epochs == 1
+            let rowsMin = isLoneJoin ? AccelerationLimits.joinedSingleEpochRowsMin : AccelerationLimits.datasetRowsMin
+            if estimate.rows < rowsMin { return "the dataset has fewer than \(rowsMin) rows" }
+            let reduces = estimate.sliceGroups * AccelerationLimits.reductionMin <= estimate.sliceRows
+            return reduces ? nil : "it has nearly as many groups as rows"
+        }
+    }
+
+    /// Who would provide each epoch now. Changes nothing.
+    package func plan(_ aggregate: EpochAggregate) -> AggregatePlan {
+        let shape = PartialCache.shape(of: aggregate)
+        let known = dataset(aggregate.dataset)?.state.withLock { ($0.rollups, $0.partials.partials(of: shape)) }
+        return AggregatePlan(aggregate, shape: shape, rollups: known?.0 ?? [], cached: known?.1 ?? [:])
+    }
+
+    /// Before the query runs. `finish` must follow, however it ends.
+    package func start(_ plan: AggregatePlan) {
+        let room = dataset(plan.aggregate.dataset)?.state.withLock { $0.partials.bytesMax } ?? 0
+        plan.aggregate.assign(plan.steps, retaining: room / 2)
+    }
+
+    /// Caches the steps that were computed to their end, and learns from the query.
+    package func finish(_ plan: AggregatePlan) {
+        let results = plan.aggregate.collect(steps: plan.steps.count)
+        guard let dataset = dataset(plan.aggregate.dataset) else { return }
+        let computed = plan.scans.compactMap { scan in results[scan.step].map { (scan.key, $0, scan.rows) } }
+        dataset.state.withLock { $0.partials.add(computed, to: plan.shape) }
+        for use in plan.uses { dataset.noteUse(use, by: plan.aggregate) }
+        if learns { dataset.noteDemand(plan) }
+    }
+
+    /// Tells all datasets that there are, after each change and several times a second. Calls must not overlap.
+    package func update(_ statuses: [DatasetStatus]) {
+        let (now, before) = (now, datasets.withLock { $0 })
+        var current: [String: RollupMaintenance] = [:]
+        var due: [RollupMaintenance] = []
+        for status in statuses {
+            let own =
+                before[status.id] ?? RollupMaintenance(AcceleratedDataset(status, now: now), directory: folder(status))
+            current[status.id] = own
+            if own.dataset.update(status, now: now) { due.append(own) }
+        }
+        datasets.withLock { [current] in $0 = current }
+        for (id, dropped) in before where current[id] == nil {
+            pool.start { try? Files.removeTree(dropped.files.directory) }
+        }
+        guard !due.isEmpty, !isScheduled.exchange(true, ordering: .acquiringAndReleasing) else { return }
+        pool.start { [self, due] in
+            isScheduled.store(false, ordering: .releasing)
+            for own in due { maintain(own) }
+        }
+    }
+
+    /// Returns once a dataset's rollups have followed the last `update`.
+    package func catchUp(_ id: String) async throws(LeibrixError) {
+        try await pool.run { [self] in if let own = datasets.withLock({ $0[id] }) { maintain(own) } }
+    }
+
+    /// Deletes the files of a tenant's datasets that were dropped just before a crash. After the first `update`.
+    package func removeOrphans(ofTenants tenants: Set<String>) {
+        pool.start { [self] in
+            for folder in tenants.map({ directory + "/" + stableDigest([$0]) }) {
+                for entry in (try? Files.list(folder)) ?? [] where dataset(entry.name) == nil {
+                    try? Files.removeTree(folder + "/" + entry.name)
+                }
+            }
+        }
+    }
+
+    private func folder(_ status: DatasetStatus) -> String {
+        "\(directory)/\(stableDigest([status.tenant]))/\(status.id)"
+    }
+
+    private func maintain(_ own: RollupMaintenance) {
+        guard !isStopped else { return }
+        _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, Self.niceness)
+        do throws(LeibrixError) { try own.run(for: self) } catch {
+            Log.warning("rollup.maintenance", .text("error", error.description))
+        }
+    }
+
+    /// On the maintenance thread. The instance is opened when the first rollup is considered.
+    func connection() throws(LeibrixError) -> Connection {
+        if let known = builder.withLock({ $0 }) { return known }
+        let made = try Database(DatabaseConfiguration(threads: 1, settings: ["enable_external_access": "false"]))
+            .connect()
+        try made.installDialect()
+        builder.withLock { $0 = made }
+        return made
+    }
+}

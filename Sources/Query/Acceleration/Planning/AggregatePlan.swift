@@ -1,0 +1,137 @@
+// Chooses a provider for each epoch: statistics, the smallest rollup that covers the query, a cached partial, or a scan.
+// Every row that passes the query's time range is in exactly one step. It asks nobody and takes O(slices + rollups).
+package import DuckDBKit
+
+/// How much each provider does for a query.
+package struct ProviderSummary: Sendable, Equatable {
+    package var rollups: [String] = []
+    package var rollupEpochs = 0
+    package var cachedSlices = 0
+    package var statisticsSlices = 0
+    package var scannedSlices = 0
+    /// The most rows that are read, from the dataset and from rollups.
+    package var rows = 0
+    /// Why no rollup is used.
+    package var withoutRollup: String?
+
+    package init() {}
+
+    package mutating func add(_ other: ProviderSummary) {
+        rollups += other.rollups.filter { !rollups.contains($0) }
+        rollupEpochs += other.rollupEpochs
+        cachedSlices += other.cachedSlices
+        statisticsSlices += other.statisticsSlices
+        scannedSlices += other.scannedSlices
+        rows += other.rows
+        withoutRollup = withoutRollup ?? other.withoutRollup
+    }
+}
+
+package struct AggregatePlan: Sendable {
+    /// A rollup's part in the plan.
+    struct Use: Sendable {
+        let rollup: Rollup
+        let bucket: Int64?
+        var savedRows = 0
+        /// The epochs that it provides, each with the range of its buckets.
+        var epochs: [(id: UInt64, rows: Range<Int>, range: TickRange?)] = []
+    }
+
+    package let aggregate: EpochAggregate
+    package private(set) var summary = ProviderSummary()
+    let shape: String
+    private(set) var steps: [AggregateStep] = []
+    /// The steps whose results are worth caching.
+    private(set) var scans: [(step: Int, key: PartialCache.Key, rows: Int)] = []
+    private(set) var uses: [Use]
+    /// Rows that the query reads without acceleration.
+    private(set) var plainRows = 0
+
+    init(_ aggregate: EpochAggregate, shape: String, rollups: [Rollup], cached: PartialCache.Partials) {
+        (self.aggregate, self.shape) = (aggregate, shape)
+        let covering = rollups.filter { $0.definition.covers(aggregate) }.sorted { $0.rows < $1.rows }
+        uses = covering.map { Use(rollup: $0, bucket: $0.definition.bucket(for: aggregate)) }
+        for epoch in aggregate.epochs {
+            let needed = epoch.lazy.filter { !$0.isPruned && aggregate.range?.overlaps($0.times) ?? true }
+            guard !needed.isEmpty else { continue }
+            let range = aggregate.range?.clipped(to: epoch)
+            let isFree = range == nil && needed.allSatisfy(\.isInStatistics)
+            if !isFree { plainRows += needed.reduce(0) { $0 + $1.rows.count } }
+            if !isFree, let edges = addRollup(epoch, range) {
+                for edge in edges { addScans(epoch, edge, cached) }
+            } else {
+                addScans(epoch, range, cached)
+            }
+        }
+        uses.removeAll { $0.epochs.isEmpty }
+        summary.rollups = uses.map(\.rollup.name)
+        if uses.isEmpty { summary.withoutRollup = reason(covering.first, hasRollups: !rollups.isEmpty) }
+    }
+
+    private func reason(_ covering: Rollup?, hasRollups: Bool) -> String {
+        if plainRows == 0 { return "statistics answer it" }
+        if aggregate.terms.contains(where: { $0.role == .bitmap }) { return "rollups hold no large distinct counts" }
+        guard let covering else {
+            return hasRollups
+                ? "no rollup has its dimensions, measures and time grain" : "the dataset has no rollup yet"
+        }
+        guard covering.state == .ready else { return "rollup \(covering.name) is \(covering.state.rawValue)" }
+        return "rollup \(covering.name) has no whole time bucket of the range"
+    }
+
+    /// Returns the ranges that are left to scan, or nil if no rollup has anything of the epoch.
+    private mutating func addRollup(_ epoch: ArraySlice<EpochAggregate.Slice>, _ range: TickRange?) -> [TickRange]? {
+        for index in uses.indices {
+            guard let place = uses[index].rollup.places[epoch.epoch] else { continue }
+            var (whole, edges) = (range, [TickRange]())
+            if let range {
+                guard let split = uses[index].bucket.flatMap(range.split(intoBucketsOf:)),
+                    epoch.contains(where: { split.whole.overlaps($0.times) })
+                else { continue }
+                (whole, edges) = (split.whole, split.edges)
+            }
+            append(place, whole)
+            uses[index].epochs.append((epoch.epoch, epoch.rows, whole))
+            uses[index].savedRows += edges.isEmpty ? epoch.rows.count - place.rows.count : 0
+            return edges
+        }
+        return nil
+    }
+
+    /// Neighbouring epochs of a rollup are read in one step.
+    private mutating func append(_ place: Rollup.Place, _ range: TickRange?) {
+        summary.rollupEpochs += 1
+        summary.rows += place.rows.count
+        var rows = place.rows
+        if case .rollup(let snapshot, let before, range)? = steps.last, snapshot === place.snapshot,
+            before.upperBound == rows.lowerBound, before.count < AccelerationLimits.stepRowsMax
+        {
+            rows = before.lowerBound..<rows.upperBound
+            steps.removeLast()
+        }
+        steps.append(.rollup(place.snapshot, rows: rows, range))
+    }
+
+    private mutating func addScans(
+        _ epoch: ArraySlice<EpochAggregate.Slice>, _ range: TickRange?, _ cached: PartialCache.Partials
+    ) {
+        for index in epoch.indices where !epoch[index].isPruned && range?.overlaps(epoch[index].times) ?? true {
+            let (slice, range) = (epoch[index], range?.clipped(to: epoch[index...index]))
+            let time = range == nil ? nil : aggregate.timeTerm.map { aggregate.terms[$0].signature }
+            let key = PartialCache.Key(epoch: slice.epoch, slice: index - epoch.startIndex, range: range, time: time)
+            if let partial = cached[key] {
+                summary.cachedSlices += 1
+                steps.append(.cached(partial))
+                continue
+            }
+            if range == nil && slice.isInStatistics {
+                summary.statisticsSlices += 1
+            } else {
+                summary.scannedSlices += 1
+                summary.rows += slice.rows.count
+                scans.append((steps.count, key, slice.rows.count))
+            }
+            steps.append(.scan(rows: slice.rows, range))
+        }
+    }
+}

@@ -1,0 +1,78 @@
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+
+/// Computes rollups of one snapshot of a dataset, on the calling thread.
+struct RollupBuilder {
+    let connection: Connection
+    let dataset: RelationSnapshot
+    let files: RollupFiles
+    let isStopped: @Sendable () -> Bool
+
+    private func bind(_ definition: RollupDefinition) throws(LeibrixError) -> EpochAggregate {
+        let aggregate = try connection.defineAggregate(
+            over: dataset, settings: definition.settings, terms: definition.terms.map(\.stored),
+            bucket: definition.time?.bucket ?? 0)
+        let bound = Set(aggregate.terms.map(\.signature))
+        if let changed = definition.terms.first(where: { !bound.contains($0.signature) }) {
+            throw LeibrixError(
+                .notSupported, "\(changed.label) cannot be stored in a rollup", hint: "Use its columns instead.")
+        }
+        return aggregate
+    }
+
+    /// The rows of a rollup with these groups, judged by the largest epoch; nil if it would not reduce enough.
+    func estimateRows(_ definition: RollupDefinition) -> Int? {
+        guard let aggregate = try? bind(definition), case let epochs = aggregate.epochs,
+            let largest = epochs.max(by: { $0.rows.count < $1.rows.count })?.rows
+        else { return nil }
+        guard !definition.terms.isEmpty else { return epochs.count }
+        let sample = largest.prefix(AccelerationLimits.sampleRowsMax)
+        let groupsMax = sample.count / AccelerationLimits.reductionMin
+        guard let partial = try? connection.compute(.scan(rows: sample, nil), of: aggregate, groupsMax: groupsMax)
+        else { return nil }
+        return Int(Double(partial.batch.rowCount) * Double(dataset.rowCount) / Double(sample.count))
+    }
+
+    /// Adds the epochs that the rollup lacks. Its parts are merged when they are many, or a third of their rows retired.
+    func update(_ rollup: inout Rollup, bytesMax: Int) throws(LeibrixError) {
+        let aggregate = try bind(rollup.definition)
+        let (epochs, places) = (aggregate.epochs, rollup.places)
+        let liveRows = epochs.reduce(0) { $0 + (places[$1.epoch]?.rows.count ?? 0) }
+        let merges = rollup.parts.count >= AccelerationLimits.partsMax || liveRows * 3 < rollup.rows * 2
+        let wanted = epochs.filter { merges || places[$0.epoch] == nil }
+        var parts = merges ? [] : rollup.parts
+        if !wanted.isEmpty {
+            let room = parts.reduce(bytesMax) { $0 - $1.bytes }
+            let part = try files.write(wanted.map(\.epoch), of: rollup, bytesMax: room) {
+                (index) throws(LeibrixError) in
+                let known = places[wanted[index].epoch].map { AggregateStep.rollup($0.snapshot, rows: $0.rows, nil) }
+                return try rows(known ?? .scan(rows: wanted[index].rows, nil), of: aggregate)
+            }
+            parts.append(part)
+        }
+        rollup.setParts(parts)
+        if merges { try files.removeUnused(of: rollup) }
+    }
+
+    /// The terms that fail on some row, such as a division that the queries guard with a filter.
+    func failingTerms(of definition: RollupDefinition) -> [RollupTerm] {
+        definition.terms.filter { term in
+            guard term != definition.time?.column else { return false }
+            guard let alone = try? bind(RollupDefinition(settings: definition.settings, measures: [term])) else {
+                return true
+            }
+            return alone.slices.contains { (try? rows(.scan(rows: $0.rows, nil), of: alone)) == nil }
+        }
+    }
+
+    func rows(_ step: AggregateStep, of aggregate: EpochAggregate) throws(LeibrixError) -> Batch {
+        guard !isStopped() else { throw LeibrixError(.shuttingDown, "the server is stopping") }
+        let groupsMax = AccelerationLimits.epochGroupsMax
+        guard let partial = try connection.compute(step, of: aggregate, groupsMax: groupsMax) else {
+            throw LeibrixError(
+                .memoryBudget, "an epoch has more than \(groupsMax) groups", hint: "Group by fewer columns.")
+        }
+        return partial.batch
+    }
+}

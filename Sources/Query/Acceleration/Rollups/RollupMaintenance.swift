@@ -1,0 +1,161 @@
+// Keeps the rollups of one dataset in step with its epochs, its declarations and its queries. It runs behind the
+// publication of epochs, so nothing here can delay or fail a load: until a rollup has an epoch, a scan provides it.
+internal import Base
+internal import DuckDBKit
+internal import Glibc
+internal import Platform
+
+/// Used by the maintenance thread alone.
+final class RollupMaintenance: @unchecked Sendable {
+    let dataset: AcceleratedDataset
+    let files: RollupFiles
+    private var rollups: [Rollup] = [] {
+        didSet { dataset.state.withLock { [rollups] in $0.rollups = rollups } }
+    }
+    private var isLoaded = false
+    private var rejectedTerms: Set<RollupTerm> = []
+    /// Rows by groups, while the dataset has about `estimatedAtRows`.
+    private var estimates: [RollupDefinition: Int?] = [:]
+    private var estimatedAtRows = 0
+
+    init(_ dataset: AcceleratedDataset, directory: String) {
+        self.dataset = dataset
+        files = RollupFiles(directory: directory)
+    }
+
+    func run(for accelerator: Accelerator) throws(LeibrixError) {
+        let (status, hasChanged, checks) = dataset.state.withLock { state in
+            (state.status, exchange(&state.hasChanged, with: false), exchange(&state.checks, with: []))
+        }
+        guard let snapshot = status.snapshot else { return }
+        if !isLoaded { load(learns: accelerator.learns) }
+        if hasChanged {
+            follow(status.declared)
+            dataset.state.withLock { $0.partials.keep(epochs: Set(snapshot.epochIDs)) }
+        }
+        let demands = takeDemands(at: accelerator.now)
+        guard !rollups.isEmpty || (demands ?? []).reduce(0, { $0 + $1.heat }) >= AccelerationLimits.heatToBuild else {
+            return
+        }
+        let builder = RollupBuilder(connection: try accelerator.connection(), dataset: snapshot, files: files) {
+            accelerator.isStopped
+        }
+        for check in checks where (try? check.agrees(builder)) == false {
+            quarantine(check.rollup, of: status)
+            accelerator.distrustResults()
+        }
+        for index in rollups.indices where hasChanged {
+            // A declared rollup that failed is tried again with each new snapshot.
+            if rollups[index].isUsable || rollups[index].isDeclared && rollups[index].state == .failed {
+                build(index, builder)
+            }
+        }
+        if let demands { advise(demands, builder) }
+    }
+
+    private func load(learns: Bool) {
+        isLoaded = true
+        rollups = files.load()
+        if !learns { remove { !$0.isDeclared } }
+        // Demand is not stored: a rollup starts with the heat that it was built for.
+        for rollup in rollups where !rollup.isDeclared && rollup.isUsable {
+            let (need, heat) = (RollupNeed(definition: rollup.definition), AccelerationLimits.heatToBuild)
+            dataset.state.withLock { $0.demands[need] = Demand(need: need, heat: heat, scans: heat) }
+        }
+    }
+
+    private func follow(_ declared: [String: String]) {
+        let definitions = declared.compactMapValues { (try? JSON.parse($0)).flatMap(RollupDefinition.init(json:)) }
+        remove { $0.isDeclared && definitions[$0.name] != $0.definition }
+        let known = Set(rollups.filter(\.isDeclared).map(\.name))
+        rollups += definitions.filter { !known.contains($0.key) }.map { Rollup($0.value, declaredAs: $0.key) }
+    }
+
+    private func remove(where isGone: (Rollup) -> Bool) {
+        for rollup in rollups where isGone(rollup) { try? Files.removeTree(files.folder(of: rollup)) }
+        rollups.removeAll(where: isGone)
+    }
+
+    /// With their heat decayed; nil unless advice is due.
+    private func takeDemands(at now: Double) -> [Demand]? {
+        dataset.state.withLock { state in
+            guard state.needsAdvice(at: now) else { return nil }
+            let decay = exp2((state.advisedAt - now) / AccelerationLimits.heatHalfLifeSeconds)
+            state.demands = state.demands.mapValues {
+                Demand(need: $0.need, heat: $0.heat * decay, scans: $0.scans * decay)
+            }
+            .filter { $0.value.heat > AccelerationLimits.heatToKeep / 16 }
+            (state.advisedAt, state.hasNewDemand) = (now, false)
+            return Array(state.demands.values)
+        }
+    }
+
+    private func advise(_ demands: [Demand], _ builder: RollupBuilder) {
+        let rows = builder.dataset.rowCount
+        if abs(rows - estimatedAtRows) * 4 > rows || estimates.count > AccelerationLimits.candidatesMax * 8 {
+            (estimates, estimatedAtRows) = ([:], rows)
+        }
+        let budget = Double(dataset.state.withLock { $0.budget }) * AccelerationLimits.rollupShare
+        var advisor = RollupAdvisor(datasetRows: rows, bytesMax: Int(budget), rejectedTerms: rejectedTerms)
+        for rollup in rollups {
+            let size = RollupAdvisor.Size(rows: rollup.rows, bytes: rollup.bytes)
+            switch (rollup.isUsable, rollup.isDeclared) {
+            case (false, _): advisor.rejected.insert(rollup.definition)
+            case (true, true): advisor.declared[rollup.definition] = size
+            case (true, false): advisor.automatic[rollup.definition] = size
+            }
+        }
+        let chosen = advisor.choose(for: demands) { groups in
+            if let known = estimates[groups] { return known }
+            let estimate = builder.isStopped() ? nil : builder.estimateRows(groups)
+            estimates[groups] = .some(estimate)
+            return estimate
+        }
+        guard !builder.isStopped() else { return }
+        // What is replaced serves until its successors are built.
+        let first = rollups.count
+        rollups += chosen.filter { advisor.automatic[$0] == nil }.map { Rollup($0) }
+        for index in first..<rollups.count { build(index, builder) }
+        let failures = rollups.filter { !$0.isDeclared && !$0.isUsable }.suffix(AccelerationLimits.failedRollupsMax)
+        let kept = Set(chosen + failures.map(\.definition))
+        remove { !$0.isDeclared && !kept.contains($0.definition) }
+    }
+
+    private func build(_ index: Int, _ builder: RollupBuilder) {
+        var rollup = rollups[index]
+        let bytesMax = dataset.state.withLock { [rollup] state in
+            rollup.isDeclared
+                ? state.status.spareBytes - state.rollupBytes(declared: true) + rollup.bytes : state.budget
+        }
+        do throws(LeibrixError) {
+            try builder.update(&rollup, bytesMax: bytesMax)
+            (rollup.state, rollup.reason) = (.ready, nil)
+        } catch {
+            guard !builder.isStopped() else { return }
+            // An error about a row may quote it, and leibrix.rollups is for all of the tenant's users.
+            let isOfRow = error.sqlState.hasPrefix("22")
+            let failing = isOfRow || error.code == .notSupported ? builder.failingTerms(of: rollup.definition) : []
+            rejectedTerms.formUnion(failing)
+            let labels = failing.map(\.label).joined(separator: ", ")
+            rollup.reason = isOfRow ? "\(labels) fails on a row with SQLSTATE \(error.sqlState)" : error.message
+            rollup.state = .failed
+            rollup.setParts([])
+            try? Files.removeTree(files.folder(of: rollup))
+            dataset.state.withLock { $0.hasNewDemand = !failing.isEmpty || $0.hasNewDemand }
+        }
+        rollups[index] = rollup
+    }
+
+    private func quarantine(_ checked: Rollup, of status: DatasetStatus) {
+        Log.error(
+            "rollup.quarantined", .text("tenant", status.tenant), .text("dataset", status.name),
+            .text("rollup", checked.name))
+        guard let index = rollups.firstIndex(where: { $0.usage === checked.usage }) else { return }
+        var rollup = rollups[index]
+        (rollup.state, rollup.reason) = (.quarantined, "a sampled answer differed from the dataset's")
+        rollup.setParts([])
+        rollups[index] = rollup
+        try? files.removeUnused(of: rollup)
+        try? files.saveManifest(of: rollup)
+    }
+}

@@ -1,0 +1,72 @@
+package import Base
+internal import CDuckDB
+internal import Glibc
+
+/// Decides, while a query is planned, whether one of its aggregates is computed per epoch.
+package final class AggregateAdmission: Sendable {
+    package struct Estimate: Sendable {
+        package let dataset: String
+        package let rows: Int
+        package let epochs: Int
+        /// Of a typical slice.
+        package let sliceRows: Int
+        package let sliceGroups: Int
+        package let hasJoins: Bool
+    }
+
+    /// For the query of CREATE ROLLUP, whose plan is never run.
+    package static let declaration = AggregateAdmission { _ in nil }
+
+    fileprivate let refusal: @Sendable (Estimate) -> String?
+
+    /// `refusal` returns why not, or nil. It is called from inside DuckDB.
+    package init(refusal: @escaping @Sendable (Estimate) -> String?) { self.refusal = refusal }
+}
+
+extension Connection {
+    /// For what is planned from now on; nil turns acceleration off.
+    package func setAdmission(_ admission: AggregateAdmission?) {
+        self.admission = admission
+        guard let admission else { return unsafe lbx_connection_set_admission(handle, nil, nil, false) }
+        let admit: lbx_admit = { context, estimate in
+            guard let context = unsafe context, let known = unsafe estimate?.pointee else { return nil }
+            let reason = unsafe Unmanaged<AggregateAdmission>.fromOpaque(context).takeUnretainedValue().refusal(
+                AggregateAdmission.Estimate(
+                    dataset: String(cString: known.dataset), rows: Int(known.rows), epochs: Int(known.epochs),
+                    sliceRows: Int(known.slice_rows), sliceGroups: Int(known.slice_groups), hasJoins: known.has_joins))
+            return unsafe reason.flatMap { unsafe strdup($0) }
+        }
+        let context = unsafe Unmanaged.passUnretained(admission).toOpaque()
+        unsafe lbx_connection_set_admission(handle, admit, context, admission === AggregateAdmission.declaration)
+    }
+
+    /// Binds stored terms, keys first, to a dataset. With a `bucket` the first is the time column, which is grouped by
+    /// buckets of that width. Changes the connection's settings.
+    package func defineAggregate(
+        over dataset: RelationSnapshot, settings: String, terms: [String], bucket: Int64
+    ) throws(LeibrixError) -> EpochAggregate {
+        revive()
+        var made: OpaquePointer?
+        let message = unsafe withCStrings([settings] + terms) { texts in
+            var definition = unsafe lbx_definition(
+                settings: texts[0], terms: texts + 1, term_count: terms.count, bucket: bucket)
+            return unsafe lbx_aggregate_define(handle, dataset.handle, &definition, &made)
+        }
+        guard let made = unsafe made else { throw unsafe .taken(message) }
+        return unsafe EpochAggregate(taking: made, boundOn: self)
+    }
+
+    /// Runs one step on this thread; nil if it has more than `groupsMax` groups. Changes the connection's settings.
+    package func compute(
+        _ step: AggregateStep, of aggregate: EpochAggregate, groupsMax: Int
+    ) throws(LeibrixError) -> PartialAggregate? {
+        defer { extendLifetime((step, aggregate)) }
+        revive()
+        var coded = unsafe step.coded
+        var made: OpaquePointer?
+        if let message = unsafe lbx_aggregate_compute(handle, aggregate.handle, &coded, UInt64(groupsMax), &made) {
+            throw unsafe .taken(message)
+        }
+        return unsafe made.map { unsafe PartialAggregate(taking: $0) }
+    }
+}

@@ -1,0 +1,105 @@
+internal import CDuckDB
+internal import Glibc
+
+/// The part of a query's aggregate that depends on one dataset alone. Its results over disjoint rows can be merged.
+@safe
+package final class EpochAggregate: @unchecked Sendable {
+    /// An expression over the dataset's columns, and what the aggregate does with it.
+    package struct Term: Sendable {
+        package enum Role: UInt32, Sendable { case key, filter, count, sum, min, max, bitmap, column }
+
+        package let role: Role
+        /// Equal signatures mean equal values.
+        package let signature: String
+        /// A key or filter can also be computed from these terms, and from time buckets that divide `grain`.
+        package let columns: [Int]
+        /// In the time column's unit; 0 if it does not use buckets.
+        package let grain: Int64
+        /// Its columns have too many values to group by them instead.
+        package let isOpaque: Bool
+
+        package var isMeasure: Bool { role != .key && role != .filter && role != .column }
+    }
+
+    /// A few row groups of one epoch: the unit of work and of caching.
+    package struct Slice: Sendable {
+        package let epoch: UInt64
+        package let rows: Range<Int>
+        /// nil if all are NULL.
+        package let times: ClosedRange<Int64>?
+        package let hasNullTimes: Bool
+        /// No row passes the filters on other columns.
+        package let isPruned: Bool
+        /// Statistics answer it, if the time range covers it.
+        package let isInStatistics: Bool
+    }
+
+    package let dataset: String
+    /// The time zone and dialect in which the terms were bound.
+    package let settings: String
+    package let terms: [Term]
+    /// The index of the time column's term.
+    package let timeTerm: Int?
+    /// In the time column's unit; 0 for a plain number.
+    package let ticksPerDay: Int64
+    package let range: TickRange?
+    package let slices: [Slice]
+    package let hasJoins: Bool
+    let handle: OpaquePointer
+    /// Bound expressions may point to it.
+    private let connection: Connection
+
+    init(taking handle: OpaquePointer, boundOn connection: Connection) {
+        unsafe self.handle = unsafe handle
+        self.connection = connection
+        let view = unsafe lbx_aggregate_read(handle)
+        dataset = unsafe String(cString: view.dataset)
+        settings = unsafe String(cString: view.settings)
+        timeTerm = unsafe view.time_term < 0 ? nil : Int(view.time_term)
+        ticksPerDay = unsafe view.day
+        hasJoins = unsafe view.has_joins
+        range = unsafe view.range.is_set ? TickRange(low: view.range.low, high: view.range.high) : nil
+        terms = unsafe (0..<view.term_count).map { index in
+            let term = unsafe lbx_aggregate_term(handle, index)
+            return unsafe Term(
+                role: Term.Role(rawValue: term.role.rawValue) ?? .column, signature: String(cString: term.signature),
+                columns: UnsafeBufferPointer(start: term.columns, count: term.column_count).map { Int($0) },
+                grain: term.grain, isOpaque: term.is_opaque)
+        }
+        slices = unsafe UnsafeBufferPointer(start: view.slices, count: view.slice_count).map { slice in
+            Slice(
+                epoch: slice.epoch, rows: Int(slice.first_row)..<Int(slice.first_row + slice.rows),
+                times: slice.time_min <= slice.time_max ? slice.time_min...slice.time_max : nil,
+                hasNullTimes: slice.has_null_times, isPruned: slice.is_pruned, isInStatistics: slice.is_in_statistics)
+        }
+    }
+
+    deinit { unsafe lbx_aggregate_release(handle) }
+
+    /// A term's expression for people, without its constants.
+    package func label(ofTerm index: Int) -> String {
+        unsafe Self.text(taking: lbx_aggregate_label(handle, index)) ?? ""
+    }
+
+    /// A term for `Connection.defineAggregate`; nil if it cannot be bound on another connection.
+    package func stored(term index: Int) -> String? { unsafe Self.text(taking: lbx_aggregate_store(handle, index)) }
+
+    private static func text(taking pointer: UnsafeMutablePointer<CChar>?) -> String? {
+        defer { unsafe free(pointer) }
+        return unsafe pointer.map { unsafe String(cString: $0) }
+    }
+
+    /// Sets the steps of the plan's next run, which retains so many bytes of what it computes from the dataset.
+    package func assign(_ steps: [AggregateStep], retaining bytes: Int) {
+        withExtendedLifetime(steps) {
+            unsafe lbx_aggregate_assign(handle, steps.map { unsafe $0.coded }, steps.count, UInt64(bytes))
+        }
+    }
+
+    /// Ends the assignment. For each of its steps: the complete result, if it was retained.
+    package func collect(steps count: Int) -> [PartialAggregate?] {
+        var results = unsafe [OpaquePointer?](repeating: nil, count: count)
+        unsafe lbx_aggregate_collect(handle, &results, count)
+        return unsafe results.map { unsafe $0.map { unsafe PartialAggregate(taking: $0) } }
+    }
+}

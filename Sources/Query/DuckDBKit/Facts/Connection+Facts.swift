@@ -1,0 +1,38 @@
+package import Base
+internal import CDuckDB
+
+extension Connection {
+    /// Once for each instance, after the dialect.
+    package func installFacts() throws(LeibrixError) {
+        if let message = unsafe lbx_facts_install(handle) ?? lbx_acceleration_install(handle) {
+            throw unsafe .taken(message)
+        }
+    }
+
+    package func collectFacts() { unsafe lbx_connection_collect_facts(handle) }
+
+    /// Runs `body`, and sets `facts` if it bound a query.
+    package func noteFacts<T: ~Copyable>(
+        in facts: inout QueryFacts?, by body: () throws(LeibrixError) -> T
+    ) throws(LeibrixError) -> T {
+        // Read first: a function that is replaced during the bind must invalidate it.
+        let version = macroVersion
+        unsafe lbx_facts_release(lbx_connection_take_facts(handle))
+        defer {
+            if let taken = unsafe lbx_connection_take_facts(handle) {
+                facts = unsafe QueryFacts(taken, of: self, macroVersion: version)
+                unsafe lbx_facts_release(taken)
+            }
+        }
+        return try body()
+    }
+
+    /// Statements that DuckDB has bound since the last call.
+    package func takeBinds() -> Int { unsafe Int(lbx_connection_take_binds(handle)) }
+
+    /// Rows that the last statement has read from relations and rollups.
+    package var scannedRows: Int { unsafe Int(clamping: lbx_connection_scanned_rows(handle)) }
+
+    /// Counts memory against the instance's limit, or gives it back if negative. False if there is no room. Any thread.
+    package func reserveMemory(_ bytes: Int) -> Bool { unsafe lbx_connection_reserve(handle, Int64(bytes)) }
+}

@@ -1,0 +1,84 @@
+internal import CDuckDB
+
+/// What DuckDB's bind of a query found out: all that the router needs to know of it.
+package struct QueryFacts: Sendable {
+    /// For how long an answer holds while its relations stay unchanged.
+    package enum Volatility: Sendable, Comparable {
+        case immutable
+        /// It reads the date, or now() truncated to minutes or more.
+        case perMinute
+        case perTransaction
+        case volatile
+    }
+
+    package struct Relation: Sendable {
+        package enum Kind: Sendable { case dataset, shardedDataset, live, system }
+
+        package let schema: String
+        package let name: String
+        package let kind: Kind
+        /// Of a dataset's rows, and of another relation's columns. Unique in the process.
+        package let version: UInt64
+        package let sourceSnapshot: String
+        package let loadedMicros: Int64
+        /// The values of a dataset's time column that the query may read; nil if it reads no rows.
+        package let timeRangeMicros: ClosedRange<Int64>?
+        /// Rows of a dataset that plain scans read when the query runs to its end.
+        package let scanRows: ClosedRange<Int>
+
+        package var isDataset: Bool { kind == .dataset || kind == .shardedDataset }
+        package var shownName: String { schema == "public" ? name : "\(schema).\(name)" }
+    }
+
+    /// Also those behind views and functions.
+    package let relations: [Relation]
+    package let dependencies: Dependencies
+    package let dialect: SQLDialect
+    package let volatility: Volatility
+    /// The bound plan, with time functions replaced by their values; empty if it cannot be compared.
+    package private(set) var plan: [UInt8]
+    /// The aggregates that the plan computes per epoch.
+    package private(set) var aggregates: [EpochAggregate]
+    /// Why an aggregate is not among them.
+    package let declined: String?
+
+    package var readsDatasets: Bool { relations.contains(where: \.isDataset) }
+    package var readsOnlyDatasets: Bool { !relations.isEmpty && relations.allSatisfy(\.isDataset) }
+    package var isSharded: Bool { relations.contains { $0.kind == .shardedDataset } }
+
+    /// Without what belongs to one connection's plan.
+    package var shared: QueryFacts {
+        var facts = self
+        (facts.plan, facts.aggregates) = ([], [])
+        return facts
+    }
+
+    init(_ handle: OpaquePointer, of connection: Connection, macroVersion: Int) {
+        let view = unsafe lbx_facts_read(handle)
+        relations = unsafe (0..<view.relation_count).map { unsafe Relation(lbx_facts_relation(handle, $0)) }
+        dependencies = unsafe Dependencies(
+            taking: lbx_facts_dependencies(handle), connection.database, macroVersion: macroVersion)
+        dialect = unsafe view.is_postgres ? .postgres : .duckDB
+        let levels: [Volatility] = [.immutable, .perMinute, .perTransaction, .volatile]
+        volatility = unsafe levels[Int(view.volatility.rawValue)]
+        plan = unsafe Array(UnsafeBufferPointer(start: view.plan, count: view.plan_size))
+        aggregates = unsafe (0..<view.aggregate_count).map {
+            unsafe EpochAggregate(taking: lbx_facts_aggregate(handle, $0), boundOn: connection)
+        }
+        declined = unsafe view.declined.pointee == 0 ? nil : String(cString: view.declined)
+    }
+}
+
+extension QueryFacts.Relation {
+    fileprivate init(_ facts: lbx_relation_facts) {
+        let kinds: [Kind] = [.dataset, .shardedDataset, .live, .system]
+        schema = unsafe String(cString: facts.schema)
+        name = unsafe String(cString: facts.name)
+        kind = unsafe kinds[Int(facts.kind.rawValue)]
+        version = unsafe facts.version
+        sourceSnapshot = unsafe String(cString: facts.source_snapshot)
+        loadedMicros = unsafe facts.loaded_micros
+        timeRangeMicros = unsafe facts.time_low <= facts.time_high ? facts.time_low...facts.time_high : nil
+        scanRows = unsafe Int(facts.scan_rows_min)...Int(facts.scan_rows_max)
+    }
+}

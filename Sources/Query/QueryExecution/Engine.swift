@@ -1,0 +1,239 @@
+// The way of a statement through the engine: one hop to a thread, where an executor is taken, brought to the session's
+// settings, the plan found or made, the parameters bound, the query started and its first batches fetched. A result that
+// ends there costs nothing more; a larger one keeps its executor and is fetched in further hops.
+package import Base
+package import Columnar
+package import DuckDBKit
+package import Platform
+package import QueryRouter
+
+package final class Engine: Sendable {
+    package let executors: ExecutorPool
+    package let admission: Admission
+    package let pool: BlockingPool
+    package let planHits: Counter
+    package let planMisses: Counter
+    package let replans: Counter
+    private let results: ResultCache
+
+    package init(
+        database: Database, limits: (running: Int, queued: Int, executors: Int), results: ResultCache,
+        aggregates: AggregateAdmission, _ metrics: MetricsRegistry
+    ) {
+        self.results = results
+        pool = BlockingPool(name: "engine", threads: limits.running)
+        let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
+        executors = ExecutorPool(
+            database: database, executorsMax: limits.executors, admission: aggregates, binds: binds)
+        admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
+        planHits = metrics.counter("leibrix_plan_cache_hits_total", "Statements whose plan an executor had.")
+        replans = metrics.counter("leibrix_replans_total", "Statements planned again because a relation was published while they began.")
+        planMisses = metrics.counter("leibrix_plan_cache_misses_total", "Statements that an executor had to plan.")
+    }
+
+    package struct Started: Sendable {
+        package let stream: EngineStream
+        package let batches: [Batch]
+        package let isFinished: Bool
+        package let isOfSource: Bool
+
+        package init(stream: EngineStream, batches: [Batch], isFinished: Bool, isOfSource: Bool = false) {
+            (self.stream, self.batches, self.isFinished, self.isOfSource) = (stream, batches, isFinished, isOfSource)
+        }
+    }
+
+    /// Starts a query and fetches its first rows. `held` is the executor of a transaction that keeps one.
+    package func start(
+        _ request: EngineRequest, held: HeldExecutor?, preferring number: Int?, _ control: StatementControl
+    ) async throws(LeibrixError) -> Started {
+        try await admission.run(control) { () throws(LeibrixError) -> Started in
+            try self.startNow(request, held, number, control)
+        }
+    }
+
+    private func startNow(
+        _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
+    ) throws(LeibrixError) -> Started {
+        do throws(LeibrixError) {
+            try control.check()
+            do throws(LeibrixError) { return try begun(request, held, number, control) } catch {
+                var request = request
+                if let routed = request.routed, routed.isRewritten,
+                    ["22", "XX"].contains(where: error.sqlState.hasPrefix) || error.code == .corruptSegment
+                {
+                    // Only the query as it was written can tell whether the error is its own.
+                    request.profile.accelerates = false
+                    routed.abandonAcceleration(after: error.sqlState)
+                } else {
+                    // Kept plans and results give up their memory before a statement fails for want of it.
+                    guard error.code == .memoryBudget, held == nil,
+                        [results.giveUpMemory(), executors.giveUpMemory()].contains(true)
+                    else { throw error }
+                }
+                return try begun(request, held, number, control)
+            }
+        } catch {
+            throw request.text.located(error)
+        }
+    }
+
+    private func begun(
+        _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
+    ) throws(LeibrixError) -> Started {
+        let stream = try open(request, held: held, preferring: number, control)
+        let group = try stream.fetchGroup(control, wholeBytesMax: request.routed?.cachedBytesMax ?? 0)
+        return Started(
+            stream: stream, batches: request.routed?.cached?.batches ?? group.batches, isFinished: group.isFinished)
+    }
+
+    /// On a pool thread.
+    private func open(
+        _ request: EngineRequest, held: HeldExecutor?, preferring number: Int?, _ control: StatementControl
+    ) throws(LeibrixError) -> EngineStream {
+        let executor: Executor
+        let giveBack: @Sendable (Executor) -> Void = { [executors, routed = request.routed] executor in
+            routed?.ended(scannedRows: executor.connection.scannedRows)
+            if held == nil { executors.giveBack(executor) }
+        }
+        if let held {
+            executor = try held.begin(self, request.profile)
+        } else {
+            executor = try executors.checkOut(preferring: number, request.profile)
+        }
+        do throws(LeibrixError) {
+            try control.enter(executor.connection)
+            defer { control.leave() }
+            control.sampleMemory(executor.connection)
+            defer { control.sampleMemory(executor.connection) }
+            return try execute(request, executor, giveBack)
+        } catch {
+            giveBack(executor)
+            throw control.translated(error)
+        }
+    }
+
+    package func execute(
+        _ request: EngineRequest, _ executor: Executor, _ giveBack: @escaping @Sendable (Executor) -> Void
+    ) throws(LeibrixError) -> EngineStream {
+        let damageBefore = MappedFile.damageCount
+        try executor.apply(request.profile)
+        executor.connection.setScanToken(request.scanToken)
+        executor.connection.setMoment(request.momentMicros)
+        executor.connection.setSession(request.session, replay: request.replay)
+        executor.connection.revive()
+        let (plan, isHit) = try executor.plan(request.text.sql, request.caution)
+        (isHit ? planHits : planMisses).add()
+        var result = try run(plan, request, executor)
+        if isHit, let expected = request.expected, !Self.describes(expected, result?.columns ?? expected) {
+            // Made before a relation of that name was another one.
+            result = try run(try executor.plan(request.text.sql, request.caution, isAnew: true).plan, request, executor)
+        }
+        if let expected = request.expected {
+            try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
+        }
+        if result != nil { executor.settleEarlier() }
+        if executor.connection.takeCalls() { plan.callsSession = true }
+        return EngineStream(result, isPlanHit: isHit, callsSession: plan.callsSession, on: executor, damageBefore: damageBefore, giveBack: giveBack)
+    }
+
+    /// Plans again where relations were published anew between planning and binding, or have grown beyond what the plan was told: others may do so
+    /// several times before this statement has its snapshot.
+    private func run(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
+        -> QueryResult?
+    {
+        var plan = plan
+        for _ in 0..<Self.replansMax {
+            do throws(LeibrixError) { return try runOnce(plan, request, executor) } catch  where error.message.contains(Engine.replanMark) {
+                executor.forgetPlans()
+                replans.add()
+                plan = try executor.plan(request.text.sql, request.caution).plan
+            }
+        }
+        return try runOnce(plan, request, executor)
+    }
+
+    /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.
+    private func runOnce(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
+        -> QueryResult?
+    {
+        guard let requireReadable = request.requireReadable else { return try route(plan, request, executor) }
+        try requireReadable(plan.named)
+        var names = AskedNames()
+        defer { if !plan.named.covers(names) { plan.named = names } }
+        do throws(LeibrixError) {
+            let result = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in
+                try route(plan, request, executor)
+            }
+            try requireReadable(names)
+            return result
+        } catch {
+            try requireReadable(names)
+            throw error
+        }
+    }
+
+    /// nil if the router needs no execution.
+    private func route(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
+        -> QueryResult?
+    {
+        let facts = try plan.bind(request.parameters, on: executor.connection)
+        guard let routed = request.routed else { return try plan.execute() }
+        guard facts.map(routed.bound) ?? !routed.isDryRun else { return nil }
+        var late: QueryFacts?
+        defer { if facts == nil || late != nil { routed.boundLate(late) } }
+        return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.execute() }
+    }
+
+    /// Times that a statement is planned again before its client hears of it.
+    private static let replansMax = 100
+
+    package static func check(_ expected: [DataType.Field], _ columns: [DataType.Field]) throws(LeibrixError) {
+        guard !describes(expected, columns) else { return }
+        throw LeibrixError(
+            .notSupported, "cached plan must not change result type", hint: "A relation has changed its columns: prepare the statement again.")
+    }
+
+    /// Whether clients were told these columns: numeric is one type, whatever its digits.
+    private static func describes(_ expected: [DataType.Field], _ columns: [DataType.Field]) -> Bool {
+        expected.count == columns.count && zip(expected, columns).allSatisfy { $0.type == $1.type || ($0.type.isDecimal && $1.type.isDecimal) }
+    }
+
+    /// What the scan says when a plan outlived the snapshot it was made for.
+    package static let replanMark = "lbx:replan"
+
+    /// Runs something on an executor of nobody's, for the server's own questions.
+    package func withExecutor<T: Sendable>(
+        _ profile: ExecutionProfile, scanToken: UInt64 = 0, momentMicros: Int64 = 0, session: Int32 = 0, _ control: StatementControl,
+        _ body: @escaping @Sendable (Executor) throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
+        try await admission.run(control) { () throws(LeibrixError) -> T in
+            try self.borrow(profile, scanToken, momentMicros, session, control, body)
+        }
+    }
+
+    private func borrow<T>(
+        _ profile: ExecutionProfile, _ scanToken: UInt64, _ momentMicros: Int64, _ session: Int32, _ control: StatementControl,
+        _ body: (Executor) throws(LeibrixError) -> T
+    ) throws(LeibrixError) -> T {
+        let executor = try executors.checkOut(preferring: nil, profile)
+        defer { executors.giveBack(executor) }
+        do throws(LeibrixError) {
+            try control.enter(executor.connection)
+            defer { control.leave() }
+            try executor.apply(profile)
+            executor.connection.setScanToken(scanToken)
+            executor.connection.setMoment(momentMicros)
+            executor.connection.setSession(session)
+            return try body(executor)
+        } catch {
+            throw control.translated(error)
+        }
+    }
+}
+
+extension DataType {
+    package var isDecimal: Bool {
+        if case .decimal = base { return true }
+        return self == .numeric
+    }
+}

@@ -1,0 +1,107 @@
+package import Base
+package import Columnar
+package import DuckDBKit
+package import QueryRouter
+package import SQLSyntax
+
+/// The settings of a session that an executor must have applied before it runs the session's statements.
+package struct ExecutionProfile: Hashable, Sendable {
+    /// Schemas in order, as DuckDB's search_path takes them; empty leaves the connection's own.
+    package let searchPath: String
+    package let timeZone: String
+    package let dialect: SQLDialect
+    /// What 1/2/2024 is: DateStyle's MDY, DMY or YMD.
+    package let dayOrder: DayOrder
+    /// The thresholds of pg_trgm's %, <% and <<%.
+    package let likeness: SIMD3<Double>
+    /// Rows that a statement's scans may read: the tenant's max_scan_rows.
+    package var scanRowsMax: Int64?
+    /// Functions and types as the session's transaction has changed them.
+    package var drafts: Drafts?
+    /// The setting `acceleration`.
+    package var accelerates = true
+    /// One spelling of everything that changes answers.
+    package let key: String
+
+    package static let usualLikeness = SIMD3(0.3, 0.6, 0.5)
+
+    package init(
+        searchPath: String, timeZone: String, dialect: SQLDialect = .automatic, dayOrder: DayOrder = .monthFirst,
+        likeness: SIMD3<Double>? = nil
+    ) {
+        self.searchPath = searchPath
+        self.timeZone = timeZone
+        self.dialect = dialect
+        self.dayOrder = dayOrder
+        key =
+            "\(searchPath)\u{1}\(timeZone)\u{1}\(dialect.rawValue)\(dayOrder.rawValue)"
+            + (likeness.map { "\($0)" } ?? "")
+        self.likeness = likeness ?? Self.usualLikeness
+    }
+
+    package static func == (a: Self, b: Self) -> Bool {
+        a.key == b.key && a.scanRowsMax == b.scanRowsMax && a.drafts === b.drafts && a.accelerates == b.accelerates
+    }
+    package func hash(into hasher: inout Hasher) { hasher.combine(key) }
+}
+
+/// A text for the engine with the way back to the client's, for the positions of errors.
+package struct EngineText: Sendable {
+    package let assembled: AssembledSQL
+    package let source: SQLText
+    /// Bytes put in front of the text (EXPLAIN, COPY's SELECT) that the client did not write.
+    package let prefix: String
+    package let suffix: String
+
+    package init(_ assembled: AssembledSQL, source: SQLText, prefix: String = "", suffix: String = "") {
+        self.assembled = assembled
+        self.source = source
+        self.prefix = prefix
+        self.suffix = suffix
+    }
+
+    package var sql: String { prefix.isEmpty && suffix.isEmpty ? assembled.sql : prefix + assembled.sql + suffix }
+
+    /// An engine's error with its position in the client's text.
+    package func located(_ error: LeibrixError) -> LeibrixError {
+        var error = error
+        if let position = error.position {
+            let inside = position - prefix.unicodeScalars.count
+            error.position = inside >= 1 ? assembled.originalPosition(inside, in: source) : nil
+        }
+        return error
+    }
+}
+
+/// One statement for an executor.
+package struct EngineRequest: Sendable {
+    package var text: EngineText
+    package var profile: ExecutionProfile
+    /// Value and planned type of $n, by number.
+    package var parameters: [Int: (value: Value, type: DataType)]
+    /// The columns that were described; an answer of other types is an error. nil where nothing was described.
+    package var expected: [DataType.Field]?
+    /// The snapshot of tables to read at: a TableTransaction's, or 0 where none are read.
+    package var scanToken: UInt64 = 0
+    /// now(): when the client's transaction began.
+    package var momentMicros: Int64 = 0
+    /// The same text and values at the same moment have the same answer, whoever asks.
+    package var isRepeatable = false
+    /// The session's number, for the functions that it calls.
+    package var session: Int32 = 0
+    package var replay: Replay?
+    package var caution = Caution()
+    /// Throws where the user may not read what the plan turns out to; nil for an administrator.
+    package var requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)?
+    /// Of a query that reads datasets.
+    package var routed: RoutedQuery?
+
+    package init(
+        text: EngineText, profile: ExecutionProfile, parameters: [Int: (value: Value, type: DataType)],
+        expected: [DataType.Field]?, scanToken: UInt64 = 0,
+        requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)? = nil
+    ) {
+        (self.text, self.profile, self.parameters, self.expected) = (text, profile, parameters, expected)
+        (self.scanToken, self.requireReadable) = (scanToken, requireReadable)
+    }
+}

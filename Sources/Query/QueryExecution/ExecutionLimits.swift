@@ -1,0 +1,20 @@
+/// The limits of executors and their plans.
+package enum ExecutionLimits {
+    /// The longest text whose plan is kept.
+    static let planTextBytesMax = 64 << 10
+    /// Batches that are awaited for the result cache. A hash aggregate gives a small one for each partition.
+    static let cachedBatchesMax = 256
+    /// Bytes that kept plans must have held for a statement that found no memory to be tried again.
+    static let memoryWorthGivingUp = 1 << 20
+    /// Plans an executor keeps.
+    static let plansPerExecutorMax = 128
+    /// A plan with more bytes of large constants is not kept.
+    static let planConstantBytesMax = 256 << 10
+    /// Rows of relations read at most by a plan that serves all values of its parameters: reading more takes longer than planning anew.
+    static let openPlanRowsMax = 50_000
+    /// Such a plan compares each row with each parameter of an IN (…); of constants the engine makes a hash table.
+    static let openPlanParametersMax = 64
+    /// Batches fetched in one hop, and the bytes after which a hop ends earlier.
+    package static let groupBatchesMax = 16
+    package static let groupBytesMax = 2 << 20
+}

@@ -1,0 +1,48 @@
+internal import Acceleration
+package import DuckDBKit
+
+/// How a query was or would be answered, for leibrix.queries and EXPLAIN ROUTE. Its texts are made when they are read.
+package struct RouteReport: Sendable {
+    private let facts: RouteFacts
+    package let relations: [QueryFacts.Relation]
+    package let estimatedRows: Int?
+    package let scannedRows: Int?
+
+    package init(_ routed: RoutedQuery) {
+        (facts, estimatedRows, scannedRows) = (routed.facts, routed.estimatedRows, routed.scannedRows)
+        relations = facts.sourceReason == nil ? routed.query?.relations ?? routed.cached?.relations ?? [] : []
+    }
+
+    package var decision: RouteDecision { decide(facts) }
+
+    /// The route's reason, and why each faster route was not taken.
+    package var reasons: String {
+        let decision = decision
+        return ([decision.reason] + decision.skipped.map { "not \($0.route): \($0.reason)" }).joined(separator: "; ")
+    }
+
+    /// The source's snapshot of each dataset.
+    package var snapshots: String? {
+        let texts = relations.filter(\.isDataset).map { "\($0.shownName) at \($0.sourceSnapshot)" }
+        return texts.isEmpty ? nil : texts.joined(separator: "; ")
+    }
+
+    /// The time since the oldest of these snapshots was loaded.
+    package func ageMS(atMicros now: Int64) -> Int64? {
+        relations.filter { $0.loadedMicros > 0 }.map { max(now - $0.loadedMicros, 0) / 1_000 }.max()
+    }
+
+    /// The rows of EXPLAIN ROUTE that follow the route and its relations.
+    package func details(atMicros now: Int64) -> [(String, String)] {
+        let providers = facts.providers.map {
+            "\($0.rollupEpochs) epochs from rollups; slices: \($0.cachedSlices) cached, "
+                + "\($0.statisticsSlices) from statistics, \($0.scannedSlices) scanned"
+        }
+        let optional: [(String, String?)] = [
+            ("source snapshot", snapshots), ("snapshot age", ageMS(atMicros: now).map { "\($0 / 1_000) s" }),
+            ("providers", providers), ("rows to read", estimatedRows.map { "at most \($0)" }),
+        ]
+        return optional.compactMap { name, value in value.map { (name, $0) } }
+            + decision.skipped.map { ("not \($0.route)", $0.reason) }
+    }
+}

@@ -1,0 +1,14 @@
+internal import Catalog
+
+extension TableTransaction {
+    /// Numbers that are equal for all statements that see the same rows of a table. nil if the table has commits behind
+    /// the statement's snapshot, if the transaction has written, or if there is no such table.
+    package func contentVersion(schema: String, engineName: String) -> [UInt64]? {
+        guard !hasWritten, let id = catalog.lookup(schema: schema, engineName: engineName)?.id,
+            let store = current.stores[id]
+        else { return nil }
+        // A commit is counted before it is published, so none up to the snapshot is missing.
+        let newest = store.locked { $0.newestCommit }
+        return newest <= scannedView.snapshot ? [store.generation, newest] : nil
+    }
+}

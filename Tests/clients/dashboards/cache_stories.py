@@ -1,0 +1,262 @@
+"""What cached results and partial aggregates must survive.
+
+  cache_stories.py LEIBRIX FOLDER
+"""
+import datetime as dt
+import re
+import sys
+import threading
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+import visits
+from check import checked, done, equal
+from lakes import psycopg
+from own_server import Server, refusal
+from visits import explain, judge, last_query, metric, value, wait_until
+
+program, folder = sys.argv[1:]
+lake = f"{folder}/lake"
+# It runs until it is cancelled.
+ENDLESS = "SELECT count(*) FROM visits a, visits b, visits c WHERE a.weight + b.weight < c.weight"
+
+
+def running(sql):
+    return admin.execute("SELECT count(*) FROM leibrix.queries WHERE state = 'running' AND query = %s", [sql]).fetchone()[0]
+
+
+def binds():
+    """Over HTTP, since a query for it would be bound too."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{server.http_port}/metrics") as page:
+        return int(re.search(r"^leibrix_binds_total (\d+)", page.read().decode(), re.M)[1])
+
+
+def append(day):
+    visits.write_days(f"{lake}/visits", [day])
+    admin.execute("REFRESH DATASET visits")
+
+
+with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache", "4MB") as server:
+    admin = server.connect()
+    visits.create_lake(admin, lake)
+    visits.create(admin, "visits")
+    visits.create(admin, "other", options="dialect = 'postgres'")
+
+    @checked
+    def one_bind():
+        """a new query is bound once, and not again after unrelated changes"""
+        for relation in "visits", "other":
+            sql = f"SELECT country, sum(amount) FROM {relation} WHERE qty > 2 GROUP BY 1"
+            admin.execute(sql + " LIMIT 1")
+            before = binds()
+            admin.execute(sql)
+            equal(binds(), before + 1)
+        admin.execute("CREATE TABLE unrelated (a int); DROP TABLE unrelated")
+        append(12)
+        before = binds()
+        admin.execute(sql)
+        equal((binds(), last_query(admin, sql, "route")), (before, ("cache",)))
+
+    @checked
+    def near_misses():
+        """queries that differ by little get their own answers, and those that differ in spelling share one"""
+        for item in "quantile_cont(weight, 0.25)", "quantile_cont(weight, 0.75)", "min(qty), max(qty)", "max(qty), min(qty)":
+            judge(admin, f"SELECT {item} FROM visits", "local")
+        for test in "IN ('ab', 'c')", "IN ('a', 'bc')", "IS NOT DISTINCT FROM NULL", "IS NOT DISTINCT FROM ''":
+            judge(admin, f"SELECT count(*) FROM visits WHERE country {test}", "local")
+        for separator in ",", ";":
+            judge(admin, f"SELECT string_agg(DISTINCT device, '{separator}' ORDER BY device) FROM visits")
+        for prepare in False, True:
+            for divisor in 2, 2.0, 3, None:
+                judge(admin, "SELECT sum(qty / %s) FROM other", parameters=[divisor], prepare=prepare)
+        judge(admin, "select /* tile 7 */ COUNT(*)  AS n FROM visits WHERE country IN ('a','bc')", "cache")
+
+    @checked
+    def settings():
+        """the same text under other settings has the answer and the bytes of that session"""
+        admin.execute("CREATE SCHEMA phones; CREATE VIEW phones.visits AS SELECT * FROM other WHERE device = 'phone'")
+        sql = "SELECT tz::date, min(tz), count(*) FROM visits WHERE tz IS NOT NULL GROUP BY 1 ORDER BY 1"
+        seen = set()
+        for setting in "TimeZone = UTC", "TimeZone = 'Asia/Kolkata'", "DateStyle = German", "search_path = phones":
+            with server.connect() as session:
+                session.execute(f"SET {setting}")
+                judge(session, sql, binary=True)
+                judge(session, sql, "cache", binary=True)
+                result = session.execute(sql).pgresult
+                seen.add(tuple(result.get_value(0, column) for column in range(3)))
+        equal(len(seen), 4)
+
+    @checked
+    def versions():
+        """a result is cached under the versions that it read"""
+        sql = "SELECT kind, count(*) FROM visits JOIN products USING (product) GROUP BY 1"
+        with server.connect() as slow:
+            slow.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
+            old = value(slow, "SELECT count(id) FROM visits")
+            append(13)
+            equal(value(slow, "SELECT count(*) FROM visits"), old)
+            equal(value(admin, "SELECT count(*) FROM visits"), old + visits.DAY_ROWS)
+            judge(slow, "SELECT count(*) FROM visits", "cache")
+            slow.execute("COMMIT; BEGIN; UPDATE products SET kind = 'uncommitted' WHERE product = 1")
+            judge(slow, sql, "local")
+            judge(admin, sql, "partials")
+            judge(admin, sql, "cache")
+            judge(slow, sql, "partials")
+            slow.execute("COMMIT")
+        judge(admin, sql, "partials")
+        assert "uncommitted" in dict(admin.execute(sql).fetchall())
+
+    @checked
+    def replaced_definitions():
+        """nothing from before is served after a view, a function, a column or a dataset was replaced"""
+        for number in 1, 2:
+            admin.execute(f"CREATE OR REPLACE VIEW few AS SELECT * FROM visits WHERE qty = {number}")
+            admin.execute(f"CREATE OR REPLACE FUNCTION scaled(x int) RETURNS int LANGUAGE sql AS 'SELECT x * {number}'")
+            admin.execute(f"ALTER TABLE products ADD COLUMN rank int DEFAULT {number}")
+            visits.create(admin, "again", options=f"time_column = 'ts', granularity = 'day', start = '2025-10-2{number + 2}'")
+            for sql in ("SELECT count(*) FROM few", "SELECT sum(scaled(qty)) FROM visits", "SELECT sum(qty) FROM again",
+                        "SELECT sum(rank) FROM visits JOIN products USING (product)"):
+                assert judge(admin, sql)["route"] != "cache", sql
+                judge(admin, sql, "cache")
+            admin.execute("ALTER TABLE products DROP COLUMN rank")
+            admin.execute("DROP DATASET again")
+
+    @checked
+    def moving_windows():
+        """a window by now() scans its two edges, the date is cached, and random() in a view is not"""
+        visits.write_days(f"{lake}/recent", range(14), first_day=dt.date.today() - dt.timedelta(days=11))
+        visits.create(admin, "recent", "recent")
+        sql = "SELECT device, count(*) FROM recent WHERE tz > now() - interval '7 days' AND tz <= now() GROUP BY 1"
+        for route in "local", "partials":
+            with admin.transaction():
+                told = judge(admin, sql, route)
+        assert re.search(r" [012] scanned", told["providers"]), told
+        admin.execute("CREATE VIEW drawn AS SELECT random() AS r FROM visits")
+        admin.execute("CREATE MATERIALIZED VIEW lately AS SELECT count(*) FROM recent WHERE d >= current_date - 3")
+        with admin.transaction():
+            for route in "local", "cache":
+                judge(admin, "SELECT * FROM lately", route)
+        equal(len({value(admin, "SELECT sum(r) FROM drawn") for _ in range(3)}), 3)
+
+    @checked
+    def clocks():
+        """no cache and no plan freezes the time"""
+        for relation in "visits", "other", "products", "range(1)":
+            for clock in "localtimestamp", "localtime", "timestamp 'now'", "now()", "coalesce(NULL::timestamp, 'now')":
+                sql = f"SELECT {clock}, count(*) FROM {relation}"
+                assert len({value(admin, sql) for _ in range(3)}) == 3, sql
+        for relation in "visits", "other":
+            sql = f"SELECT count(*) FROM {relation} WHERE ts < 'now'"
+            admin.execute(sql)
+            assert explain(admin, sql)["route"] != "cache", sql
+
+    @checked
+    def waiters():
+        """equal queries run once, and each waiter has its own timeout and outlives the run that it waited for"""
+        sessions = [server.connect() for _ in range(4)]
+        with ThreadPoolExecutor(4) as pool:
+            runs = []
+            for session in sessions[:2]:
+                runs.append(pool.submit(refusal, session, ENDLESS))
+                wait_until(lambda: running(ENDLESS) == len(runs), "the query runs")
+            sessions[2].execute("SET statement_timeout = 50")
+            assert "timeout" in str(refusal(sessions[2], ENDLESS))
+            for session, run in zip(sessions, runs):
+                # One endless query, and the one that asks.
+                wait_until(lambda: metric(admin, "statements_running") == 2, "one run")
+                assert not run.done()
+                session.cancel()
+                equal(run.result().sqlstate, "57014")
+            sessions[2].execute("RESET statement_timeout")
+            sql = "SELECT median(a.weight + b.weight) FROM visits a JOIN visits b USING (visitor)"
+            equal(len(set(pool.map(lambda session: value(session, sql), sessions))), 1)
+        equal(value(admin, "SELECT count(*) FROM leibrix.queries WHERE query LIKE 'SELECT median%' AND route = 'cache'"), 3)
+        equal(explain(admin, ENDLESS)["route"], "local")
+
+    @checked
+    def limits():
+        """a run that meets a limit leaves no part as the whole, and the limit is that of the route taken"""
+        capped = server.tenant("capped", f"isolation = 'none', max_scan_rows = 40000, folders = ['{lake}']")
+        capped.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{lake}')")
+        visits.create(capped, "visits")
+        sql = "SELECT sum(qty) FROM visits"
+        assert "max_scan_rows" in str(refusal(capped, sql))
+        for cheap in ("SELECT count(*), min(ts), max(ts), max(amount), count(qty) FROM visits",
+                      "SELECT id FROM visits WHERE device = 'desk' ORDER BY ts DESC LIMIT 10"):
+            equal(capped.execute(cheap).fetchall(), admin.execute(cheap).fetchall())
+        equal(len(capped.execute("SELECT * FROM visits LIMIT 10").fetchall()), 10)
+        admin.execute("ALTER TENANT capped SET (max_scan_rows = 1000000, max_result_rows = 2)")
+        judge(capped, sql)
+        for _ in range(2):
+            assert "max_result_rows" in str(refusal(capped, "SELECT DISTINCT device FROM visits"))
+
+    @checked
+    def complete_partials():
+        """a partial is complete for its key, whatever limit or join stood above it"""
+        # 'steady' is the 11th of each day, and the first of all.
+        visits.write(f"{lake}/ranks.parquet", "SELECT DATE '2025-01-01' + (i // 6000)::INT AS d, CASE WHEN i % 6000 < 300 "
+                     "THEN 'steady' ELSE i // 6000 || '/' || i % 10 END AS name FROM range(60000) r(i)")
+        visits.create(admin, "ranks", "ranks", "time_column = 'd', granularity = 'day'")
+        top = "SELECT name, count(*) FROM ranks WHERE {} GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10"
+        for day in range(1, 11):
+            admin.execute(top.format(f"d = '2025-01-{day:02}'"))
+        assert judge(admin, top.format("true"), "partials")["providers"].endswith(" 0 scanned")
+        equal(value(admin, top.format("true")), "steady")
+        judge(admin, "SELECT sum(weight) FROM visits JOIN products USING (product) WHERE price < 2", "local")
+        judge(admin, "SELECT product, sum(weight) FROM visits GROUP BY 1", "partials")
+        # Below the join it would divide by zero.
+        judge(admin, "SELECT sum(10 / (product - 11)) FROM (SELECT * FROM other) o JOIN products USING (product)")
+        admin.execute("SET sql_dialect = postgres")
+        judge(admin, "SELECT sum(10 / (product - 11)) FROM visits JOIN products USING (product)")
+        admin.execute("RESET sql_dialect")
+
+    @checked
+    def refreshes():
+        """under load, a refresh keeps what is cached of unchanged epochs, and new strings join the same bitmaps"""
+        sql = "SELECT country, count(DISTINCT page), count(DISTINCT visitor) FROM visits GROUP BY 1"
+        judge(admin, sql, "local")
+        stop = threading.Event()
+
+        def load():
+            with server.connect() as session:
+                while not stop.wait(0.01):
+                    session.execute("SELECT device, avg(qty) FROM visits GROUP BY 1")
+
+        admin.execute("SELECT device, avg(qty) FROM visits GROUP BY 1")
+        with ThreadPoolExecutor(1) as pool:
+            loading = pool.submit(load)
+            try:
+                admin.execute("REFRESH DATASET visits")
+                judge(admin, sql, "cache")
+                append(15)
+            finally:
+                stop.set()
+            loading.result()
+        assert judge(admin, sql, "partials")["providers"].endswith(" 1 scanned")
+        assert last_query(admin, "avg(qty)", "scanned_rows")[0] <= visits.DAY_ROWS
+
+    @checked
+    def memory():
+        """many empty answers, rows cut from large batches and a huge answer stay within the budget"""
+        for number in range(80):
+            admin.execute("SELECT id FROM visits WHERE device = %s", [f"{number}" + "x" * 30000])
+            admin.execute(f"SELECT * FROM visits LIMIT 1 OFFSET {number}")
+        assert 3 << 20 < metric(admin, "result_cache_bytes") <= 4 << 20
+        assert value(admin, "SELECT sum(memory_usage_bytes) FROM duckdb_memory()") >= 3 << 20
+        huge = "SELECT repeat(page, 100) FROM visits LIMIT 9000"
+        equal(len(admin.execute(huge).fetchall()), 9000)
+        equal(explain(admin, huge)["route"], "local")
+
+    @checked
+    def reports():
+        """leibrix.queries has the route, the snapshot, its age, the reasons and the cost"""
+        sql = "SELECT median(qty) FROM visits WHERE ts >= '2025-10-23' AND ts < '2025-10-25'"
+        told = explain(admin, sql)
+        admin.execute(sql)
+        route, reasons, snapshot, age, *rows = last_query(
+            admin, sql, "route, route_reason, snapshot, snapshot_age_ms, estimated_rows, scanned_rows")
+        equal((route, snapshot, rows), (told["route"], told["source snapshot"], [2 * visits.DAY_ROWS] * 2))
+        assert age >= 0 and "median()" in told["not rollup"] and told["not rollup"] in reasons
+        assert isinstance(refusal(admin, "SELECT lbx_merge(1, 1, 1)"), psycopg.Error)
+
+done()
