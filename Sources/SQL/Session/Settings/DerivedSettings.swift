@@ -26,9 +26,11 @@ final class DerivedSettings: Sendable {
         _ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String],
         temporary: String?, access: (version: UInt64, profile: AccessProfile)
     ) {
-        profile = settings.profile(catalog: catalog, user: user, tableSchemas: tableSchemas, temporary: temporary)
+        var profile = settings.profile(catalog: catalog, user: user, tableSchemas: tableSchemas, temporary: temporary)
             .restricted(by: access.profile)
         (accessVersion, hasVolatilePolicy) = (access.version, access.profile.isVolatile)
+        profile.accelerates = settings.isOn("acceleration")
+        self.profile = profile
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
         basis = PlanBasis(version: version, path: (searchSchemas + [access.profile.key]).hashValue)
         application = settings.value("application_name") ?? ""

@@ -64,6 +64,9 @@ extension SettingDefinition {
         .init(
             "sql_dialect", .choice(["auto", "postgres", "duckdb"]), "auto", "Statements",
             "Whose division, functions and types count where the two differ; auto: that of the datasets read."),
+        .init(
+            "acceleration", .boolean, "on", "Statements",
+            "Whether the result cache, partial aggregates and rollups may answer."),
         .init("transform_null_equals", .choice(["off"]), "off", "Statements", "x = NULL is NULL."),
     ]
 

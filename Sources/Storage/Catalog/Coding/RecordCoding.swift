@@ -153,7 +153,7 @@ extension DatasetRecord: ControlRecordCoding {
 extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
-        var members = unshardedJSON.members ?? []
+        var members = (unshardedJSON.members ?? []) + rollupMembers
         if let sourceSchema { members.append(JSON.Member("source_schema", sourceSchema.json)) }
         if access != DatasetAccess() { members.append(JSON.Member("access", access.json)) }
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
@@ -182,6 +182,7 @@ extension DatasetSpec: ControlRecordCoding {
         timeColumn = json["time_column"]?.string
         granularity = json["granularity"]?.string.flatMap { Granularity($0) }
         guard (timeColumn == nil) == (granularity == nil) else { return nil }
+        readRollups(json)
         refreshMS = json["refresh_ms"]?.integer
         if let months = json["retain_months"]?.integer {
             retain = CalendarDuration(months: Int(months), milliseconds: json["retain_ms"]?.integer ?? 0)
