@@ -54,6 +54,11 @@ public final class HTTPSocket: @unchecked Sendable {
         set(SO_RCVTIMEO, readTimeoutMS)
     }
 
+    init(accepted descriptor: Int32, timeoutMS: Int) {
+        (self.descriptor, host) = (descriptor, "the client")
+        for option in [SO_SNDTIMEO, SO_RCVTIMEO] { set(option, timeoutMS) }
+    }
+
     deinit { _ = Glibc.close(descriptor) }
 
     private func set(_ option: Int32, _ milliseconds: Int) {
@@ -68,12 +73,16 @@ public final class HTTPSocket: @unchecked Sendable {
 
     /// `fields` are lines such as "Content-Type: text/plain".
     public func send(_ method: String, _ path: String, fields: [String], body: String = "") throws(HTTPFailure) {
-        let lines = ["\(method) \(path) HTTP/1.1", "Host: \(host)", "Content-Length: \(body.utf8.count)"] + fields
-        guard !lines.contains(where: { $0.utf8.contains { $0 < 32 } }) else { throw .unreachable("a request's head has a control character") }
-        try sendAll(Array((lines + ["", body]).joined(separator: "\r\n").utf8))
+        try send(method, path, fields: fields, bytes: Array(body.utf8))
     }
 
-    private func sendAll(_ bytes: [UInt8]) throws(HTTPFailure) {
+    public func send(_ method: String, _ path: String, fields: [String], bytes: [UInt8]) throws(HTTPFailure) {
+        let lines = ["\(method) \(path) HTTP/1.1", "Host: \(host)", "Content-Length: \(bytes.count)"] + fields
+        guard !lines.contains(where: { $0.utf8.contains { $0 < 32 } }) else { throw .unreachable("a request's head has a control character") }
+        try sendAll(Array((lines + ["", ""]).joined(separator: "\r\n").utf8) + bytes)
+    }
+
+    package func sendAll(_ bytes: [UInt8]) throws(HTTPFailure) {
         var sent = 0
         while sent < bytes.count {
             if let tls {
@@ -146,7 +155,14 @@ public final class HTTPSocket: @unchecked Sendable {
         return count == 0 ? nil : bytes
     }
 
-    private func line() throws(HTTPFailure) -> String {
+    /// After an upgrade to another protocol: the bytes that are there, or come in time.
+    package func available(waitMS: Int) throws(HTTPFailure) -> [UInt8] {
+        var wanted = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+        if position == input.count, unsafe poll(&wanted, 1, Int32(waitMS)) > 0 { try receive() }
+        return try take(input.count - position)
+    }
+
+    package func line() throws(HTTPFailure) -> String {
         var from = position
         while true {
             if let end = input[from...].firstIndex(of: 10) {

@@ -131,7 +131,7 @@ extension RecordDecoder {
         splitter.isBlank(record, orEmptyCells: fields.count > 1 && csv.style.null.isEmpty && format != .json)
     }
 
-    private func isText(_ record: ArraySlice<UInt8>) -> Bool {
+    func isText(_ record: ArraySlice<UInt8>) -> Bool {
         var all: UInt8 = 0
         for byte in record { all |= byte }
         return all < 0x80 || String(validating: record, as: UTF8.self) != nil
@@ -139,11 +139,11 @@ extension RecordDecoder {
 }
 
 /// Why a record gives no row.
-struct RecordFault: Error {
-    var reason: String
-    init(_ reason: String) { self.reason = reason }
+package struct RecordFault: Error {
+    package var reason: String
+    package init(_ reason: String) { self.reason = reason }
 
-    static func misfit(_ misfit: Misfit, _ field: DataType.Field, _ text: ArraySlice<UInt8>) -> RecordFault {
+    package static func misfit(_ misfit: Misfit, _ field: DataType.Field, _ text: ArraySlice<UInt8>) -> RecordFault {
         let shown = String(decoding: text.prefix(80), as: UTF8.self)
         return switch misfit {
         case .type: RecordFault("column \"\(field.name)\" is \(field.type), which \"\(shown)\" is not")

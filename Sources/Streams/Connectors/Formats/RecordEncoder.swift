@@ -2,16 +2,16 @@
 // stream takes rows back at all.
 internal import Base
 internal import Catalog
-internal import Columnar
+package import Columnar
 
-struct RecordEncoder: Sendable {
+package struct RecordEncoder: Sendable {
     let format: RecordFormat
     let fields: [DataType.Field]
     /// `{"name":` and `,"name":`, as bytes.
     private let heads: [[UInt8]]
     let hasChanges: Bool
 
-    init(_ format: RecordFormat, _ fields: [DataType.Field], hasChanges: Bool) {
+    package init(_ format: RecordFormat, _ fields: [DataType.Field], hasChanges: Bool) {
         self.format = format
         self.fields = fields
         self.hasChanges = hasChanges
@@ -38,6 +38,12 @@ struct RecordEncoder: Sendable {
             if case .csv(let style) = format { appendCSV(batch, row, weight, style, &out) } else { appendJSON(batch, row, weight, &out) }
             out.append(10)
         }
+    }
+
+    /// Appends one row without a line end, as a message holds it.
+    package func append(row: Int, of batch: Batch, to out: inout [UInt8]) {
+        guard case .csv(let style) = format else { return appendJSON(batch, row, 1, &out) }
+        appendCSV(batch, row, 1, style, &out)
     }
 
     private func appendJSON(_ batch: Batch, _ row: Int, _ weight: Int8, _ out: inout [UInt8]) {

@@ -1,5 +1,5 @@
-internal import Base
-internal import Catalog
+package import Base
+package import Catalog
 internal import Columnar
 
 /// How records are written: what FORMAT and the options beside it say.
@@ -40,7 +40,7 @@ public enum RecordFormat: Sendable, Hashable {
     static let inputOptions = ["decimal", "dates"]
 
     /// Reads FORMAT's name and takes its options. Throws for a name that is no format and for options of another one.
-    static func take(
+    package static func take(
         _ name: String?, path: String = "", isInput: Bool = false, from options: inout OptionReader
     ) throws(LeibrixError) -> RecordFormat {
         let named = name?.lowercased() ?? guess(path)

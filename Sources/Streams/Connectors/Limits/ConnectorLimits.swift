@@ -3,6 +3,10 @@ public enum ConnectorLimits {
     /// Rows a source is asked for at once, unless it says otherwise.
     public static let batchRows = 1_024
     public static let batchRowsMax = 65_536
+    /// Rows in one commit of a sink: half of what may wait for it before pushes are held back.
+    static let commitRowsMax: Int64 = 250_000
+    /// Columns that are inferred for a source.
+    static let inferredColumnsMax = 1_000
     /// Text of one column of a batch, after which the batch ends early.
     static let batchTextBytes = 8 << 20
     /// Bytes read from a file at once.

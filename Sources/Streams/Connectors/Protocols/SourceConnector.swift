@@ -24,7 +24,14 @@ public protocol SourceConnector: AnyObject {
     /// Goes on from a position of an earlier life.
     func restore(_ position: String) throws(LeibrixError)
 
+    /// How much is known to be unread after the last poll, in the connector's own unit.
+    var lag: Int64? { get }
+
     func close()
+}
+
+extension SourceConnector {
+    public var lag: Int64? { nil }
 }
 
 /// What a poll found.

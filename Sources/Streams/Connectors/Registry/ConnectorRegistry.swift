@@ -1,6 +1,7 @@
 // Connectors by name. A program that embeds the library adds its own.
 public import Base
 public import Catalog
+public import Columnar
 internal import Platform
 
 public final class ConnectorRegistry: Sendable {
@@ -8,10 +9,17 @@ public final class ConnectorRegistry: Sendable {
     public typealias MakeSource = @Sendable (ConnectorSpec, ConnectorContext, RunnerSettings, inout OptionReader) throws(LeibrixError) -> any SourceConnector
     public typealias MakeSink = @Sendable (ConnectorSpec, ConnectorContext, inout OptionReader) throws(LeibrixError) -> any SinkConnector
     public typealias MakeLookup = @Sendable (ConnectorSpec, ConnectorContext, inout OptionReader) throws(LeibrixError) -> any LookupConnector
+    public typealias MakeTransactionalSink =
+        @Sendable (ConnectorSpec, ConnectorContext, inout OptionReader) throws(LeibrixError) -> any TransactionalSink
+    /// Asks the other system for the columns of a source that names none. Blocks.
+    public typealias InferColumns =
+        @Sendable (ConnectorSpec, ConnectorContext, inout OptionReader) throws(LeibrixError) -> [DataType.Field]
 
     private struct Source {
         var options: [String]
         var make: MakeSource
+        var defaults = RunnerSettings()
+        var infer: InferColumns?
     }
     private struct Sink {
         var options: [String]
@@ -26,6 +34,7 @@ public final class ConnectorRegistry: Sendable {
         var lookups: [String: Lookup] = [:]
         var sources: [String: Source] = [:]
         var sinks: [String: Sink] = [:]
+        var transactional: [String: (options: [String], make: MakeTransactionalSink)] = [:]
     }
 
     private let state = Lock(State())
@@ -44,6 +53,19 @@ public final class ConnectorRegistry: Sendable {
         state.withLock { $0.sources[kind.lowercased()] = Source(options: options, make: make) }
     }
 
+    /// The same with the connector's own defaults for the options of every source, and a way to find its columns.
+    public func addSource(
+        _ kind: String, options: [String], defaults: RunnerSettings, infer: InferColumns?, _ make: @escaping MakeSource
+    ) {
+        let source = Source(options: options, make: make, defaults: defaults, infer: infer)
+        state.withLock { $0.sources[kind.lowercased()] = source }
+    }
+
+    /// A sink that `addSink` has added under the same name takes precedence.
+    public func addTransactionalSink(_ kind: String, options: [String], _ make: @escaping MakeTransactionalSink) {
+        state.withLock { $0.transactional[kind.lowercased()] = (options, make) }
+    }
+
     public func addSink(_ kind: String, options: [String], _ make: @escaping MakeSink) {
         state.withLock { $0.sinks[kind.lowercased()] = Sink(options: options, make: make) }
     }
@@ -53,9 +75,20 @@ public final class ConnectorRegistry: Sendable {
         state.withLock { $0.lookups[kind.lowercased()] = Lookup(options: options, isWhole: isWhole, make: make) }
     }
 
+    /// Adds another registry's sources and transactional sinks. A program's own of the same name stay.
+    package func addMissing(from other: ConnectorRegistry) {
+        let added = other.state.withLock { $0 }
+        state.withLock { state in
+            state.sources.merge(added.sources) { own, _ in own }
+            state.transactional.merge(added.transactional) { own, _ in own }
+        }
+    }
+
     public var lookupKinds: [String] { state.withLock { $0.lookups.keys.map { $0.uppercased() }.sorted() } }
     public var sourceKinds: [String] { state.withLock { $0.sources.keys.map { $0.uppercased() }.sorted() } }
-    public var sinkKinds: [String] { state.withLock { $0.sinks.keys.map { $0.uppercased() }.sorted() } }
+    public var sinkKinds: [String] {
+        state.withLock { Set($0.sinks.keys).union($0.transactional.keys).map { $0.uppercased() }.sorted() }
+    }
 
     /// A runner for a source's connector, not yet started. Everything the statement says is checked here, nothing is read yet.
     public func makeSource(_ spec: ConnectorSpec, _ context: ConnectorContext) throws(LeibrixError) -> SourceRunner {
@@ -63,11 +96,41 @@ public final class ConnectorRegistry: Sendable {
             throw Self.unknown("source", spec.kind, sourceKinds)
         }
         var options = try OptionReader(try spec.expanded(context), subject: "\(spec.kind.uppercased()) source", code: .streamConfiguration)
-        let settings = try RunnerSettings.take(from: &options)
+        let settings = try RunnerSettings.take(from: &options, defaults: source.defaults)
         let connector = try source.make(spec, context, settings, &options)
         try options.finish(allowed: source.options + RunnerSettings.options)
         let letters = context.deadLetterFolder.map { $0 + "/" + Self.fileName(spec.name) + ".jsonl" }
         return SourceRunner(spec.name, connector, kind: spec.kind.uppercased(), settings: settings, deadLetterPath: letters, clock: context.clock)
+    }
+
+    /// The columns of a source that names none. Blocks.
+    public func inferColumns(_ spec: ConnectorSpec, _ context: ConnectorContext) throws(LeibrixError) -> [DataType
+        .Field]
+    {
+        guard let source = state.withLock({ $0.sources[spec.kind.lowercased()] }) else {
+            throw Self.unknown("source", spec.kind, sourceKinds)
+        }
+        var options = try OptionReader(try spec.expanded(context), subject: "source", code: .streamConfiguration)
+        let columns = try source.infer?(spec, context, &options) ?? []
+        guard (1...ConnectorLimits.inferredColumnsMax).contains(columns.count) else {
+            let message = columns.isEmpty ? "a source has at least one column" : "the records have too many columns"
+            throw LeibrixError(.streamConfiguration, message, hint: "CREATE SOURCE \(spec.name) (column type, …)")
+        }
+        return columns
+    }
+
+    /// nil where the connector is no transactional one. Nothing is connected yet.
+    public func makeTransactionalSink(_ spec: ConnectorSpec, _ context: ConnectorContext) throws(LeibrixError) -> (
+        any TransactionalSink
+    )? {
+        let kind = spec.kind.lowercased()
+        guard let sink = state.withLock({ $0.sinks[kind] == nil ? $0.transactional[kind] : nil }) else { return nil }
+        var options = try OptionReader(
+            try spec.expanded(context), subject: "\(kind.uppercased()) sink", code: .streamConfiguration)
+        _ = try BatchBuilder(spec.columns.map(\.type), capacity: 1)
+        let connector = try sink.make(spec, context, &options)
+        try options.finish(allowed: sink.options)
+        return connector
     }
 
     /// A sink for the engine, or for a host that reads streams by itself.

@@ -14,6 +14,8 @@ public struct ConnectorSpec: Sendable {
     public var format: String?
     /// The source's columns, or those of the stream a sink takes.
     public var columns: [DataType.Field]
+    /// The column of a source's watermark.
+    public var eventTime: String?
 
     public init(name: String, kind: String, options: [SpecOption] = [], format: String? = nil, columns: [DataType.Field]) {
         self.name = name

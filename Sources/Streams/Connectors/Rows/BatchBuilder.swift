@@ -33,7 +33,7 @@ public final class BatchBuilder {
     }
 
     /// Throws for a column whose values have a form that only a cast gives them, as jsonb and inet have.
-    static func checkRead(_ columns: [DataType.Field]) throws(LeibrixError) {
+    package static func checkRead(_ columns: [DataType.Field]) throws(LeibrixError) {
         for column in columns where column.type != column.type.base && column.type != .json {
             throw LeibrixError(
                 .streamNotSupported, "this connector cannot read column \"\(column.name)\" as \(column.type)",

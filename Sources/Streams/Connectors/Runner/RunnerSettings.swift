@@ -23,17 +23,20 @@ public struct RunnerSettings: Sendable, Hashable {
     public var driftMaxMS = 60_000
     /// Streams, views and sinks that must be there before the first row is read.
     public var readersAwaited = 0
+    /// ALTER SOURCE … PAUSE: nothing is read, and the position stays.
+    public var isPaused = false
 
     public init() {}
 
     static let options = [
         "batch_rows", "max_rows_per_second", "poll_interval", "retry_attempts", "retry_initial", "retry_max", "breaker_failures",
         "breaker_cooldown", "dead_letter", "dead_letter_max", "bad_records_max",
-        "alignment_group", "max_drift", "wait_for_readers",
+        "alignment_group", "max_drift", "wait_for_readers", "paused",
     ]
 
-    static func take(from options: inout OptionReader) throws(LeibrixError) -> RunnerSettings {
-        var settings = RunnerSettings()
+    static func take(from options: inout OptionReader, defaults: Self = Self()) throws(LeibrixError) -> Self {
+        var settings = defaults
+        settings.isPaused = try options.boolean("paused") ?? false
         let counts: ClosedRange<Int64> = 1...1_000_000_000
         if let rows = try options.integer("batch_rows", in: 1...Int64(ConnectorLimits.batchRowsMax)) { settings.batchRows = Int(rows) }
         settings.rowsPerSecondMax = try options.integer("max_rows_per_second", in: counts).map { Double($0) }
@@ -57,7 +60,7 @@ public struct RunnerSettings: Sendable, Hashable {
         return settings
     }
 
-    private static func milliseconds(_ name: String, _ options: inout OptionReader) throws(LeibrixError) -> Int? {
+    static func milliseconds(_ name: String, _ options: inout OptionReader) throws(LeibrixError) -> Int? {
         guard let duration = try options.duration(name) else { return nil }
         guard duration.months == 0, (1...86_400_000).contains(duration.milliseconds) else {
             throw LeibrixError(.streamConnector, "option \"\(name)\" is at most a day")

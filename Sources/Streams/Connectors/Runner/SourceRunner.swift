@@ -122,6 +122,10 @@ public final class SourceRunner: @unchecked Sendable {
     /// One poll and its push.
     public func step() -> Step {
         guard let target else { return .done }
+        if settings.isPaused {
+            note { $0.state = .paused }
+            return .done
+        }
         let blocked = breaker.wait(now: clock.monotonicNanos())
         if blocked > 0 { return .wait(milliseconds: max(1, Int(blocked / 1_000_000))) }
         do throws(LeibrixError) {
@@ -234,6 +238,8 @@ public final class SourceRunner: @unchecked Sendable {
     private func succeeded() {
         attempt = 0
         breaker.succeeded()
+        let lag = connector.lag
+        note { $0.lag = lag }
     }
 
     private func failed(_ error: LeibrixError) -> Step {

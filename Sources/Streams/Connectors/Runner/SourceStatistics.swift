@@ -7,6 +7,7 @@ public struct SourceStatistics: Sendable, Hashable {
         /// Has fewer readers than it was told to wait for.
         case waiting = "WAITING"
         case running = "RUNNING"
+        case paused = "PAUSED"
         /// Found nothing at its last look.
         case idle = "IDLE"
         /// The engine takes no more just now.
@@ -28,6 +29,8 @@ public struct SourceStatistics: Sendable, Hashable {
     public var state = State.created
     /// Rows pushed by this life.
     public var rows = 0
+    /// What the connector knows to be unread, in its own unit.
+    public var lag: Int64?
     /// Bad records since the source was made.
     public var badRecords = 0
     public var lastBadReason: String?

@@ -53,6 +53,7 @@ extension StreamHost {
     /// While nothing is defined.
     func checkpointAlone() throws(LeibrixError) -> Int {
         guard let store = checkpointStore, let directory = configuration.directory else { return 0 }
+        try waitForFailingSinks()
         let begun = configuration.clock.monotonicNanos()
         let (logEnd, objects) = state.withLock { ($0.logEnd, $0.objects.values.flatMap(\.numbers)) }
         configuration.fault("checkpoint-begin")

@@ -18,7 +18,9 @@ extension StreamHost {
         grant(&context)
         context.isNew = isNew
         context.clock = configuration.clock
-        let spec = ConnectorSpec(name: object.name, kind: kind, options: object.options, format: object.format, columns: object.columns)
+        var spec = ConnectorSpec(
+            name: object.name, kind: kind, options: object.options, format: object.format, columns: object.columns)
+        spec.eventTime = object.eventTime?.column
         let runner = try configuration.connectors.makeSource(spec, context)
         guard runner.settings.alignmentGroup == nil || object.eventTime != nil else {
             throw LeibrixError(

@@ -46,8 +46,11 @@ extension StreamHost {
         context.tableFormats = configuration.tableFormats
         let columns = columns.map { DataType.Field($0.name, $0.type.followed) }
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: columns)
-        let sink = try configuration.connectors.makeSink(spec, context)
         let path = configuration.directory.map { "\($0)/host/sink-\(object.number).state" }
+        if let sink = try configuration.connectors.makeTransactionalSink(spec, context) {
+            return TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
+        }
+        let sink = try configuration.connectors.makeSink(spec, context)
         return ConnectorWriter(sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
     }
 
@@ -79,9 +82,11 @@ extension StreamHost {
         let deadline = configuration.clock.monotonicNanos() &+ UInt64(StreamHostLimits.sinkWaitMS) * 1_000_000
         while true {
             wakeSinks()
-            let late = state.withLock { $0.sinks.filter { !$0.value.isIdle || ($0.value.status.error != nil) } }
+            let late = state.withLock { $0.sinks.filter { !$0.value.flush(through: position) } }
             guard let (name, runner) = late.first else { return }
-            guard configuration.clock.monotonicNanos() < deadline, !state.withLock({ $0.isClosed && runner.status.error != nil }) else {
+            guard configuration.clock.monotonicNanos() < deadline, !runner.isInOutage,
+                !state.withLock({ $0.isClosed && runner.status.error != nil })
+            else {
                 throw LeibrixError(
                     .streamRejected, "sink \"\(name)\" does not take its rows", detail: runner.status.error, hint: "leibrix.sinks shows its error; DROP SINK ends it.")
             }

@@ -26,6 +26,7 @@ extension StreamHost {
             .init("tenant", .varchar), .init("source", .varchar), .init("columns", .varchar), .init("event_time", .varchar), .init("delay_ms", .bigInt),
             .init("idle_timeout_ms", .bigInt), .init("connector", .varchar), .init("format", .varchar), .init("rows", .bigInt),
             .init("state", .varchar), .init("bad_records", .bigInt), .init("error", .varchar), .init("dead_letters", .varchar), .init("owner", .varchar), .init("created_at", .timestampTZ),
+            .init("lag", .bigInt),
         ]
         return table("sources", columns) { host throws(LeibrixError) in
             let report = host.engine.report
@@ -36,6 +37,7 @@ extension StreamHost {
                     .optional(object.connector), .optional(object.format),
                     .optional(report.offset(of: object.name).map { Int64($0) }),
                 ] + host.running(object) + [.string(object.owner), .timestampTZ(object.createdMicros)]
+                    + [Value.optional(host.runner(object.name)?.lag)]
             }
         }
     }

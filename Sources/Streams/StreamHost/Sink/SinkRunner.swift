@@ -1,5 +1,6 @@
 internal import Base
 internal import Columnar
+internal import Connectors
 internal import Platform
 
 /// A sink at work: takes durable rows from its stream's buffer and hands them to its writer, on a thread of its own. What fails is
@@ -12,6 +13,11 @@ final class SinkRunner: Sendable {
         var isScheduled = false
         var isStopped = false
         var failedNanos: UInt64 = 0
+        /// Failures in a row, and the last of them.
+        var failures = 0
+        var failure: LeibrixError?
+        /// Until then a batching writer gets full batches only.
+        var dueNanos: UInt64 = 0
     }
 
     /// Rows written at once.
@@ -44,9 +50,15 @@ final class SinkRunner: Sendable {
     /// Looks for rows, soon. Any thread.
     func wake() {
         let now = clock.monotonicNanos()
+        let end = writer.batching == nil ? 0 : buffer.end
         let isWanted = state.withLock { state -> Bool in
             if state.isStopped || state.isScheduled { return false }
             if state.status.error != nil, now &- state.failedNanos < Self.retryNanos { return false }
+            if let batching = writer.batching {
+                if now < state.dueNanos, end - state.cursor < batching.rowsMax { return false }
+                let backoff = Self.retryNanos << min(state.failures - 1, 4)
+                if state.failures > 0, now &- state.failedNanos < backoff { return false }
+            }
             state.isScheduled = true
             return true
         }
@@ -60,6 +72,7 @@ final class SinkRunner: Sendable {
             state.withLock { state in
                 state.isScheduled = false
                 state.status.error = nil
+                state.failures = 0
                 state.status.state = "RUNNING"
             }
             // Rows that came between the last look and here.
@@ -69,6 +82,8 @@ final class SinkRunner: Sendable {
             state.withLock { state in
                 state.isScheduled = false
                 state.failedNanos = clock.monotonicNanos()
+                state.failures += 1
+                state.failure = error
                 state.status.error = error.description
                 state.status.state = "RETRYING"
             }
@@ -93,7 +108,7 @@ final class SinkRunner: Sendable {
     private func step() throws(LeibrixError) -> Bool {
         let (cursor, isStopped, written) = state.withLock { ($0.cursor, $0.isStopped, $0.status.position) }
         // A replay makes rows again that are written already.
-        let (entries, next) = buffer.take(cursor, after: written, rowsMax: Self.rowsMax)
+        let (entries, next) = buffer.take(cursor, after: written, rowsMax: writer.batching?.rowsMax ?? Self.rowsMax)
         guard !isStopped, next > cursor else { return false }
         guard let last = entries.last else {
             state.withLock { $0.cursor = next }
@@ -106,10 +121,29 @@ final class SinkRunner: Sendable {
             state.cursor = next
             state.status.position = last.position
             state.status.rows += rows
+            state.dueNanos = clock.monotonicNanos() + UInt64(writer.batching?.intervalMS ?? 0) * 1_000_000
         }
         buffer.move(hold, to: next)
-        return true
+        return writer.batching == nil
     }
+
+    /// Waits for the first attempt to open the writer, and returns its error.
+    func waitUntilOpen() -> LeibrixError? {
+        while state.withLock({ !$0.isOpen && !$0.isStopped && $0.failure == nil }) { Pause.milliseconds(5) }
+        return state.withLock { $0.isOpen ? nil : $0.failure }
+    }
+
+    /// Whether a checkpoint at `position` need not wait for this sink. If it must, the rows are due at once.
+    func flush(through position: Int64) -> Bool {
+        guard writer.batching != nil else { return isIdle && status.error == nil }
+        let (cursor, isOpen) = state.withLock { ($0.cursor, $0.isOpen) }
+        if isOpen, buffer.take(cursor, rowsMax: 1).entries.allSatisfy({ $0.position > position }) { return true }
+        state.withLock { $0.dueNanos = 0 }
+        return false
+    }
+
+    /// Whether the target is in another system and fails. Waiting for it would block DROP SINK, too.
+    var isInOutage: Bool { writer.batching != nil && status.error != nil }
 
     /// Whether all durable rows are written.
     var isIdle: Bool {

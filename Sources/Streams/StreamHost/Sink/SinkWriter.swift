@@ -1,7 +1,11 @@
 internal import Base
+internal import Connectors
 
 /// Where a sink's rows go. Used by one thread at a time.
 protocol SinkWriter: AnyObject, Sendable {
+    /// Set for a target in another system, whose commits are costly and whose outages may be long.
+    var batching: SinkBatching? { get }
+
     /// Goes on where the sink was, and takes back what came behind. Returns the position all rows up to which are written; nil for a
     /// sink that never wrote.
     func open() throws(LeibrixError) -> Int64?
@@ -20,5 +24,6 @@ protocol SinkWriter: AnyObject, Sendable {
 }
 
 extension SinkWriter {
+    var batching: SinkBatching? { nil }
     func interrupt() {}
 }

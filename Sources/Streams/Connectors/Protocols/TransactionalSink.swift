@@ -1,0 +1,60 @@
+public import Base
+package import Catalog
+public import Columnar
+
+/// A sink whose target commits rows and a number in one transaction: Kafka, a database, a lake table.
+///
+/// The host's log reproduces a stream's rows with the same epochs after a crash, so nothing has to stay prepared at
+/// the target. The sink stores the last epoch with the rows, and the host resumes after it. Used by one thread at a
+/// time; after any error the host calls `close`, then `recover`.
+public protocol TransactionalSink: AnyObject {
+    var batching: SinkBatching { get }
+
+    /// Connects, fences earlier writers with this identity, and returns the last epoch they committed. The identity
+    /// is unique to the sink and survives restarts.
+    func recover(identity: String) throws(LeibrixError) -> Int64?
+
+    /// Follows `recover`, with the epoch that rows will come after. For a target that does not store it.
+    func resume(after epoch: Int64) throws(LeibrixError)
+
+    /// Commits all rows together with the epoch of the last, or nothing.
+    func commit(_ rows: [SinkRows], epoch: Int64) throws(LeibrixError)
+
+    func close()
+}
+
+extension TransactionalSink {
+    public func resume(after epoch: Int64) throws(LeibrixError) {}
+}
+
+/// Consecutive rows of a stream.
+public struct SinkRows {
+    public let batch: Batch
+    private let weights: [Int8]
+    /// The epoch of a row.
+    public let epoch: (Int) -> Int64
+
+    /// `weights` has +1 or -1 for each row, and is empty where all are +1.
+    public init(_ batch: Batch, weights: [Int8], epoch: @escaping (Int) -> Int64) {
+        (self.batch, self.weights, self.epoch) = (batch, weights, epoch)
+    }
+
+    public func isDelete(_ row: Int) -> Bool { !weights.isEmpty && weights[row] < 0 }
+}
+
+/// A sink commits when `rowsMax` rows wait, when `intervalMS` has passed since its last commit, and at a checkpoint.
+public struct SinkBatching: Sendable {
+    package static let options = ["commit_rows", "commit_interval"]
+
+    public var rowsMax: Int
+    public var intervalMS: Int
+
+    public init(rowsMax: Int, intervalMS: Int) { (self.rowsMax, self.intervalMS) = (rowsMax, intervalMS) }
+
+    /// These defaults, with what the options change.
+    package func overridden(by options: inout OptionReader) throws(LeibrixError) -> SinkBatching {
+        SinkBatching(
+            rowsMax: try options.integer("commit_rows", in: 1...ConnectorLimits.commitRowsMax).map(Int.init) ?? rowsMax,
+            intervalMS: try RunnerSettings.milliseconds("commit_interval", &options) ?? intervalMS)
+    }
+}
