@@ -1,0 +1,103 @@
+// Partitions are fetched directly, each into its own queue. No consumer group takes part.
+internal import Base
+internal import CKafka
+
+/// A fetched record, valid during the call that it is passed to.
+@safe
+struct KafkaRecord {
+    fileprivate let message: UnsafeMutablePointer<rd_kafka_message_t>
+
+    var partition: Int32 { unsafe message.pointee.partition }
+    var offset: Int64 { unsafe message.pointee.offset }
+    /// Negative where the record has none.
+    var timestampMS: Int64 { unsafe rd_kafka_message_timestamp(message, nil) }
+    var key: [UInt8]? { unsafe Self.bytes(message.pointee.key, message.pointee.key_len) }
+
+    /// Replaces the buffer's contents with the value; false for a tombstone.
+    func copyValue(to buffer: inout [UInt8]) -> Bool {
+        buffer.removeAll(keepingCapacity: true)
+        guard let payload = unsafe message.pointee.payload else { return false }
+        unsafe buffer.append(contentsOf: UnsafeRawBufferPointer(start: payload, count: message.pointee.len))
+        return true
+    }
+
+    var headers: JSON {
+        var list: OpaquePointer?
+        guard unsafe rd_kafka_message_headers(message, &list) == RD_KAFKA_RESP_ERR_NO_ERROR else { return [:] }
+        var members: [JSON.Member] = []
+        var name: UnsafePointer<CChar>?
+        var value: UnsafeRawPointer?
+        var size = 0
+        while unsafe rd_kafka_header_get_all(list, members.count, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR {
+            let text = unsafe Self.bytes(value, size).map { String(decoding: $0, as: UTF8.self) }
+            members.append(JSON.Member(unsafe String(cString: name!), .optional(text)))
+        }
+        return .object(members)
+    }
+
+    private static func bytes(_ start: UnsafeRawPointer?, _ count: Int) -> [UInt8]? {
+        unsafe start.map { unsafe Array(UnsafeRawBufferPointer(start: $0, count: count)) }
+    }
+}
+
+extension KafkaClient {
+    enum Fetched {
+        case record, nothing
+        /// The partition has no more records below this offset.
+        case end(Int64)
+    }
+
+    static func consumer(_ options: KafkaOptions, partitionBytes: Int) throws(LeibrixError) -> KafkaClient {
+        try KafkaClient(
+            options,
+            [
+                "isolation.level": "read_committed", "enable.partition.eof": "true", "auto.offset.reset": "error",
+                "enable.auto.commit": "false", "auto.commit.enable": "false", "enable.auto.offset.store": "false",
+                "fetch.wait.max.ms": "25", "fetch.error.backoff.ms": "25",
+                "queued.max.messages.kbytes": String(max(partitionBytes >> 10, 64)),
+                // The library spends some 300 bytes on each record beside its payload.
+                "queued.min.messages": String(max(partitionBytes / 300, 256)),
+            ])
+    }
+
+    /// The offsets that the partition holds.
+    func offsets(of partition: Int32) throws(LeibrixError) -> Range<Int64> {
+        var (low, high): (Int64, Int64) = (0, 0)
+        try check(
+            unsafe rd_kafka_query_watermark_offsets(handle, topicName, partition, &low, &high, KafkaLimits.requestMS))
+        return low..<max(low, high)
+    }
+
+    /// The partition's end as of the last fetch, without a request.
+    func knownEnd(of partition: Int32) -> Int64 {
+        var (low, high): (Int64, Int64) = (0, 0)
+        unsafe rd_kafka_get_watermark_offsets(handle, topicName, partition, &low, &high)
+        return max(high, 0)
+    }
+
+    /// The first offset at or after a time; nil where all records are older.
+    func offset(of partition: Int32, atMS time: Int64) throws(LeibrixError) -> Int64? {
+        let found = try unsafe withOffset(time, of: partition) { (list) throws(LeibrixError) in
+            try check(unsafe rd_kafka_offsets_for_times(handle, list, KafkaLimits.requestMS))
+        }
+        return found < 0 ? nil : found
+    }
+
+    func start(_ partition: Int32, at offset: Int64) throws(LeibrixError) {
+        if unsafe rd_kafka_consume_start(topic, partition, offset) != 0 { try check(rd_kafka_last_error()) }
+        started.append(partition)
+    }
+
+    /// Passes the partition's next record to `body`, if one comes in time.
+    func fetch(_ partition: Int32, waitMS: Int32, _ body: (KafkaRecord) throws(LeibrixError) -> Void)
+        throws(LeibrixError) -> Fetched
+    {
+        guard let message = unsafe rd_kafka_consume(topic, partition, waitMS) else { return .nothing }
+        defer { unsafe rd_kafka_message_destroy(message) }
+        let code = unsafe message.pointee.err
+        if code == RD_KAFKA_RESP_ERR__PARTITION_EOF { return .end(unsafe message.pointee.offset) }
+        try check(code)
+        try body(unsafe KafkaRecord(message: message))
+        return .record
+    }
+}

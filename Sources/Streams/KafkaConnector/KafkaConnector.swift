@@ -1,0 +1,31 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+package import Connectors
+
+package enum KafkaConnector {
+    /// Adds KAFKA as a source and as a sink.
+    package static func add(to registry: ConnectorRegistry) {
+        var defaults = RunnerSettings()
+        (defaults.batchRows, defaults.pollMS) = (KafkaLimits.batchRows, 20)
+        registry.addSource(
+            "kafka", options: KafkaOptions.names + KafkaSource.options, defaults: defaults,
+            infer: KafkaInference.columns, KafkaSource.init)
+        registry.addTransactionalSink("kafka", options: KafkaOptions.names + KafkaSink.options, KafkaSink.init)
+    }
+}
+
+enum KafkaLimits {
+    static let batchRows = 16_384
+    /// Records decoded ahead for one partition.
+    static let partitionRows = 1_024
+    static let partitionsMax = 4_096
+    /// Fetched and not yet decoded, over all partitions; and produced and not yet acknowledged.
+    static let bufferBytes = 64 << 20
+    static let requestMS: Int32 = 5_000
+    static let transactionMS: Int32 = 20_000
+    /// Between two looks for new partitions.
+    static let discoveryNanos: UInt64 = 2_000_000_000
+    static let sampleRecords = 1_000
+    static let cachedSchemasMax = 1_024
+}

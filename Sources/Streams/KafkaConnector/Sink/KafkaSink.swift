@@ -1,0 +1,104 @@
+// One Kafka transaction per commit. It also carries the epoch, as the offset of a consumer group that is named like
+// the transactional id, so rows and epoch become visible together.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import Connectors
+internal import DuckDBKit
+
+final class KafkaSink: TransactionalSink {
+    private enum Compression: String, CaseIterable { case none, gzip, snappy, lz4, zstd }
+
+    private struct Producer {
+        let client: KafkaClient
+        let group: String
+        let keys: MessageEncoder?
+        let values: MessageEncoder
+    }
+
+    static let options = ["key", "headers", "compression"] + SinkBatching.options
+
+    let batching: SinkBatching
+    private let options: KafkaOptions
+    private let columns: [DataType.Field]
+    private let key: [Int]
+    private let headers: [Int]
+    private let compression: Compression
+    private var producer: Producer?
+
+    init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ reader: inout OptionReader) throws(LeibrixError) {
+        options = try KafkaOptions(spec, context, &reader)
+        columns = spec.columns
+        key = try reader.columns("key", among: columns)
+        headers = try reader.columns("headers", among: columns)
+        compression = try reader.choice("compression", default: .lz4)
+        batching = try SinkBatching(rowsMax: 65_536, intervalMS: 100).overridden(by: &reader)
+        if options.envelope == .append ? context.hasChanges : key.isEmpty {
+            throw LeibrixError(
+                .streamConnector, "a KAFKA sink of rows that change needs an envelope and a key",
+                hint: "Say envelope = 'upsert' or 'debezium', and key = 'column, …'.")
+        }
+        if options.envelope == .debezium, case .avro = options.format {
+            throw LeibrixError(
+                .streamNotSupported, "a sink writes Debezium events as JSON only",
+                hint: "Use FORMAT JSON, or envelope = 'upsert'.")
+        }
+    }
+
+    func recover(identity: String) throws(LeibrixError) -> Int64? {
+        let consumer = try KafkaClient(options, ["group.id": identity, "enable.auto.commit": "false"])
+        guard try consumer.partitionCount() != nil else { throw consumer.missingTopic }
+        let client = try KafkaClient(
+            options, isProducer: true,
+            [
+                "transactional.id": identity, "compression.codec": compression.rawValue,
+                "queue.buffering.max.kbytes": String(KafkaLimits.bufferBytes >> 10),
+                "message.timeout.ms": String(KafkaLimits.transactionMS),
+                // A key goes to the partition that Java's producer would choose.
+                "partitioner": "murmur2_random",
+            ])
+        try client.initTransactions()
+        producer = Producer(
+            client: client, group: identity,
+            keys: key.isEmpty ? nil : try MessageEncoder(options, part: "key", key, of: columns),
+            values: try MessageEncoder(options, part: "value", Array(columns.indices), of: columns))
+        // Only now is the last transaction of an earlier producer decided.
+        return try consumer.committedOffset()
+    }
+
+    func commit(_ parts: [SinkRows], epoch: Int64) throws(LeibrixError) {
+        guard let producer else { throw LeibrixError(.internal, "the sink is not connected") }
+        try producer.client.beginTransaction()
+        var changes = NetChanges<[UInt8]?, KafkaMessage>()
+        for part in parts {
+            let keys = producer.keys?.encode(part.batch)
+            for (row, value) in producer.values.encode(part.batch).enumerated() {
+                var message = KafkaMessage(key: keys?[row], value: value)
+                for column in headers where part.batch.columns[column].isValid(row) {
+                    message.headers[columns[column].name] = part.batch.columns[column].value(at: row).shownText
+                }
+                if options.envelope == .append {
+                    try producer.client.produce(message)
+                } else {
+                    changes.add(message, key: message.key, isDelete: part.isDelete(row))
+                }
+            }
+        }
+        for change in changes.all {
+            var message = change.last
+            message.value =
+                options.envelope == .upsert
+                ? change.after?.value : Self.debezium(change.before?.value, change.after?.value)
+            if change.before != nil || change.after != nil { try producer.client.produce(message) }
+        }
+        try producer.client.commitTransaction(offset: epoch, group: producer.group)
+    }
+
+    private static func debezium(_ before: [UInt8]?, _ after: [UInt8]?) -> [UInt8] {
+        func text(_ row: [UInt8]?) -> String { row.map { String(decoding: $0, as: UTF8.self) } ?? "null" }
+        let operation = after == nil ? "d" : before == nil ? "c" : "u"
+        return Array(#"{"before":\#(text(before)),"after":\#(text(after)),"op":"\#(operation)"}"#.utf8)
+    }
+
+    func close() { producer = nil }
+}

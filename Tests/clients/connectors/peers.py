@@ -1,0 +1,188 @@
+"""The servers that connectors are tested against. Each listens on loopback and is ended by its process id."""
+import concurrent.futures
+import contextlib
+import glob
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+import check
+import lakes
+import own_server
+import psycopg
+
+DEPS = f"{lakes.root}/.deps"
+PACKAGES = glob.glob(f"{DEPS}/venv-connectors/lib/*/site-packages")[0]
+sys.path.append(PACKAGES)
+PROGRAM, FOLDER, *ONLY = sys.argv[1:]
+KILLS = int(os.environ.get("LEIBRIX_KILLS", "1"))
+os.makedirs(FOLDER, exist_ok=True)
+running = contextlib.ExitStack()
+
+
+def checked(function):
+    """Runs a check, unless the command line names others."""
+    if not ONLY or function.__name__ in ONLY:
+        check.checked(function)
+
+
+def eventually(read, wanted=True, seconds=60, pause=0.1):
+    """Waits until `read` returns what is wanted."""
+    deadline = time.monotonic() + seconds
+    while (got := read()) != wanted:
+        assert time.monotonic() < deadline, f"expected {str(wanted)[:1500]}, got {str(got)[:1500]}"
+        time.sleep(pause)
+
+
+@contextlib.contextmanager
+def repeating(work):
+    """Calls `work(0)`, `work(1)` and so on in the background, up to a hundred times a second."""
+    stop = threading.Event()
+
+    def repeat():
+        number = 0
+        while not stop.wait(0.01):
+            work(number)
+            number += 1
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        future = pool.submit(repeat)
+        try:
+            yield
+        finally:
+            stop.set()
+        future.result()
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+class Peer:
+    stop_signal = signal.SIGTERM
+    user = None
+
+    def __init__(self):
+        self.port = free_port()
+        self.folder = running.enter_context(tempfile.TemporaryDirectory(prefix="leibrix-peer-"))
+        if self.user:
+            shutil.chown(self.folder, self.user)
+        self.command = self.prepare()
+        running.callback(self.stop)
+        self.start()
+
+    def start(self):
+        with open(f"{FOLDER}/{type(self).__name__}.log", "a") as log:
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=log, user=self.user, cwd=self.folder)
+        eventually(self.is_ready, seconds=120)
+
+    def is_ready(self):
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+
+    def stop(self):
+        self.process.send_signal(self.stop_signal)
+        self.process.wait()
+
+
+class Broker(Peer):
+    """An imitation of Kafka that has its transactions."""
+
+    def prepare(self):
+        self.address = f"127.0.0.1:{self.port}"
+        program = shutil.copy(f"{PACKAGES}/noida_db/noida-db", self.folder)
+        os.chmod(program, 0o755)
+        return [program, "start", "--only", "kafka", "--kafka-port", str(self.port), "--data-dir", self.folder]
+
+
+class Postgres(Peer):
+    BIN = "/usr/lib/postgresql/15/bin"
+    stop_signal = signal.SIGINT
+    user = "postgres" if os.getuid() == 0 else None
+
+    def prepare(self):
+        self.options = f"host = '127.0.0.1', port = {self.port}, user = 'postgres', database = 'postgres'"
+        self.uri = f"postgresql://postgres@127.0.0.1:{self.port}/postgres"
+        initdb = [f"{self.BIN}/initdb", "-N", "-U", "postgres", "-E", "UTF8", "--no-locale", "data"]
+        subprocess.run(initdb, check=True, capture_output=True, user=self.user, cwd=self.folder)
+        settings = ["--wal_level=logical", "--fsync=off", "--timezone=UTC"]
+        return [f"{self.BIN}/postgres", "-D", "data", "-h", "127.0.0.1", "-p", str(self.port), "-k", "", *settings]
+
+    def is_ready(self):
+        try:
+            self.execute = psycopg.connect(self.uri, autocommit=True, prepare_threshold=None).execute
+        except psycopg.OperationalError:
+            return False
+        return True
+
+    def rows(self, sql):
+        return self.execute(sql).fetchall()
+
+
+class Leibrix(own_server.Server):
+    def __init__(self):
+        super().__init__(PROGRAM, FOLDER)
+        running.enter_context(self)
+
+    def run(self, script):
+        for sql in script.split(";\n"):
+            self.execute(sql)
+
+    def rows(self, sql):
+        return self.execute(sql).fetchall()
+
+    def expect(self, sql, rows):
+        eventually(lambda: self.rows(sql), rows)
+
+    def refuses(self, sql, words, connection=None):
+        error = own_server.refusal(connection or self, sql)
+        assert words in str(error), f"{sql}: {error}"
+
+    def reports(self, kind, name, state, words=""):
+        """Waits until a source, sink or mirror is in a state, with these words in its error."""
+        error = f"CASE WHEN strpos(coalesce(error, ''), '{words}') = 0 THEN coalesce(error, '') END"
+        self.expect(f"SELECT state, {error} FROM leibrix.{kind}s WHERE {kind} = '{name}'", [(state, None)])
+
+    def sink_identity(self):
+        """The name of the only sink at its target."""
+        (path,) = glob.glob(f"{self.folder}/data/streams/host/sink-*.state")
+        with open(path) as state:
+            return json.load(state)["identity"]
+
+    def restart(self, fault=None):
+        """kill -9 and a new start. With a fault, the new process ends itself at that step."""
+        self.__exit__()
+        plain = self.command
+        self.command = ["env", f"LEIBRIX_FAULT={fault}", *plain] if fault else plain
+        try:
+            self.__enter__()
+        finally:
+            self.command = plain
+
+    def feed_through_kills(self, source, settled):
+        """Inserts the ids from 0 on, through kills before and after a sink's commit and at no set step.
+
+        `settled(count)` waits until the target has exactly so many.
+        """
+        count = 0
+        for fault in ["sink-prepared", "sink-decided", *[None] * KILLS]:
+            if fault:
+                settled(count)
+                self.restart(fault)
+            # A sink only sees rows that are durable, so an INSERT that the fault cuts off has happened.
+            with contextlib.suppress(psycopg.OperationalError):
+                self.execute(f"INSERT INTO {source} (id) SELECT * FROM generate_series({count}, {count + 99})")
+            count += 100
+            if fault:
+                self.process.wait(60)
+            self.restart()
+        settled(count)
+        return count
