@@ -9,6 +9,7 @@ extension Parser {
         case "alter": return try alter()
         case "drop": return try drop()
         case "refresh":
+            if accept("mirror") { return try refreshMirror() }
             if accept("materialized") {
                 try expect("view")
                 return .stream(.refreshView(try refreshedView()))

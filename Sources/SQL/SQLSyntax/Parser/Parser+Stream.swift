@@ -17,6 +17,7 @@ extension Parser {
         let orReplace = accept("or", "replace")
         if accept("source") { return .stream(.createSource(try createSource(orReplace))) }
         if accept("sink") { return .stream(.createSink(try createSink(orReplace))) }
+        if !orReplace, accept("mirror") { return try createMirror() }
         if accept("stream") { return .stream(.createStream(try createStream(orReplace, isView: false))) }
         if accept("materialized", "view") { return .stream(.createStream(try createStream(orReplace, isView: true))) }
         if accept("lookup", "table") { return .stream(.createLookup(try createLookup(orReplace))) }
@@ -91,6 +92,13 @@ extension Parser {
     /// After ALTER SOURCE.
     mutating func alterSource() throws(LeibrixError) -> StreamStatement {
         let name = try objectName("a source")
+        if isAt("pause") || isAt("resume") {
+            let paused = Identifier("paused", position: position)
+            let option = StatementOption(name: paused, value: .boolean(isAt("pause")), position: position)
+            advance()
+            try expectEnd()
+            return .alterSource(name, .set([option]))
+        }
         if accept("add") {
             _ = accept("column")
             let column = try sourceColumn()
@@ -241,6 +249,7 @@ extension Parser {
 
     /// DROP SOURCE, STREAM, SINK, MATERIALIZED VIEW and LOOKUP TABLE; nil where it is something else. After DROP.
     mutating func dropStreamObject() throws(LeibrixError) -> Statement? {
+        if accept("mirror") { return try dropMirror() }
         let kind: StreamObjectKind
         if accept("source") {
             kind = .source

@@ -4,6 +4,7 @@ public enum StreamStatement: Sendable, Hashable {
     case createStream(CreateStream)
     case createSink(CreateSink)
     case createLookup(CreateLookup)
+    case mirror(MirrorStatement)
     case drop(DropStreams)
     case alterSource(ObjectName, AlterSourceAction)
     /// RESTORE FROM CHECKPOINT n [FORCE]; `position` is the number's.
@@ -25,6 +26,7 @@ public enum StreamStatement: Sendable, Hashable {
         case .createStream(let create): create.isView ? "CREATE MATERIALIZED VIEW" : "CREATE STREAM"
         case .createSink: "CREATE SINK"
         case .createLookup: "CREATE LOOKUP TABLE"
+        case .mirror(let statement): statement.tag
         case .drop(let drop): "DROP \(drop.kind.rawValue)"
         case .alterSource: "ALTER SOURCE"
         case .restore: "RESTORE"

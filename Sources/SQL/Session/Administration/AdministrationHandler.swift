@@ -46,6 +46,7 @@ struct AdministrationHandler: StatementWork {
             try await datasets.createCatalog(name.name, options: options.map(\.spec))
         case .dropCatalog(let name, let ifExists):
             if ifExists, !datasets.catalogNames.contains(name.name) { return missing("catalog", name) }
+            try await context.server.mirrors.withLock({ $0 })?.release(catalog: name.name)
             try await located(name) { () async throws(LeibrixError) in try await datasets.dropCatalog(name.name) }
         case .createDataset(let create):
             let name = try datasetName(create.name)

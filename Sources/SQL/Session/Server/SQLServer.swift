@@ -7,7 +7,7 @@ public import StreamHost
 public import TableEngine
 internal import Catalog
 internal import Columnar
-internal import Platform
+package import Platform
 internal import Synchronization
 
 public final class SQLServer: DoorService {
@@ -19,6 +19,7 @@ public final class SQLServer: DoorService {
     let datasets: (any DatasetAdministration)?
     let tables: TableEngine?
     let streams: StreamHost?
+    package let mirrors = Lock<(any MirrorAdministration)?>(nil)
     let parsed: ParsedQueries
     let descriptions = DescriptionCache()
     let analyses = AnalysisCache()

@@ -66,6 +66,7 @@ struct StreamHandler: StatementWork {
             let object = try lookup(create, name, parsed)
             try await made(object, create.name, create.orReplace, nil, host)
         case .drop(let drop): return try await self.drop(drop, parsed, host)
+        case .mirror(let mirror): return try await MirrorHandler(context).perform(mirror)
         case .alterSource(let name, let action): try await alter(name, action, parsed, host)
         case .refreshView(let name): try await refresh(name, host)
         case .restore(let number, let isForced, let position): try await restore(number, isForced, position, host)
@@ -101,7 +102,8 @@ struct StreamHandler: StatementWork {
             } else if let input = object.input {
                 try context.privileges.requireReadable(stream: input, host)
             }
-            try await host.pool.run { () throws(LeibrixError) in try host.create(object, orReplace: orReplace) }
+            try await host.pool.run { () throws(LeibrixError) in try host.createConnected(object, orReplace: orReplace)
+            }
         } catch {
             throw Self.told(error, query, name)
         }
@@ -169,11 +171,11 @@ struct StreamHandler: StatementWork {
             }
             object.columns.append(try field(column, parsed))
         }
-        guard !object.columns.isEmpty else {
+        guard !object.columns.isEmpty || create.connector != nil else {
             throw LeibrixError(.streamConfiguration, "a source has at least one column", hint: "CREATE SOURCE \(name.name) (column type, …)", position: name.position)
         }
         if let watermark = create.watermark {
-            guard object.columns.contains(where: { $0.name == watermark.column.name }) else {
+            guard object.columns.isEmpty || object.columns.contains(where: { $0.name == watermark.column.name }) else {
                 throw LeibrixError(
                     .undefinedColumn, "column \"\(watermark.column.name)\" does not exist",
                     hint: suggestion(for: watermark.column.name, among: object.columns.map(\.name), what: "columns") ?? "Event time is a column of the source.",

@@ -32,6 +32,7 @@ extension TableDefinition {
         [
             "id": id.coded, "schema": .string(schema), "name": .string(name), "columns": .array(columns.map(\.coded)),
             "nextAttribute": .integer(Int64(nextAttributeNumber)), "keys": .array(keys.map(\.coded)),
+            "mirror": mirror?.coded ?? .null,
             "checks": .array(checks.map(\.coded)), "foreignKeys": .array(foreignKeys.map(\.coded)),
             "indexes": .array(indexes.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "temporary": .bool(isTemporary), "derived": .array(derived.map(\.coded)),
@@ -54,6 +55,7 @@ extension TableDefinition {
             checks: checks, foreignKeys: foreignKeys, indexes: indexes, owner: owner, privileges: privileges,
             comment: json["comment"]?.string, isTemporary: json.flag("temporary"))
         self.derived = derived
+        mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
         self.triggers = triggers
         ignoresForeignKeys = json.flag("ignoresForeignKeys")
         partitioning = json["partitioning"].flatMap { Partitioning(coded: $0) }

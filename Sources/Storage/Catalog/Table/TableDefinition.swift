@@ -27,6 +27,8 @@ public struct TableDefinition: Sendable, Hashable {
     public var ignoresForeignKeys = false
     /// Of a session, gone with it.
     public var isTemporary: Bool
+    /// Set for a read-only copy that follows a table of another database.
+    package var mirror: MirrorOrigin?
     /// PARTITION BY
     public var partitioning: Partitioning?
 

@@ -12,6 +12,7 @@ internal import Synchronization
 
 final class TableStore: Sendable {
     let id: TableID
+    let isMirror: Bool
     let types: [DataType]
     /// A stored column each.
     let notNull: Lock<[Bool]>
@@ -29,6 +30,7 @@ final class TableStore: Sendable {
 
     init(_ table: TableDefinition, rowsPerGroup: Int, generation: UInt64) throws(LeibrixError) {
         id = table.id
+        isMirror = table.mirror != nil
         types = table.storedTypes
         notNull = Lock(table.storedNotNull)
         self.rowsPerGroup = rowsPerGroup

@@ -109,6 +109,7 @@ extension TableTransaction {
             return .done
         }
         precondition(table.storedTypes == store.types, "rows stay as they are")
+        try refuseMirror(store, becoming: table)
         let outcome = try lockStore(store)
         guard outcome == .done else { return outcome }
         let undo = try adopt(table, store)
@@ -193,6 +194,7 @@ extension TableTransaction {
         let held = try hold(catalog.needs(toPut: table))
         guard held == .done else { return held }
         let old = try store(table.id)
+        try refuseMirror(old)
         let outcome = try lockStore(old)
         guard outcome == .done else { return outcome }
         let new = try engine.makeStore(table)

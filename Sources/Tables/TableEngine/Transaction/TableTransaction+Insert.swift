@@ -61,6 +61,7 @@ extension TableTransaction {
         if store.isRetired.load(ordering: .acquiring) { return try changed("the table was altered") }
         let id = id
         if touched.last === store { return nil }
+        try refuseMirror(store)
         let blocker = store.locked { state -> TransactionID? in
             if let other = state.exclusive, other != id { return other }
             state.writers.insert(id)

@@ -51,6 +51,8 @@ public final class TableTransaction: @unchecked Sendable {
     var sinkEdits: [SinkEpochs.Edit] = []
     /// Its writes give rows other places and change nothing: who follows changes is told of none.
     var onlyMoves = false
+    /// Set by the mirror engine and by recovery; mirrors are read-only to all others.
+    package var writesMirrors = false
     private var token: UInt64 = 0
     /// Whether DuckDB's catalog shows this transaction's own definitions.
     var hasOverlay = false

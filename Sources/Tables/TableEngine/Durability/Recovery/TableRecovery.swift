@@ -52,6 +52,7 @@ final class TableRecovery {
     private func applyCommit(_ record: LogRecord) throws(LeibrixError) {
         engine.commits.withLock { $0.start(after: record.transaction - 1) }
         let transaction = try engine.begin()
+        transaction.writesMirrors = true
         var reader = PayloadReader(record.payload)
         var definitions = Definitions()
         while !reader.isAtEnd {

@@ -1,0 +1,14 @@
+/// CREATE, REFRESH and DROP MIRROR.
+public enum MirrorStatement: Sendable, Hashable {
+    case create(ObjectName, source: ObjectName, ifNotExists: Bool)
+    case refresh(ObjectName)
+    case drop(ObjectName, ifExists: Bool, cascade: Bool)
+
+    var tag: String {
+        switch self {
+        case .create: "CREATE MIRROR"
+        case .refresh: "REFRESH MIRROR"
+        case .drop: "DROP MIRROR"
+        }
+    }
+}

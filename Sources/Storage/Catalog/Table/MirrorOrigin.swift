@@ -1,0 +1,28 @@
+internal import Base
+
+/// What a mirror copies. It is part of the table's definition, so it commits, replicates and restores with the rows.
+package struct MirrorOrigin: Sendable, Hashable {
+    package var catalog: String
+    /// The replication slot that the mirrors of the catalog share.
+    package var slot: String
+    /// The source table as of the last snapshot, encoded by the mirror engine.
+    package var layout: String
+    /// Why changes are no longer applied.
+    package var failure: String?
+
+    package init(catalog: String, slot: String, layout: String) {
+        (self.catalog, self.slot, self.layout) = (catalog, slot, layout)
+    }
+
+    var coded: JSON {
+        ["catalog": .string(catalog), "slot": .string(slot), "layout": .string(layout), "failure": .optional(failure)]
+    }
+
+    init?(coded json: JSON) {
+        guard let catalog = json["catalog"]?.string, let slot = json["slot"]?.string,
+            let layout = json["layout"]?.string
+        else { return nil }
+        self.init(catalog: catalog, slot: slot, layout: layout)
+        failure = json["failure"]?.string
+    }
+}
