@@ -51,6 +51,10 @@ let rooms: [Room] = [
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
     Room(0, "Native/CSQLite", .c, links: ["sqlite3"]),
     Room(0, "Native/CXXHash", .c),
+    Room(0, "Native/CKafka", .c, links: ["rdkafka"]),
+    Room(0, "Native/CLibPQ", .c, links: ["pq"]),
+    Room(0, "Native/CMariaDB", .c, links: ["mariadb", "zstd"]),
+    Room(0, "Native/CWslay", .c, links: ["wslay", "crypto"]),
     Room(0, "Native/CAllocations", .c),
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
@@ -75,6 +79,7 @@ let rooms: [Room] = [
     Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Cluster/Coordination", uses: ["Base"]),
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
+    Room(2, "Storage/Avro", uses: ["Base", "Columnar"]),
     Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     // Floor 3: engines.
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
@@ -82,11 +87,28 @@ let rooms: [Room] = [
     Room(3, "Tables/TableEngine", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
     ]),
-    Room(3, "Datasets/IcebergWriter", uses: ["Base", "Platform", "Columnar", "DuckDBKit"]),
+    Room(3, "Datasets/IcebergWriter", uses: ["Avro", "Base", "Platform", "Columnar", "DuckDBKit"]),
     Room(3, "SQL/PostgresCatalog", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Analyzer"]),
     Room(3, "Streams/Nexmark", uses: ["Base", "Columnar", "DuckDBKit"]),
     Room(3, "Streams/StreamEngine", uses: ["CLinux", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning"]),
     Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
+    Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "TableEngine"]),
+    Room(3, "Streams/PostgresConnector", uses: [
+        "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
+    ]),
+    Room(3, "Streams/MySQLConnector", uses: [
+        "CMariaDB", "Base", "Platform", "Columnar", "PostgresInput", "Catalog", "Mirrors",
+    ]),
+    Room(3, "Streams/KafkaConnector", uses: [
+        "CKafka", "Base", "Platform", "Columnar", "HTTPClient", "PostgresInput", "DuckDBKit", "Catalog", "Avro",
+        "Connectors",
+    ]),
+    Room(3, "Streams/LakeConnector", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "DuckDBKit", "Catalog", "IcebergWriter", "Connectors",
+    ]),
+    Room(3, "Streams/WebSocketConnector", uses: [
+        "CWslay", "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "Catalog", "Connectors",
+    ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
@@ -109,6 +131,7 @@ let rooms: [Room] = [
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
+        "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
@@ -142,7 +165,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Tables/TableEngineTests", [
         "TableEngine", "LearnedIndex", "WriteAheadLog", "ColumnStore", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform",
     ]),
-    ("Datasets/IcebergWriterTests", ["IcebergWriter", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Datasets/IcebergWriterTests", ["IcebergWriter", "Avro", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("SQL/PostgresCatalogTests", ["PostgresCatalog", "SQLSyntax", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/StreamEngineTests", ["CAllocations", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),

@@ -1,4 +1,5 @@
 // Bytes of Avro and of Iceberg's bounds, against the examples of their specifications.
+import Avro
 import Base
 import Columnar
 import Testing

@@ -21,6 +21,7 @@ final class CatalogDescription: Sendable {
     private let tenant: String
     private let database: String
     private let ofCluster: [SystemTable]
+    let mirrors = Lock<SystemTable?>(nil)
     private let sql = Lock<SQLServer?>(nil)
     private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
     /// What the default tenant's users see of all tenants.
@@ -54,9 +55,11 @@ final class CatalogDescription: Sendable {
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
         ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
+            + ofMirrors
     }
 
     private var ofSQL: [SystemTable] { (sql.withLock { $0 }?.systemTables ?? []).map(whole) }
+    private var ofMirrors: [SystemTable] { mirrors.withLock { $0.map { [$0] } ?? [] } }
 
     /// With the rows that tenants' own processes have.
     private func whole(_ table: SystemTable) -> SystemTable {

@@ -8,6 +8,7 @@ internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
+internal import Mirrors
 internal import Platform
 internal import PostgresCatalog
 internal import Session
@@ -24,6 +25,7 @@ final class TenantParts: Sendable {
     /// nil for a database that CREATE DATABASE made: datasets and streams are in the tenant's first.
     let streams: StreamHost?
     let relations: RelationCatalog
+    private let mirrors: MirrorEngine?
     private let catalog: PostgresCatalog
     private let description: CatalogDescription
     private let systemRows: SystemRows
@@ -44,6 +46,7 @@ final class TenantParts: Sendable {
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
         tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
         let definitions: any ControlStore = cluster == nil ? principals.store : try StreamDefinitions(storage, worker: principals.store)
+        mirrors = name == nil ? MirrorEngine(tables, tenant: tenant.name, store: principals.store, rules) : nil
         let engine = try Database(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         shards?.install(into: connection)
@@ -57,6 +60,7 @@ final class TenantParts: Sendable {
         let ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant.name) } ?? []
         let description = CatalogDescription(name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, ofCluster: ofCluster)
         self.description = description
+        description.mirrors.withLock { [mirrors] in $0 = mirrors?.systemTable(tenant: tenant.name) }
         let relations = relations
         // Roles and databases are the directory's.
         catalog = PostgresCatalog(
@@ -74,6 +78,7 @@ final class TenantParts: Sendable {
                 }
             }, home: home, tenant: isHome ? nil : tenant.name)
         description.completed(by: sql)
+        sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)
@@ -85,6 +90,7 @@ final class TenantParts: Sendable {
         sql.renewViews()
         tables.startMaintenance()
         streams?.start()
+        mirrors?.start()
     }
 
     /// A relation of schema leibrix.
@@ -141,6 +147,7 @@ final class TenantParts: Sendable {
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.connectors = configuration.connectors
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)
+        ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions)
         return streams
     }
 
@@ -149,6 +156,7 @@ final class TenantParts: Sendable {
 
     /// The logs' last writes. Blocks.
     func close() {
+        mirrors?.close()
         streams?.close()
         tables.close()
     }

@@ -65,7 +65,12 @@ final class TenantService: TenantKeeper {
     func start() throws(LeibrixError) {
         let stored = try principals.store.load()
         for tenant in principals.tenants where tenant.name != first {
-            let hasStreams = stored.settings.keys.contains { $0.hasPrefix(StreamHost.keyPrefix(tenant.name)) }
+            // Mirrors are known to the tenant's tables alone, and have to follow their sources unasked.
+            let mayHaveMirrors = stored.catalogs.values.contains {
+                $0.tenant == tenant.name && [.postgres, .mysql].contains($0.type)
+            }
+            let hasStreams =
+                mayHaveMirrors || stored.settings.keys.contains { $0.hasPrefix(StreamHost.keyPrefix(tenant.name)) }
             if let processes, processes.serves(tenant.name) {
                 if hasStreams || stored.datasets.keys.contains(where: { $0.tenant == tenant.name }) { processes.begin(tenant.name) }
                 continue

@@ -2,6 +2,7 @@
 //
 //   "Obj" 1 | map of metadata (avro.schema, avro.codec, the writer's own) | 16-byte sync marker
 //   long objects in the block | long bytes | the objects | the sync marker again
+internal import Avro
 internal import Base
 internal import Platform
 

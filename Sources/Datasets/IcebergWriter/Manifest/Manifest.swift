@@ -1,4 +1,5 @@
 // One manifest with all of a snapshot's files, and the manifest list that names it.
+internal import Avro
 internal import Base
 internal import Columnar
 
@@ -60,8 +61,8 @@ struct Manifest {
         }
     }
 
-    /// The manifest list of a snapshot that is this manifest alone.
-    func list(path: String, length: Int, sequence: Int64) -> [UInt8] {
+    /// The manifest list of a snapshot that is this manifest, and those of the `earlier` entries.
+    func list(path: String, length: Int, sequence: Int64, earlier: [[UInt8]] = []) -> [UInt8] {
         var out = AvroEncoder()
         out.string(path)
         out.int(length)
@@ -81,7 +82,7 @@ struct Manifest {
                 ("snapshot-id", String(snapshotID)), ("parent-snapshot-id", "null"), ("sequence-number", String(sequence)),
                 ("format-version", "2"),
             ],
-            records: [out.bytes])
+            records: [out.bytes] + earlier)
     }
 
     private func summary(_ out: inout AvroEncoder) {

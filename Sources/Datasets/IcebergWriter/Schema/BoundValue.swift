@@ -11,7 +11,7 @@ enum BoundValue {
     /// nil where the text cannot be used as a bound.
     static func bytes(_ text: String, _ type: DataType, isUpper: Bool) -> [UInt8]? {
         switch type {
-        case .boolean: [text == "true" ? 1 : 0]
+        case .boolean: [text == "true" || text == "1" ? 1 : 0]
         case .tinyInt, .smallInt, .integer: Int32(text).map { littleEndian($0) }
         case .bigInt: Int64(text).map { littleEndian($0) }
         case .date: days(text).map { littleEndian(Int32($0)) }

@@ -13,7 +13,7 @@ extension IcebergTableWriter {
             rows = "SELECT *, strftime(\(sqlIdentifier(source.name)), '%Y-%m') AS \(sqlIdentifier(name)) FROM (\(query)) AS rows"
             options += ", PARTITION_BY (\(sqlIdentifier(name)))"
         } else {
-            options += ", FILE_SIZE_BYTES \(fileBytesMax)"
+            options += ", OVERWRITE_OR_IGNORE, FILE_SIZE_BYTES \(fileBytesMax)"
         }
         let target = Value.string(location + "/data").duckDBLiteral
         let written = try connection.rows("COPY (\(rows)) TO \(target) (\(options))")

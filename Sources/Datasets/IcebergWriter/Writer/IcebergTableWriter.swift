@@ -70,7 +70,7 @@ public struct IcebergTableWriter: Sendable {
     }
 
     /// RFC 9562's version 4.
-    private static func uuid() -> String {
+    static func uuid() -> String {
         var bytes = Random.bytes(16)
         bytes[6] = bytes[6] & 0x0F | 0x40
         bytes[8] = bytes[8] & 0x3F | 0x80

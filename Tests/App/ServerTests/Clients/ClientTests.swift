@@ -40,6 +40,13 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
     }
 
+    /// Each starts a server of its own, and the systems that it connects to.
+    @Test(arguments: ["kafka", "postgres", "mysql", "lake", "websocket"]) func connectors(name: String) throws {
+        let folder = TemporaryFolder("connectors")
+        let arguments = ["\(Self.folder)/connectors/\(name).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     @Test func psql() throws { try expectAll("/bin/bash", ["\(Self.folder)/drivers/psql_meta.sh", try port()]) }
 
     @Test func jdbc() throws {

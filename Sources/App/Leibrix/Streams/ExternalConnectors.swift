@@ -1,0 +1,17 @@
+internal import Connectors
+internal import KafkaConnector
+internal import LakeConnector
+internal import PostgresConnector
+internal import WebSocketConnector
+
+/// The connectors to other systems that every server has.
+enum ExternalConnectors {
+    static func add(to registry: ConnectorRegistry, extensions: String?) {
+        let standard = ConnectorRegistry()
+        KafkaConnector.add(to: standard)
+        LakeConnector.add(to: standard, extensions: ExtensionFolder.expected(extensions))
+        PostgresSinks.add(to: standard)
+        WebSocketConnector.add(to: standard)
+        registry.addMissing(from: standard)
+    }
+}

@@ -1,0 +1,41 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+package import Connectors
+
+package enum LakeConnector {
+    /// Adds ICEBERG and DELTA as sources and as sinks. `extensions` is the folder of DuckDB's.
+    package static func add(to registry: ConnectorRegistry, extensions: String) {
+        var defaults = RunnerSettings()
+        (defaults.batchRows, defaults.pollMS) = (2_048, 1_000)
+        for kind in ["iceberg", "delta"] {
+            let names = ["path"] + S3Client.options + (kind == "iceberg" ? RESTCatalog.options : [])
+            let infer: ConnectorRegistry.InferColumns = { (spec, context, options) throws(LeibrixError) in
+                let table = try makeTable(spec, context, &options, extensions)
+                try table.requireExisting()
+                return table.columns.map { DataType.Field($0.name, $0.type ?? .json) }
+            }
+            registry.addSource(kind, options: names + LakeSource.options, defaults: defaults, infer: infer) {
+                (spec, context, _, options) throws(LeibrixError) in
+                try LakeSource(try makeTable(spec, context, &options, extensions), spec, &options)
+            }
+            registry.addTransactionalSink(kind, options: names + SinkBatching.options) {
+                (spec, context, options) throws(LeibrixError) in
+                try LakeSink(try makeTable(spec, context, &options, extensions), spec, context, &options)
+            }
+        }
+    }
+
+    private static func makeTable(
+        _ spec: ConnectorSpec, _ context: ConnectorContext, _ options: inout OptionReader, _ extensions: String
+    ) throws(LeibrixError) -> any LakeTable {
+        let kind = spec.kind.uppercased()
+        guard spec.format?.lowercased() ?? "parquet" == "parquet" else {
+            throw LeibrixError(.streamConnector, "\(kind) tables hold Parquet", hint: "Leave FORMAT out.")
+        }
+        let storage = LakeStorage(s3: try S3Client(&options), extensions: extensions, checkPlace: context.checkPlace)
+        if kind == "ICEBERG", options.has("uri") { return IcebergTable(try RESTCatalog(&options), storage) }
+        let path = try storage.resolve(try options.required("path", of: kind, example: "s3://bucket/sales/orders"))
+        return kind == "DELTA" ? DeltaTable(path, storage) : IcebergTable(FolderCatalog(path, storage), storage)
+    }
+}

@@ -1,0 +1,66 @@
+internal import Base
+internal import Columnar
+internal import IcebergWriter
+
+/// What sources and sinks need of a table format. Properties are as of the last `refresh`.
+protocol LakeTable: AnyObject {
+    var storage: LakeStorage { get }
+    var location: String { get }
+    /// Differs once the table is dropped and created again.
+    var identity: String { get }
+    /// A Delta version, or an Iceberg snapshot id.
+    var version: Int64 { get }
+    var columns: [LakeColumn] { get }
+    /// Why plain Parquet files must not be appended.
+    var writeObstacle: String? { get }
+
+    /// false where the table does not exist.
+    func refresh() throws(LeibrixError) -> Bool
+    /// Does nothing where somebody else was faster.
+    func create(_ columns: [DataType.Field]) throws(LeibrixError)
+
+    func files(at version: Int64) throws(LeibrixError) -> [LakeFile]
+    /// The commit that follows an earlier version. `files` is nil where it deletes or updates rows.
+    func commit(after version: Int64) throws(LeibrixError) -> (version: Int64, files: [LakeFile]?)
+
+    func epoch(of writer: String) -> Int64?
+    /// Commits on top of `version`; false where another commit came first.
+    func append(_ data: IcebergAppend, writer: String, epoch: Int64) throws(LeibrixError) -> Bool
+}
+
+extension LakeTable {
+    func requireExisting() throws(LeibrixError) {
+        guard try refresh() else {
+            throw LeibrixError(.sourceUnavailable, "the lake table does not exist", hint: "Check its path or name.")
+        }
+    }
+
+    func unreadable(_ reason: String) -> LeibrixError {
+        LeibrixError(
+            .streamSourceFailed, "\(location) cannot be followed: \(reason)",
+            hint: "Create the source again with start = 'latest', or use a dataset.")
+    }
+}
+
+struct LakeFile {
+    var path: String
+    /// Partition values that the file itself lacks, by column.
+    var constants: JSON = [:]
+}
+
+struct LakeColumn: Equatable {
+    var name: String
+    /// nil for a nested or unknown type.
+    var type: DataType?
+    var isRequired: Bool
+    var fieldID: Int?
+
+    /// Both formats write decimal(p, s); `names` has their other types.
+    static func type(_ json: JSON?, names: [String: DataType]) -> DataType? {
+        guard let text = json?.string else { return nil }
+        let numbers = text.split { !$0.isNumber }.compactMap { UInt8($0) }
+        guard text.hasPrefix("decimal"), numbers.count == 2, (1...38).contains(numbers[0]), numbers[1] <= numbers[0]
+        else { return names[text] }
+        return .decimal(width: numbers[0], scale: numbers[1])
+    }
+}
