@@ -1,6 +1,7 @@
 package import Base
 package import Catalog
 internal import Platform
+internal import QueryExecution
 internal import SQLSyntax
 
 /// The engine that keeps a tenant's mirrors. `check` throws once the statement is cancelled.
