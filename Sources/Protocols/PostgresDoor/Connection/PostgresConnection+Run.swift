@@ -115,6 +115,7 @@ extension PostgresConnection {
         output.report(notices: portal.execution?.takeNotices() ?? [])
         let rows = portal.rowsSent
         portal.rowsSent = 0
+        commandTagOffset = output.count
         // What is copied out may be a change, which has another tag.
         if case .copyOut = portal.statement.outcome { return output.commandComplete("COPY \(rows)") }
         output.commandComplete(portal.execution?.commandTag(rows: rows) ?? "SELECT \(rows)")

@@ -9,6 +9,7 @@ extension PostgresConnection {
         statements[""] = nil
         if let portal = portals.remove("") { await portal.close().finished() }
         var failed = false
+        commandTagOffset = nil
         do throws(LeibrixError) {
             let texts = try session.split(sql)
             if texts.isEmpty { output.emptyQueryResponse() }
@@ -17,12 +18,15 @@ extension PostgresConnection {
             try await report(failure: error)
             failed = true
         }
-        if case .goesOn(let rest) = sync(failed: failed) { try await rest() }
+        if case .goesOn(let rest) = sync(failed: failed, tagOffset: failed ? nil : commandTagOffset) {
+            try await rest()
+        }
     }
 
     /// False when the statement failed, which the client has been told.
     private func runStatement(_ text: StatementText, _ session: Session) async throws(LeibrixError) -> Bool {
         var running: Portal<Session>?
+        commandTagOffset = nil
         do throws(LeibrixError) {
             let statement = try await session.prepare(text, parameterTypes: [])
             guard statement.parameterTypes.isEmpty else {

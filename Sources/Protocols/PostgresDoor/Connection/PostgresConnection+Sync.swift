@@ -5,12 +5,13 @@ internal import Reactor
 
 extension PostgresConnection {
     /// Commits what the statements since the last Sync have written. The client is told when that fails, before it is told to go on.
-    func sync(failed: Bool) -> Step<Void> {
+    /// A simple query's last CommandComplete, still unsent at `tagOffset`, is then replaced by the error.
+    func sync(failed: Bool, tagOffset: Int? = nil) -> Step<Void> {
         guard let session else { return .done }
         if session.transactionStatus == .idle, case .goesOn(let closing) = closePortals() {
             return .goesOn { [self] () async throws(LeibrixError) in
                 await closing()
-                try await sync(failed: failed).finished()
+                try await sync(failed: failed, tagOffset: tagOffset).finished()
             }
         }
         guard case .goesOn(let ending) = session.endImplicitTransaction(failed: failed) else {
@@ -21,7 +22,10 @@ extension PostgresConnection {
             return .done
         }
         return .goesOn { [self] () async throws(LeibrixError) in
-            do throws(LeibrixError) { try await ending() } catch { output.report(error, .error) }
+            do throws(LeibrixError) { try await ending() } catch {
+                if let tagOffset { output.truncate(to: tagOffset) }
+                output.report(error, .error)
+            }
             await absorb()
             ready()
         }

@@ -30,6 +30,8 @@ final class PostgresConnection<Service: DoorService> {
     var descriptions = RowDescriptions()
     /// The client is gone: errors are no longer the statement's.
     var isBroken = false
+    /// Where the last CommandComplete begins in `output`.
+    var commandTagOffset: Int?
     /// Of a client that does not speak UTF-8.
     var recoder: OutputRecoder?
 

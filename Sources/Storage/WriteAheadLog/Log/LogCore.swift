@@ -57,7 +57,11 @@ final class LogCore: Sendable {
     func unlock() { lock.withLock { $0 = nil } }
 
     static func failed(_ cause: LeibrixError) -> LeibrixError {
-        LeibrixError(
+        // A replicated disk may have stored the record: the client must not take the commit for failed and repeat it.
+        if cause.sqlState == "08007" {
+            return LeibrixError(.logFailed, cause.message, hint: cause.hint, sqlState: cause.sqlState)
+        }
+        return LeibrixError(
             .logFailed, "the write-ahead log could not be written: nothing is committed any more", detail: cause.message,
             hint: "Reads go on. Check the disk and start the server again: it recovers every acknowledged commit.")
     }
