@@ -20,7 +20,7 @@ public struct EtcdError: Error, Sendable, CustomStringConvertible {
     public let kind: Kind
     public let reason: String
 
-    init(_ kind: Kind, _ reason: String) {
+    package init(_ kind: Kind, _ reason: String) {
         self.kind = kind
         self.reason = reason
     }
@@ -43,6 +43,9 @@ public struct EtcdError: Error, Sendable, CustomStringConvertible {
         }
     }
 
+    /// The request exceeds etcd's --max-request-bytes.
+    public var isTooLarge: Bool { reason.contains("request is too large") || reason.contains("larger than max") }
+
     /// The member may have proposed it all the same.
     var isUnknown: Bool { !reason.contains("no leader") }
 
@@ -58,6 +61,10 @@ public struct EtcdError: Error, Sendable, CustomStringConvertible {
             LeibrixError(.notReady, "the cluster's store did not say whether a change was made", detail: reason, hint: "Look whether it was, then try again.")
         case .noSpace:
             LeibrixError(.diskFull, "the cluster's store is full", detail: reason, hint: "The leading master makes room by itself; etcd's quota may have to be raised.")
+        case .refused where isTooLarge:
+            LeibrixError(
+                .limitExceeded, "the record is too large for the cluster's store", detail: reason,
+                hint: "Use fewer epochs (a coarser granularity, a shorter range), or raise etcd's --max-request-bytes.")
         case .compacted, .leaseGone, .refused: LeibrixError(.internal, "the cluster's store refused a call", detail: reason)
         }
     }

@@ -24,6 +24,8 @@ public final class EtcdMember: Sendable {
         guard configuration.peer != nil else {
             throw LeibrixError(.configuration, "etcd member \(configuration.name) is not among the members", hint: "Name it with its own address for peers.")
         }
+        // A name that does not resolve fails the start, not every restart.
+        _ = try configuration.arguments(nil)
         self.configuration = configuration
         try Files.createDirectory(configuration.directory)
         pool.start { [self] in run() }

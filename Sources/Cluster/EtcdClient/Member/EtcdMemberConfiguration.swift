@@ -55,11 +55,12 @@ public struct EtcdMemberConfiguration: Sendable {
     var peer: EtcdAddress? { peers.first { $0.name == name }?.address }
 
     /// - Parameter cluster: the members to begin with, or to join; nil for one that has its data.
-    func arguments(_ cluster: EtcdJoin?) -> [String] {
+    func arguments(_ cluster: EtcdJoin?) throws(LeibrixError) -> [String] {
         let peer = peer ?? client
         var arguments = [
-            "--name", name, "--data-dir", directory, "--listen-client-urls", client.url, "--advertise-client-urls", client.url,
-            "--listen-peer-urls", peer.url, "--initial-advertise-peer-urls", peer.url, "--quota-backend-bytes", String(quotaBytes),
+            "--name", name, "--data-dir", directory, "--quota-backend-bytes", String(quotaBytes),
+            "--listen-client-urls", try client.resolved().url, "--advertise-client-urls", client.url,
+            "--listen-peer-urls", try peer.resolved().url, "--initial-advertise-peer-urls", peer.url,
             "--auto-compaction-mode", "revision", "--auto-compaction-retention", "10000", "--max-request-bytes", String(8 << 20),
             "--experimental-initial-corrupt-check", "--logger", "zap", "--log-level", "error",
         ]
