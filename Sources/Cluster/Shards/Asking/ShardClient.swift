@@ -3,6 +3,7 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import Coordination
+internal import DatasetEngine
 internal import DuckDBKit
 internal import Platform
 internal import ProcessLink
@@ -35,10 +36,11 @@ final class ShardClient: @unchecked Sendable {
     func dispatch(_ stage: StageGather) {
         let versions = stage.versions.sorted().compactMap { (try? JSON.parse($0)).flatMap(ShardedVersion.init(json:)) }
         let links = Links()
+        let wanted = Set(stage.keys.map { ShardKey.index(of: $0, count: stage.shards) })
         Task(executorPreference: loop) { [self] in
             turn += 1
             await withDiscardingTaskGroup { [turn] shards in
-                for index in 0..<stage.shards {
+                for index in 0..<stage.shards where wanted.isEmpty || wanted.contains(index) {
                     shards.addTask { [self] in
                         do throws(LeibrixError) {
                             try await ask(ShardRequest(.stage, versions, index: index), stage.request, links, turn: turn) { piece in

@@ -4,10 +4,15 @@ internal import Base
 internal import Catalog
 internal import Columnar
 
-enum ShardKey {
+package enum ShardKey {
     private static let prime = 2_147_483_647
     /// The golden section of the prime: keys at any even distance are spread evenly (Knuth's multiplicative method).
     private static let factor = 1_327_217_885
+
+    /// The same as `index(_:count:)` for one key, given as its magnitude or, for a text, as its md5_number_lower.
+    package static func index(of number: UInt64, count: Int) -> Int {
+        Int(number % UInt64(prime)) * factor % prime * count / prime
+    }
 
     /// An SQL expression from 0 to `count` - 1. Throws `typeMismatch`.
     static func index(_ column: ColumnDefinition, count: Int) throws(LeibrixError) -> String {

@@ -21,6 +21,9 @@ typedef struct lbx_stage_request {
 	uint32_t shards;
 	const char *const *versions; // of the relations that it reads
 	size_t version_count;
+	// The only values of the shard key that it reads: an integer's magnitude, or a text's md5_number_lower.
+	const uint64_t *keys;
+	size_t key_count; // 0: any value
 } lbx_stage_request;
 
 typedef struct lbx_dispatcher {

@@ -132,6 +132,9 @@ public:
 	InsertionOrderPreservingMap<string> ParamsToString() const override {
 		InsertionOrderPreservingMap<string> result;
 		result["Stage"] = StringUtil::Join(stage.steps, ", ") + " at " + std::to_string(stage.shards) + " shards; " + stage.reason;
+		if (!stage.keys.empty()) {
+			result["Stage"] += "; pruned by the shard key";
+		}
 		SetEstimatedCardinality(result, estimated_cardinality);
 		return result;
 	}
@@ -186,6 +189,8 @@ private:
 			throw InvalidInputException(BeyondExchange(stage));
 		}
 		lbx_stage_request request{stream.GetData(), stream.GetPosition(), uint32_t(stage.shards), versions.data(), versions.size()};
+		request.keys = stage.keys.data();
+		request.key_count = stage.keys.size();
 		calls.dispatch(calls.context, &request, new lbx_gather{answers});
 	}
 };

@@ -273,6 +273,7 @@ private:
 		}
 		Stage stage{&dispatcher, place->shards};
 		stage.reason = reason;
+		stage.keys = ShardKeys(*plan);
 		vector<Plan> own_inputs;
 		Collect(*plan, stage, own_inputs);
 		MemoryStream stream(Allocator::Get(context));

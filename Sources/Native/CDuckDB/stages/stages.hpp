@@ -37,6 +37,8 @@ struct Stage {
 	// For EXPLAIN.
 	vector<string> steps;
 	string reason;
+	// As in lbx_stage_request.
+	vector<uint64_t> keys;
 };
 
 // An operator of ours in the place of another, with that one's columns.
@@ -58,6 +60,9 @@ private:
 
 // gather.cpp: what stands for `fragment` in the plan. Its children are to be the inputs.
 Plan MakeGather(duckdb::LogicalOperator &fragment, Stage stage);
+
+// pruning.cpp: the shard keys that the filters of all its scans leave. Empty if one of them may read any.
+vector<uint64_t> ShardKeys(duckdb::LogicalOperator &fragment);
 
 // partials.cpp. The first puts an aggregate for each shard below this one, which then merges. Where that cannot be, it changes nothing and names the function.
 string SplitAggregate(ClientContext &context, duckdb::Binder &binder, duckdb::LogicalAggregate &aggregate);

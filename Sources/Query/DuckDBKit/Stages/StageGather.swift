@@ -8,6 +8,8 @@ public final class StageGather: @unchecked Sendable {
     /// For a `StageRun` at each shard.
     public let request: [UInt8]
     public let shards: Int
+    /// The only shard keys that it reads, as `lbx_stage_request` has them; empty if it may read any.
+    public let keys: [UInt64]
     /// The `RelationShards.version` of each relation that it reads.
     public let versions: Set<String>
     private let handle: OpaquePointer?
@@ -15,6 +17,7 @@ public final class StageGather: @unchecked Sendable {
     fileprivate init(_ stage: lbx_stage_request, taking handle: OpaquePointer?) {
         request = unsafe Array(UnsafeBufferPointer(start: stage.bytes, count: stage.size))
         shards = unsafe Int(stage.shards)
+        keys = unsafe Array(UnsafeBufferPointer(start: stage.keys, count: stage.key_count))
         versions = unsafe Set((0..<stage.version_count).map { unsafe String(cString: stage.versions[$0]!) })
         unsafe self.handle = unsafe handle
     }
