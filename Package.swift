@@ -46,6 +46,7 @@ let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
     Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "crypto"], units: ["CDuckDB.c", "units"]),
     Room(0, "Native/CLinux", .c),
+    Room(0, "Native/CAffinity", .c),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
@@ -61,6 +62,7 @@ let rooms: [Room] = [
     Room(1, "Core/Platform", uses: ["CLinux", "Base"]),
     Room(1, "Core/Columnar", uses: ["Base"]),
     Room(1, "Core/ProcessLink", uses: ["Base", "Platform"]),
+    Room(1, "Core/ResourceControl", uses: ["CAffinity", "Base", "Platform"]),
     Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
     Room(1, "Core/HTTPClient", uses: ["Base", "Reactor"]),
     Room(1, "SQL/SQLSyntax", uses: ["Base"]),
@@ -109,6 +111,7 @@ let rooms: [Room] = [
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
+        "ResourceControl",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
@@ -124,6 +127,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
     ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),
+    ("Core/ResourceControlTests", ["ResourceControl", "Base", "Platform"]),
     ("Storage/WriteAheadLogTests", ["WriteAheadLog", "Base", "Platform"]),
     ("Core/ReactorTests", ["Reactor", "Base", "Platform"]),
     ("SQL/SQLSyntaxTests", ["SQLSyntax", "Base"]),
