@@ -52,7 +52,8 @@ public final class GatewayNode: Sendable {
                 ),
             ],
             // Passwords do not go over a network in plain text unless told so.
-            forwarder: configuration.http.isLoopback || configuration.allowPlaintext ? gateway.requests : nil, allowedOrigins: configuration.httpOrigins)
+            forwarder: configuration.http.isLoopback || configuration.allowPlaintext ? gateway.requests : nil,
+            allowedOrigins: configuration.httpOrigins, registry: gateway.metrics)
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
         let web = ListenAddress(host: configuration.http.host, port: Int(http.localPort))
         flight = try RPCListener.flight(configuration, group, postgres: postgres)

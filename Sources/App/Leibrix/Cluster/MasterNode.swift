@@ -51,13 +51,17 @@ public final class MasterNode: Sendable {
         self.master = master
         let watched = ViewBox()
         follower = ClusterFollower(client, keys: ClusterKeys()) { watched.hear($0) }
-        upkeep = Ticker(name: "etcd-upkeep", milliseconds: Self.upkeepMS) { if master.isLeading { Self.keepUp(client) } }
+        // Compaction drops the history of every key, so an etcd that others may use is left to its operator.
+        upkeep = Ticker(name: "etcd-upkeep", milliseconds: Self.upkeepMS) {
+            if !cluster.peers.isEmpty, master.isLeading { Self.keepUp(client) }
+        }
         let group = try EventLoopGroup(loops: configuration.reactors)
         let state = RoleState(
             reasons: { watched.view.leader == nil ? ["no master leads"] : [] }, status: { ClusterReport(watched.view, members: []).json },
             metrics: [
                 ("leibrix_master_leads", "Whether this master leads.", { master.isLeading ? 1 : 0 }),
                 ("leibrix_workers", "Workers that are registered.", { watched.view.workers.count }),
+                ("leibrix_copies_missing", "Assigned copies that lack the READY set.", { watched.view.missingCopies }),
                 (
                     "leibrix_homes_without_standby", "Tenants whose tables and streams are on one worker alone.",
                     { watched.view.map.homes.values.count { $0.workers.count == 1 } }

@@ -11,16 +11,18 @@ final class RoleState: HTTPService {
     let sessions: TenantServers? = nil
     private let reasons: @Sendable () -> [String]
     private let told: @Sendable () -> JSON
-    private let numbers = MetricsRegistry()
+    private let numbers: MetricsRegistry
 
     init(
         reasons: @escaping @Sendable () -> [String], status: @escaping @Sendable () -> JSON, metrics: [(String, String, @Sendable () -> Int)],
-        forwarder: (any RequestForwarder)? = nil, allowedOrigins: [String] = []
+        forwarder: (any RequestForwarder)? = nil, allowedOrigins: [String] = [],
+        registry: MetricsRegistry = MetricsRegistry()
     ) {
         self.forwarder = forwarder
         self.allowedOrigins = allowedOrigins
         self.reasons = reasons
         told = status
+        numbers = registry
         for (name, help, value) in metrics { numbers.computed(name, help, value) }
     }
 

@@ -11,11 +11,13 @@ final class StreamDefinitions: ControlStore {
 
     private let storage: TenantStorage
     private let worker: any ControlStore
+    private let coordinator: DatabaseCoordinator
     private let state: Lock<ControlState>
 
-    init(_ storage: TenantStorage, worker: any ControlStore) throws(LeibrixError) {
+    init(_ storage: TenantStorage, worker: any ControlStore, _ coordinator: DatabaseCoordinator) throws(LeibrixError) {
         self.storage = storage
         self.worker = worker
+        self.coordinator = coordinator
         var found = ControlState()
         let path = storage.folder + "/" + Self.file
         if Files.exists(path) { for member in try JSON.parse(utf8: try Files.read(path)).members ?? [] { found.settings[member.name] = member.value.string } }
@@ -29,7 +31,8 @@ final class StreamDefinitions: ControlStore {
     func close() {}
 
     func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
-        try state.withLock { (state) throws(LeibrixError) in
+        if !writes.isEmpty { try coordinator.claimHome() }
+        return try state.withLock { (state) throws(LeibrixError) in
             var settings = state.settings
             for write in writes {
                 switch write {

@@ -5,6 +5,7 @@ internal import ClusterStore
 internal import ControlStore
 internal import HTTPDoor
 internal import Platform
+internal import ProcessLink
 internal import Reactor
 internal import Session
 internal import Shards
@@ -13,8 +14,9 @@ final class WorkerLinks: Sendable {
     private let parts: ServerParts
     private let homes: HomeKeeper
     private let http: HTTPServer<ServerState>
-    private let pool = BlockingPool(name: "home-questions", threads: 2)
+    private let pool = BlockingPool(name: "home-questions", threads: 8)
     private let requests = Lock((running: 0, isDraining: false))
+    private let isLeaving = Lock(false)
 
     init(_ parts: ServerParts, _ homes: HomeKeeper) {
         self.parts = parts
@@ -34,18 +36,67 @@ final class WorkerLinks: Sendable {
             Task(executorPreference: socket.loop) {
                 defer { socket.close() }
                 guard let (link, request) = try? await Link.accept(socket, as: store.name, secret: store.secret, tls: tls) else { return }
-                do throws(LeibrixError) { try await self.serve(link, request) } catch { try? await link.refuse(error) }
+                await self.serve(link, request)
             }
         }
     }
 
-    private func serve(_ link: Link, _ request: JSON) async throws(LeibrixError) {
-        switch request["kind"]?.string {
+    /// `key`: of the session that the worker has counted for an HTTP request to a tenant's process.
+    func serve(_ link: Link, _ request: JSON, key: CancelKey? = nil) async {
+        do throws(LeibrixError) { try await dispatch(link, request, key) } catch { try? await link.refuse(error) }
+    }
+
+    func refuseStandbys() { isLeaving.withLock { $0 = true } }
+
+    private func dispatch(_ link: Link, _ request: JSON, _ key: CancelKey?) async throws(LeibrixError) {
+        let kind = request["kind"]?.string
+        guard kind != "standby" || !isLeaving.withLock({ $0 }) else {
+            throw LeibrixError(.shuttingDown, "the worker is shutting down")
+        }
+        if let process = try await process(for: request) { return try await pass(link, request, to: process) }
+        switch kind {
         case "standby": try await homes.follow(link, request)
         case "shard": try await parts.shards?.answer(link, request)
-        case "http": try await answer(link, try ConnectionRecord(json: request["record"] ?? .null), end: request["end"]?.string ?? "")
+        case "http":
+            var record = try ConnectionRecord(json: request["record"] ?? .null)
+            record.opening.key = key
+            try await answer(link, record, end: request["end"]?.string ?? "")
+        case "rows":
+            try await link.reply(
+                try await pool.run { [parts] () throws(LeibrixError) in try ClusterTables.answer(request, parts) })
         default: try await link.reply(try await pool.run { [parts] () throws(LeibrixError) in try parts.tenants.answer(request) })
         }
+    }
+
+    /// The tenant's process that serves a request; nil for this process.
+    private func process(for request: JSON) async throws(LeibrixError) -> TenantProcess? {
+        let user = request["record"]?["user"]?.string.flatMap(parts.principals.user)
+        let named = request["tenant"] ?? request["versions"]?.array?.first?["tenant"]
+        guard let processes = parts.processes, let tenant = user?.tenant ?? named?.string else { return nil }
+        // A process that does not run has neither rows to show nor views to update.
+        if ["rows", "views"].contains(request["kind"]?.string) { return processes.running(tenant) }
+        return try await processes.process(of: tenant)
+    }
+
+    /// A plain connection is given away. Under TLS the cipher stays here, and plain bytes are relayed.
+    private func pass(_ link: Link, _ request: JSON, to process: TenantProcess) async throws(LeibrixError) {
+        let socket = link.socket
+        let user = request["record"]?["user"]?.string
+        let opening = SessionOpening(
+            user: user ?? "", database: "", settings: [], peer: socket.peer.description, door: "link")
+        let record = ConnectionRecord(opening, peer: socket.peer, isEncrypted: socket.isEncrypted, bytes: link.unread)
+        let pair = socket.isEncrypted ? try socket.makePair() : nil
+        defer { pair?.near.close() }
+        let descriptor = if let pair { pair.far } else { try socket.duplicate() }
+        func send(_ record: ConnectionRecord, _ descriptor: PassedDescriptor) {
+            process.tell("cluster.link", ["request": request, "record": record.json], carrying: descriptor)
+        }
+        if user == nil {
+            send(record, PassedDescriptor(taking: descriptor))
+        } else {
+            _ = try process.take(record, descriptor, farewell: { _ in [] }, send: send)
+        }
+        if let pair { await Relay.run(socket, pair.near) } else { socket.leave() }
     }
 
     /// What is refused before the request is read, the gateway may take elsewhere.

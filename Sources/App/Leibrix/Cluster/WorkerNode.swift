@@ -4,20 +4,18 @@ internal import Catalog
 internal import ClusterStore
 internal import ControlStore
 internal import Coordination
-internal import DatasetEngine
 internal import Platform
 internal import Reactor
 internal import Session
-internal import Shards
 
 public final class WorkerNode: Sendable {
-    private static let reportMS = 200
+    private static let pollMS = 50
 
     private let server: Server
     private let reports: Ticker
-    private let links: WorkerLinks
+    private let signsOfLife: Ticker
+    private let engines: WorkerEngines
     private let listener: Listener
-    private let homes: HomeKeeper
     private let drainMS: Int
 
     public static func start(_ configuration: Configuration) async throws(LeibrixError) -> WorkerNode {
@@ -40,51 +38,55 @@ public final class WorkerNode: Sendable {
         self.server = server
         let parts = server.parts
         guard let homes = parts.tenants.homes else { throw LeibrixError(.internal, "a worker's server has no homes") }
-        self.homes = homes
         drainMS = configuration.drainTimeoutMS
-        links = WorkerLinks(parts, homes)
-        listener = try links.listen(configuration, store)
-        homes.start(parts.tenants)
+        let (engines, tenants) = (WorkerEngines(starting: parts, homes), parts.processes?.worker)
+        self.engines = engines
+        signsOfLife = Ticker(name: "worker-alive", milliseconds: 1_000) { tenants?.tellAll("cluster.alive") }
+        listener = try engines.links.listen(configuration, store)
         store.follow { change in
-            switch change {
-            case .records(let writes): parts.follow(writes)
-            case .assigned(let datasets):
-                for dataset in datasets {
-                    if store.mayLoad(dataset) { Self.hold(dataset, parts.datasets) } else { parts.datasets.vacate(dataset) }
-                }
-            case .behind(let dataset): parts.datasets.catchUp(dataset)
-            }
+            tenants?.forward(change)
+            engines.apply(change)
         }
         let report = WorkerReport(
             name: configuration.cluster.name ?? "", address: configuration.cluster.advertise ?? server.postgres.description,
             capacityBytes: Int64(configuration.datasetMemory), version: Version.current)
         let host = configuration.cluster.link.flatMap { ["0.0.0.0", "::"].contains($0.host) ? nil : $0.host } ?? WorkerReport.endpoint(report.address)?.host
         let link = ListenAddress(host: host ?? listener.host, port: Int(listener.localPort)).description
-        reports = Ticker(name: "worker-report", milliseconds: Self.reportMS) {
-            // A load may end just after its dataset went elsewhere.
-            for (dataset, _) in parts.datasets.published where !store.mayLoad(dataset) { parts.datasets.vacate(dataset) }
-            parts.shards?.tick()
+        reports = Ticker(name: "worker-report", milliseconds: WorkerEngines.tickMS) {
+            if let processes = parts.processes { tenants?.startNeeded(processes) }
+            let holdings = [engines.tick()] + (tenants?.holdings ?? [])
             var report = report
             report.link = link
-            homes.describe(in: &report)
+            report.homes = Set(holdings.flatMap(\.homes))
+            report.copies = holdings.reduce([:]) { $0.merging($1.copies) { own, _ in own } }
             // In steps: a report that differs is a write.
-            report.usedBytes = parts.datasets.residentBytes & ~0xF_FFFF
-            store.report(report, published: parts.datasets.published)
+            report.usedBytes = parts.residentBytes & ~0xF_FFFF
+            store.report(report, published: holdings.flatMap(\.published).map { (dataset: $0, mark: $1) })
         }
     }
 
-    private static func hold(_ dataset: TenantName, _ engine: DatasetEngine) {
-        guard case .notReady = engine.readiness(tenant: dataset.tenant, name: dataset.name) else { return engine.catchUp(dataset) }
-        // Catching up leaves a dataset alone whose last load failed, as one does that is taken away meanwhile.
-        Task { try? await engine.refreshDataset(tenant: dataset.tenant, name: dataset.name, wait: false) }
+    /// Serves on until the workers that take over have loaded what this one holds, for half of drain_timeout at most.
+    private func awaitSuccessors() async {
+        let (homes, name) = (engines.homes, engines.homes.member.name)
+        var waiting = homes.view.datasets.keys.filter { homes.view.holders(of: $0).contains(name) }
+        for _ in 0..<drainMS / 2 / Self.pollMS {
+            let view = homes.view
+            waiting = waiting.filter { view.awaitsSuccessor(of: name, for: $0) }
+            if waiting.isEmpty { return }
+            try? await Task.sleep(for: .milliseconds(Self.pollMS))
+        }
+        Log.warning("worker.last-copy", .number("datasets", waiting.count))
     }
 
     /// Gateways bring nobody here any more, running statements finish, then it leaves.
     public func stop() async {
+        await awaitSuccessors()
         reports.stop()
-        homes.stop()
-        await links.drain(deadlineMS: drainMS)
+        engines.links.refuseStandbys()
+        server.parts.processes?.worker?.tellAll("cluster.leave")
+        await engines.stop(deadlineMS: drainMS)
         await server.stop()
+        signsOfLife.stop()
         listener.close()
     }
 }

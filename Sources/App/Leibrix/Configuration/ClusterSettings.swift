@@ -15,6 +15,7 @@ public struct ClusterSettings: Sendable {
     public var advertise: String?
     public var link: ListenAddress?
     public var standby = true
+    public var requiresStandby = false
     public var exchangeBytes = 256 << 20
     public var waitMS = 45_000
     public var replicas = 2
@@ -46,7 +47,8 @@ public enum ClusterRole: String, Sendable, CaseIterable {
             ]).contains(name)
                 && !name.hasPrefix("etcd.")
         case .worker:
-            ["cluster.replicas", "cluster.placement", "cluster.patience", "cluster.wait", "isolation", "rpc"].contains(name) || name.hasPrefix("etcd.")
+            ["cluster.replicas", "cluster.placement", "cluster.patience", "cluster.wait", "rpc"].contains(name)
+                || name.hasPrefix("etcd.")
         case .gateway:
             !(Self.common + ["pg", "flight", "tls.cert", "tls.key", "tls.allow_plaintext", "max_connections", "drain_timeout", "http_origins", "cluster.wait"]).contains(
                 name)
@@ -62,6 +64,10 @@ public enum ClusterRole: String, Sendable, CaseIterable {
         guard !cluster.store.isEmpty else {
             throw LeibrixError(
                 .configuration, "cluster.store is not set", hint: "Give the addresses at which etcd listens for clients: cluster.store: 10.0.0.1:2379,10.0.0.2:2379")
+        }
+        guard cluster.standby || !cluster.requiresStandby else {
+            throw LeibrixError(
+                .configuration, "cluster.require_standby needs cluster.standby", hint: "No commit would be accepted.")
         }
         let files = [cluster.authority, cluster.certificate, cluster.key].compactMap { $0 }
         guard files.isEmpty || files.count == 3 else {

@@ -31,6 +31,7 @@ public struct Configuration: Sendable {
     public var maxConnections = 4_096
     /// Where `serve` has tenants other than the first, unless their own record says.
     public var isolation = Isolation.process
+    public var usesCgroups = true
     /// The program that serves one tenant by its command `tenant`; nil keeps all tenants in this process. No setting.
     public var tenantProgram: String?
     public var drainTimeoutMS = 30_000

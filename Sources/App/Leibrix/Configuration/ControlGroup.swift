@@ -1,5 +1,6 @@
 // What a container, a service's unit or a supervisor leaves to this process: the least that its control group or one around it allows.
 internal import Platform
+internal import ResourceControl
 
 struct ControlGroup {
     /// As the kernel tells them of a process: `0::/system.slice/leibrix.service`, and `4:memory:/…` where controllers have trees of their own.
@@ -11,22 +12,35 @@ struct ControlGroup {
 
     /// Bytes; nil without a bound.
     var memoryMax: Int? {
-        let files = folders("").map { $0 + "/memory.max" } + folders("memory").map { $0 + "/memory.limit_in_bytes" }
+        let unified = folders("").flatMap { [$0 + "/memory.max", $0 + "/memory.high"] }
+        let files = unified + folders("memory").map { $0 + "/memory.limit_in_bytes" }
         return files.compactMap { Self.numbers($0).first }.filter { $0 > 0 }.min()
     }
 
     /// Whole processors' worth of time; nil without a bound.
     var processorsMax: Int? {
-        folders("").compactMap { folder in
-            let numbers = Self.numbers(folder + "/cpu.max")
-            return numbers.count == 2 && numbers[1] > 0 ? max(1, (numbers[0] + numbers[1] - 1) / numbers[1]) : nil
-        }.min()
+        let unified = folders("").map { Self.numbers($0 + "/cpu.max") }
+        let separate = folders("cpu").map {
+            Self.numbers($0 + "/cpu.cfs_quota_us") + Self.numbers($0 + "/cpu.cfs_period_us")
+        }
+        let quotas = (unified + separate).filter { $0.count == 2 && $0.allSatisfy { $0 > 0 } }
+        return quotas.map { ($0[0] - 1) / $0[1] + 1 }.min()
+    }
+
+    /// The group itself. A container may have it mounted as the root of its tree.
+    var cgroup: Cgroup? {
+        func folder(_ controller: String) -> String? { (folders("") + folders(controller)).last(where: Files.exists) }
+        guard let cpu = folder("cpu"), let memory = folder("memory") else { return nil }
+        return Cgroup(cpuDirectory: cpu, memoryDirectory: memory)
     }
 
     /// The group's folder in a controller's tree, or in the common one, and those around it.
     private func folders(_ controller: String) -> [String] {
         let fields = memberships.split(separator: "\n").map { $0.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false) }
-        guard let path = fields.first(where: { $0.count == 3 && $0[1] == controller })?[2] else { return [] }
+        let line = fields.first {
+            $0.count == 3 && ($0[1] == controller || $0[1].split(separator: ",").contains(controller[...]))
+        }
+        guard let path = line?[2] else { return [] }
         var folder = controller.isEmpty ? root : root + "/" + controller
         var all = [folder]
         for name in path.split(separator: "/") {

@@ -21,6 +21,9 @@ extension Setting {
         Setting("max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL connections at a time."),
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),
+        Setting(
+            "cgroups", \.usesCgroups, .boolean,
+            "Whether tenants' processes get cgroups below the server's own, where that is writable."),
         Setting("drain_timeout", \.drainTimeoutMS, .duration, "How long SIGTERM lets running statements finish."),
         Setting(
             "extensions", \.extensions, .path, default: "beside the folder of libduckdb.so",
@@ -38,6 +41,9 @@ extension Setting {
             "cluster.link", \.cluster.link, .optionalAddress, default: "a free port on the host of pg",
             "Where this worker listens for other workers and for gateways' HTTP requests."),
         Setting("cluster.standby", \.cluster.standby, .boolean, "Whether this worker's tables and streams have a copy on another one, which commits wait for."),
+        Setting(
+            "cluster.require_standby", \.cluster.requiresStandby, .boolean,
+            "Whether this worker refuses commits of a tenant that has no standby."),
         Setting("cluster.exchange", \.cluster.exchangeBytes, .bytes, "What one stage may move to or from shards, 2GB at most. Beyond it the source answers."),
         Setting("cluster.wait", \.cluster.waitMS, .duration, "How long a gateway lets a statement wait for a worker; a standby takes over after cluster.lease."),
         Setting("cluster.lease", \.cluster.leaseMS, .duration, "After how long without a sign of life a master or worker counts as gone."),

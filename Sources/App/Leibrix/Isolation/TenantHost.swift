@@ -3,6 +3,7 @@
 // ends with the link, whatever it does. Signals that end services are the server's to act on.
 public import Base
 internal import Catalog
+internal import ClusterStore
 internal import ControlStore
 internal import DatasetEngine
 internal import Doorway
@@ -28,6 +29,7 @@ public final class TenantHost: Sendable {
     private let descriptor: MessageLink
     private let link: CallLink
     private let store: LinkedControlStore
+    private let worker: TenantWorker
     private let running = Lock<Running?>(nil)
     /// Held for as long as the process lives: the right to the data directory.
     private let directoryLock = Lock<PassedDescriptor?>(nil)
@@ -36,6 +38,7 @@ public final class TenantHost: Sendable {
         descriptor = ChildProcess.linkToParent()
         link = CallLink(descriptor, name: "server")
         store = LinkedControlStore(link)
+        worker = TenantWorker(link)
     }
 
     /// Serves the tenant that the server names, until the server has enough of it or is gone. For a process that a server has started.
@@ -75,7 +78,8 @@ public final class TenantHost: Sendable {
         case "roles":
             let now = try current()
             return .optional(try argument.string.flatMap { (role) throws(LeibrixError) in try now.parts.tenants.ownObject(naming: role, in: [now.tenant]) })
-        case "rows": return try current().parts.home.systemTable(argument.string ?? "")?.coded() ?? []
+        case "rows":
+            return try current().parts.systemTable(argument.string ?? "", of: try current().tenant)?.coded() ?? []
         default: throw LeibrixError(.notSupported, "a tenant's process does not know \(name)")
         }
         return .null
@@ -87,10 +91,11 @@ public final class TenantHost: Sendable {
         let configuration = start.configuration
         let styles: [LogFormat: Log.Style] = [.text: .text, .json: .json]
         Log.configure(level: configuration.logLevel, style: styles[configuration.logFormat])
-        let parts = try ServerParts(start, store)
+        let parts = try ServerParts(start, store, link, cluster: try worker.join(start))
         parts.tenants.setForeign { [link] (role) throws(LeibrixError) in try link.call("roles", .string(role)).string }
         try Self.wait { () async throws(LeibrixError) in try await parts.datasets.start() }
         let group = try EventLoopGroup(loops: configuration.reactors)
+        worker.start(parts, group, leaseMS: configuration.cluster.leaseMS)
         let state = ServerState(allowedOrigins: configuration.httpOrigins)
         state.started(parts.servers) { [] }
         let reports = Ticker(name: "report", milliseconds: Self.reportMS) { [link] in link.tell("report", parts.report.json) }
@@ -104,6 +109,7 @@ public final class TenantHost: Sendable {
     private func stop(deadlineMS: Int) throws(LeibrixError) {
         guard let now = running.withLock({ $0 }) else { return }
         now.reports.stop()
+        try Self.wait { [worker] () async throws(LeibrixError) in await worker.stop(deadlineMS: deadlineMS) }
         now.parts.sql.stopAccepting()
         try Self.wait { () async throws(LeibrixError) in await now.postgres.shutdown(deadlineMS: deadlineMS) }
         now.parts.sql.cancelAll()
@@ -127,13 +133,13 @@ public final class TenantHost: Sendable {
 
     @Sendable private func hear(_ name: String, _ argument: JSON, _ carried: PassedDescriptor?) {
         if name == "principals" { return store.heard(argument) }
+        if name.hasPrefix("cluster.") { return worker.hear(name, argument, carried) }
         guard let now = running.withLock({ $0 }) else { return }
         switch name {
         case "connection": take(argument, carried, now)
         case "end":
             guard let number = argument["session"]?.integer, let what = AwaySession.End(rawValue: argument["what"]?.string ?? "") else { return }
             now.parts.sql.end(Int32(truncatingIfNeeded: number), what)
-        case "budget": now.parts.datasets.setBudget(argument.integer)
         default: break
         }
     }
@@ -155,9 +161,10 @@ extension ServerParts {
         let count = principals.tenants.reduce(0) { $0 + datasets.datasets(tenant: $1.name).count }
         report.datasets = count
         report.residentBytes = datasets.residentBytes
-        report.reasons = reasonsNotReady()
         report.runsAlone = count > 0 || !streams.objects.isEmpty
         report.isEmpty = count == 0 && home.isEmpty && tenants.isEmpty
+        // On a worker, definitions are in the cluster's store.
+        if let homes = tenants.homes { report.isEmpty = homes.isEmpty && report.residentBytes == 0 }
         report.counts = metrics.counts
         return report
     }

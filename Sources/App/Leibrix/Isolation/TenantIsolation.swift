@@ -20,12 +20,19 @@ final class TenantIsolation: Sendable {
     /// The first tenant is the server's own.
     func applies(to tenant: String) -> Bool {
         guard program != nil, tenant != TenantRecord.defaultName else { return false }
-        let wanted = (principals.tenant(tenant)?.isolation ?? standard) == .process
+        let record = principals.tenant(tenant)
+        let wanted = (record?.isolation ?? standard) == .process
         return decided.withLock { decided in
             if let known = decided[tenant] { return known }
-            decided[tenant] = wanted
+            if record != nil { decided[tenant] = wanted }
             return wanted
         }
+    }
+
+    /// The same for a record that may not be stored yet. Decides nothing.
+    func willApply(to tenant: TenantRecord) -> Bool {
+        guard program != nil, tenant.name != TenantRecord.defaultName else { return false }
+        return decided.withLock { $0[tenant.name] } ?? ((tenant.isolation ?? standard) == .process)
     }
 
     func forget(_ tenant: String) { _ = decided.withLock { $0.removeValue(forKey: tenant) } }

@@ -1,7 +1,9 @@
 // One tenant's process, as the server sees it.
 //
-//   server -> process   start, stop, alter, rows, drop, roles (calls); connection, cancel, budget, principals (notes)
-//   process -> server   store.., principals.., roles (calls); closed, report (notes)
+//   server -> process   start, stop, alter, rows, drop, roles (calls); connection, end, principals (notes)
+//   process -> server   store.., principals.., roles, budget, enforcement (calls); closed, report (notes)
+//
+// On a worker there are more: see `WorkerTenants`.
 //
 // The server keeps a descriptor of each connection that it gives away: should the process end, its clients are told so before they are cut off.
 internal import Base
@@ -11,6 +13,7 @@ internal import Doorway
 internal import Platform
 internal import ProcessLink
 internal import Reactor
+internal import ResourceControl
 internal import Session
 internal import StreamHost
 
@@ -38,6 +41,8 @@ final class TenantProcess: ConnectionTaker {
     /// How long clients of a process that has ended get to take what it had sent them, before they are told that it has.
     private static let farewellRounds = 50
     private static let rowsMS = 2_000
+    /// Calls answered at a time. On a worker several may be waiting for the leader.
+    private static let callsMax = 16
     /// What a process may take to write what its logs have not written, before it is ended anyway.
     private static let lastWritesMS = 60_000
 
@@ -45,18 +50,15 @@ final class TenantProcess: ConnectionTaker {
     private let child: ChildProcess
     private let link: CallLink
     private let home: SQLServer
-    private let share: ControlStoreShare
+    let share: ControlStoreShare
     private let principals: PrincipalDirectory
     private let reader = BlockingPool(name: "tenant-link", threads: 1)
     private let state = Lock(State())
 
-    /// What it asks that is not the control store's.
-    typealias Answer = @Sendable (_ name: String, _ argument: JSON) throws(LeibrixError) -> JSON
-
-    /// Blocks until it serves. `ended` is called when it has ended, however that came.
+    /// Blocks until it serves.
     init(
-        _ start: TenantStart, program: String, lock: Int32, home: SQLServer, _ principals: PrincipalDirectory, answer: @escaping Answer,
-        reported: @escaping @Sendable (TenantReport, TenantReport) -> Void, ended: @escaping @Sendable (TenantProcess) -> Void
+        _ start: TenantStart, program: String, lock: Int32, home: SQLServer, _ principals: PrincipalDirectory,
+        supervisor: TenantProcesses
     ) throws(LeibrixError) {
         tenant = start.tenant
         self.home = home
@@ -65,18 +67,21 @@ final class TenantProcess: ConnectionTaker {
         // Variables of tenants are told to whom they belong.
         let environment = ChildProcess.environment.filter { !$0.hasPrefix("LEIBRIX_VAR_") && !$0.hasPrefix("LEIBRIX_LINK=") }
         child = try ChildProcess(program, ["tenant", start.tenant], environment: environment + ["LEIBRIX_LINK=\(ChildProcess.linkDescriptor)"])
-        link = CallLink(child.link, name: "tenant")
+        link = CallLink(child.link, name: "tenant", workers: Self.callsMax)
         let (link, share) = (link, share)
         let follower = principals.follow { link.tell("principals", share.note($0, $1)) }
+        supervisor.spawned(self)
         reader.start { [self] in
             link.serve(
                 answer: { (name, argument, _) throws(LeibrixError) in
-                    if let answer = try share.answer(name, argument) { return answer }
-                    return try answer(name, argument)
-                }, hear: { name, argument, _ in heard(name, argument, reported) })
+                    try supervisor.answer(name, argument, from: self)
+                }, hear: { name, argument, _ in heard(name, argument, supervisor) })
             principals.unfollow(follower)
+            if supervisor.resources.governor.hasRunOutOfMemory(process: processID) {
+                state.withLock { $0.reason = $0.reason ?? "The tenant's cgroup reached its memory limit." }
+            }
             bidFarewell()
-            ended(self)
+            supervisor.ended(self)
         }
         do throws(LeibrixError) { _ = try link.call("start", start.json, carrying: PassedDescriptor(taking: lock)) } catch {
             child.end()
@@ -101,6 +106,14 @@ final class TenantProcess: ConnectionTaker {
     func take(
         _ record: ConnectionRecord, _ descriptor: Int32, farewell: @escaping @Sendable (LeibrixError) -> [UInt8]
     ) throws(LeibrixError) -> KeptConnection {
+        try take(record, descriptor, farewell: farewell) { link.tell("connection", $0.json, carrying: $1) }
+    }
+
+    /// `send` gets the record with the session's key, and the descriptor.
+    func take(
+        _ record: ConnectionRecord, _ descriptor: Int32, farewell: @escaping @Sendable (LeibrixError) -> [UInt8],
+        send: (ConnectionRecord, PassedDescriptor) -> Void
+    ) throws(LeibrixError) -> KeptConnection {
         let given = PassedDescriptor(taking: descriptor)
         let kept = KeptConnection(taking: try given.duplicate())
         let key = try home.reserve(record.opening.user) { [link] (key, end) in
@@ -118,7 +131,7 @@ final class TenantProcess: ConnectionTaker {
         }
         var record = record
         record.opening.key = key
-        link.tell("connection", record.json, carrying: given)
+        send(record, given)
         return kept
     }
 
@@ -127,7 +140,7 @@ final class TenantProcess: ConnectionTaker {
             .shuttingDown, "the process of tenant \"\(tenant)\" has ended", detail: reason, hint: "Connect again: it is started anew.", sqlState: "57P02")
     }
 
-    private func heard(_ name: String, _ argument: JSON, _ reported: (TenantReport, TenantReport) -> Void) {
+    private func heard(_ name: String, _ argument: JSON, _ supervisor: TenantProcesses) {
         switch name {
         case "closed":
             guard let number = argument.integer else { return }
@@ -144,8 +157,8 @@ final class TenantProcess: ConnectionTaker {
                 defer { (state.report, state.hasReported) = (report, true) }
                 return state.report
             }
-            reported(report, before)
-        default: break
+            supervisor.reported(report, since: before)
+        default: supervisor.worker?.hear(name, argument, from: self)
         }
     }
 
@@ -171,8 +184,14 @@ final class TenantProcess: ConnectionTaker {
         (try? link.call("rows", .string(table.name), milliseconds: Self.rowsMS)).map { table.rows(coded: $0) } ?? []
     }
 
-    func call(_ name: String, _ argument: JSON = .null) throws(LeibrixError) -> JSON { try link.call(name, argument) }
-    func tell(_ name: String, _ argument: JSON) { link.tell(name, argument) }
+    func call(_ name: String, _ argument: JSON = .null, milliseconds: Int? = nil) throws(LeibrixError) -> JSON {
+        try link.call(name, argument, milliseconds: milliseconds)
+    }
+
+    func tell(_ name: String, _ argument: JSON = .null, carrying descriptor: PassedDescriptor? = nil) {
+        if descriptor != nil { state.withLock { $0.usedNanos = Clock.system.monotonicNanos() } }
+        link.tell(name, argument, carrying: descriptor)
+    }
 
     /// Ends it when it holds more than its tenant may have.
     func checkMemory() {

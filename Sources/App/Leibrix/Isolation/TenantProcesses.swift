@@ -2,11 +2,20 @@
 // needs them. Each tenant's are started by a thread of the tenant's, one after the other, so that one that does not start keeps nobody else waiting.
 internal import Base
 internal import Catalog
+internal import ClusterStore
 internal import ControlStore
-internal import DatasetEngine
 internal import Doorway
 internal import Platform
+internal import ResourceControl
 internal import Session
+
+/// A control store that holds the data directory's lock.
+protocol DirectoryOwner: Sendable {
+    func shareLock() throws(LeibrixError) -> Int32
+}
+
+extension SQLiteControlStore: DirectoryOwner {}
+extension WorkerStore: DirectoryOwner {}
 
 final class TenantProcesses: Sendable {
     private final class Slot: Sendable {
@@ -21,6 +30,8 @@ final class TenantProcesses: Sendable {
             /// Ends in a row, each soon after its start.
             var failures = 0
             var startedNanos: UInt64 = 0
+            /// When `keepRunning` may start it again.
+            var restartNanos: UInt64 = 0
         }
 
         var process: TenantProcess? { state.withLock { $0.process } }
@@ -32,22 +43,27 @@ final class TenantProcesses: Sendable {
     private static let lookMS = 100
     private static let healthyNanos: UInt64 = 30_000_000_000
     private static let pauseMaxMS = 30_000
+    private static let alterMS = 10_000
 
     private let configuration: Configuration
     private let isolation: TenantIsolation
     private let principals: PrincipalDirectory
-    private let store: SQLiteControlStore
+    private let store: any DirectoryOwner
     private let rules: PlaceRules
     private let home: SQLServer
-    private let datasets: DatasetEngine
+    let resources: TenantResources
+    /// nil outside a cluster.
+    let worker: WorkerTenants?
+    private let crashes: Counter
     private let slots = Lock<[String: Slot]>([:])
     private let isClosed = Lock(false)
     private let ticker = Lock<Ticker?>(nil)
     private let objectNaming = Lock<(@Sendable (String) -> String?)?>(nil)
 
     init(
-        _ configuration: Configuration, _ isolation: TenantIsolation, _ principals: PrincipalDirectory, _ store: SQLiteControlStore, _ rules: PlaceRules,
-        home: SQLServer, _ datasets: DatasetEngine
+        _ configuration: Configuration, _ isolation: TenantIsolation, _ principals: PrincipalDirectory,
+        _ store: any DirectoryOwner, _ rules: PlaceRules, home: SQLServer, _ resources: TenantResources,
+        worker: WorkerTenants?
     ) {
         self.configuration = configuration
         self.isolation = isolation
@@ -55,7 +71,9 @@ final class TenantProcesses: Sendable {
         self.store = store
         self.rules = rules
         self.home = home
-        self.datasets = datasets
+        self.resources = resources
+        self.worker = worker
+        crashes = home.metrics.counter("leibrix_tenant_crashes_total", "Tenants' processes that ended unexpectedly.")
     }
 
     func serves(_ tenant: String) -> Bool { isolation.applies(to: tenant) }
@@ -73,8 +91,10 @@ final class TenantProcesses: Sendable {
     }
 
     /// Those that run.
-    private var running: [TenantProcess] { slots.withLock { Array($0.values) }.compactMap(\.process).filter { !$0.isOver } }
-    private func running(_ tenant: String) -> TenantProcess? { slots.withLock { $0[tenant] }?.process.flatMap { $0.isOver ? nil : $0 } }
+    var running: [TenantProcess] { slots.withLock { Array($0.values) }.compactMap(\.process).filter { !$0.isOver } }
+    func running(_ tenant: String) -> TenantProcess? {
+        slots.withLock { $0[tenant] }?.process.flatMap { $0.isOver ? nil : $0 }
+    }
 
     // MARK: Starting
 
@@ -115,17 +135,14 @@ final class TenantProcesses: Sendable {
         if let process {
             if !process.isOver { return process }
             // Its files are the next one's once it is gone for good.
-            process.stop(deadlineMS: 0)
+            stop(process, deadlineMS: 0)
         }
         watch()
         let begun = Clock.system.monotonicNanos()
-        let start = TenantStart(tenant, configuration, secrets: rules.secrets(of: tenant))
+        var start = TenantStart(tenant, configuration, secrets: rules.secrets(of: tenant))
+        start.clusterSecret = worker?.secret
         let made = try TenantProcess(
-            start, program: program, lock: try store.shareLock(), home: home, principals,
-            answer: { [weak self] (name, argument) throws(LeibrixError) in
-                guard name == "roles" else { throw LeibrixError(.notSupported, "the server does not know \(name)") }
-                return .optional(argument.string.flatMap { role in self?.objectNaming.withLock { $0 }?(role) })
-            }, reported: { [weak self] in self?.reported($0, since: $1) }, ended: { [weak self] in self?.ended($0, slot) })
+            start, program: program, lock: try store.shareLock(), home: home, principals, supervisor: self)
         slot.state.withLock { state in
             state.process = made
             state.startedNanos = begun
@@ -135,9 +152,24 @@ final class TenantProcesses: Sendable {
         return made
     }
 
+    /// Before the process is told to start, so that all its threads and loaders inherit the limits.
+    func spawned(_ process: TenantProcess) {
+        let quota = resources.quota(of: principals.tenant(process.tenant))
+        resources.governor.add(process.tenant, process: process.processID, quota)
+        worker?.attach(process)
+    }
+
+    private func stop(_ process: TenantProcess, deadlineMS: Int) {
+        process.stop(deadlineMS: deadlineMS)
+        resources.governor.remove(process: process.processID)
+    }
+
     /// A process that has ended by itself. One with datasets or streams goes on in another, after a pause where that has happened time after time.
-    private func ended(_ process: TenantProcess, _ slot: Slot) {
+    func ended(_ process: TenantProcess) {
         let outcome = process.outcome
+        worker?.detach(process)
+        resources.governor.remove(process: process.processID)
+        guard let slot = slots.withLock({ $0[process.tenant] }) else { return }
         let pauseMS = slot.state.withLock { state -> Int? in
             guard state.process === process, !state.isGone else { return nil }
             state.process = nil
@@ -145,10 +177,11 @@ final class TenantProcesses: Sendable {
             state.failures = lived > Self.healthyNanos ? 0 : state.failures + 1
             return state.failures < 2 ? 0 : min(Self.pauseMaxMS, 500 << min(state.failures, 8))
         }
-        shareBudget()
         guard let pauseMS, !process.isAsked, !isClosed.withLock({ $0 }) else { return }
         Log.error("tenant.ended", .text("tenant", process.tenant), .number("process", process.processID), .text("outcome", outcome))
-        guard process.report.runsAlone else { return }
+        crashes.add()
+        slot.state.withLock { $0.restartNanos = Clock.system.monotonicNanos() + UInt64(pauseMS) * 1_000_000 }
+        guard process.report.runsAlone, worker == nil else { return }
         slot.pauses.start { [self] in
             Pause.milliseconds(pauseMS)
             begin(process.tenant)
@@ -165,6 +198,18 @@ final class TenantProcesses: Sendable {
         }
     }
 
+    /// Starts it unless it runs, is starting, or has failed a moment ago.
+    func keepRunning(_ tenant: String) {
+        guard principals.tenant(tenant) != nil, serves(tenant) else { return }
+        let now = Clock.system.monotonicNanos()
+        let isDue = slot(tenant).state.withLock { state in
+            guard state.process?.isOver ?? true, state.restartNanos <= now else { return false }
+            state.restartNanos = now + Self.idleNanos
+            return true
+        }
+        if isDue { begin(tenant) }
+    }
+
     private func watch() {
         ticker.withLock { ticker in
             if ticker == nil { ticker = Ticker(name: "look-at-tenants", milliseconds: Self.lookMS) { [weak self] in self?.look() } }
@@ -174,20 +219,30 @@ final class TenantProcesses: Sendable {
     // MARK: What processes say
 
     /// Adds to the server's metrics.
-    private func reported(_ report: TenantReport, since before: TenantReport) {
+    func reported(_ report: TenantReport, since before: TenantReport) {
         let known = Dictionary(before.counts.map { ($0.key, $0) }) { $1 }
         // The server has counted the session when it let the client in.
         for count in report.counts where count.name != "leibrix_sessions_opened_total" { home.metrics.add(count, since: known[count.key]) }
-        if report.residentBytes != before.residentBytes { shareBudget() }
     }
 
-    /// Tells everybody what the others leave of the datasets' common memory.
-    private func shareBudget() {
-        let others = running
-        let all = others.reduce(Int64(0)) { $0 + $1.report.residentBytes }
-        let budget = Int64(configuration.datasetMemory)
-        datasets.setBudget(max(0, budget - all))
-        for other in others { other.tell("budget", .integer(max(0, budget - datasets.residentBytes - all + other.report.residentBytes))) }
+    func answer(_ name: String, _ argument: JSON, from process: TenantProcess) throws(LeibrixError) -> JSON {
+        if let answer = try process.share.answer(name, argument) {
+            // The process must know a READY set that it has proposed before it hears that the commit is done.
+            if name == "store.commit" { worker?.sendAssignments() }
+            return answer
+        }
+        let tenant = principals.tenant(process.tenant) ?? TenantRecord(name: process.tenant)
+        switch name {
+        case "roles": return .optional(argument.string.flatMap { role in objectNaming.withLock { $0 }?(role) })
+        case "enforcement": return resources.enforcement(of: tenant)
+        case "budget":
+            let (held, more) = (argument["held"]?.integer ?? 0, argument["more"]?.integer ?? 0)
+            return .integer(resources.claimDatasetMemory(for: tenant, held: held, more: more))
+        case "cluster.willRefresh":
+            worker?.willRefresh(TenantName(tenant.name, argument.string ?? ""))
+            return .null
+        default: throw LeibrixError(.notSupported, "the server does not know \(name)")
+        }
     }
 
     var reports: [TenantReport] { running.map(\.report) }
@@ -198,7 +253,8 @@ final class TenantProcesses: Sendable {
 
     /// The tenant's record has changed.
     func altered(_ tenant: String) throws(LeibrixError) {
-        _ = try running(tenant)?.call("alter", TenantStart.json(rules.secrets(of: tenant)))
+        resources.governor.update(tenant, resources.quota(of: principals.tenant(tenant)))
+        _ = try running(tenant)?.call("alter", TenantStart.json(rules.secrets(of: tenant)), milliseconds: Self.alterMS)
     }
 
     /// Throws `objectInUse` while something is the tenant's.
@@ -210,7 +266,9 @@ final class TenantProcesses: Sendable {
             defer { state.process = nil }
             return state.process
         }
-        process?.stop(deadlineMS: 0)
+        if let process { stop(process, deadlineMS: 0) }
+        resources.forget(tenant)
+        worker?.forget(tenant)
         isolation.forget(tenant)
     }
 
@@ -221,7 +279,7 @@ final class TenantProcesses: Sendable {
         for slot in slots.withLock({ Array($0.values) }) {
             guard let process = slot.process, !process.isOver else { continue }
             process.checkMemory()
-            guard process.retires(idleNanos: Self.idleNanos) else { continue }
+            guard worker?.needs(process.tenant) != true, process.retires(idleNanos: Self.idleNanos) else { continue }
             // Whoever connects now waits for its end.
             slot.starts.start {
                 process.stop(deadlineMS: 0)
@@ -239,7 +297,7 @@ final class TenantProcesses: Sendable {
         let left = Lock(all.count)
         for process in all {
             slot(process.tenant).starts.start {
-                process.stop(deadlineMS: deadlineMS)
+                self.stop(process, deadlineMS: deadlineMS)
                 let isLast = left.withLock { left in
                     left -= 1
                     return left == 0

@@ -1,4 +1,4 @@
-// What a tenant's process says of itself every second: for the server's health, its metrics, the datasets' common budget, and whether the process is wanted.
+// What a tenant's process says of itself every second: for the server's metrics, and whether the process is wanted.
 internal import Base
 internal import Platform
 
@@ -6,8 +6,6 @@ struct TenantReport: Sendable {
     /// Bytes of epochs held.
     var residentBytes: Int64 = 0
     var datasets = 0
-    /// One line a dataset that nothing can be read of yet.
-    var reasons: [String] = []
     /// Nothing was made that is more than a definition's worth.
     var isEmpty = false
     /// There are datasets or streams, which go on by themselves.
@@ -28,7 +26,7 @@ struct TenantReport: Sendable {
 
     var json: JSON {
         [
-            "resident": .integer(residentBytes), "datasets": .integer(Int64(datasets)), "reasons": .array(reasons.map { .string($0) }), "empty": .bool(isEmpty),
+            "resident": .integer(residentBytes), "datasets": .integer(Int64(datasets)), "empty": .bool(isEmpty),
             "alone": .bool(runsAlone),
             "counts": .array(
                 counts.map { count in
@@ -46,7 +44,6 @@ struct TenantReport: Sendable {
     init(json: JSON) {
         residentBytes = json["resident"]?.integer ?? 0
         datasets = Int(json["datasets"]?.integer ?? 0)
-        reasons = (json["reasons"]?.array ?? []).compactMap(\.string)
         isEmpty = json["empty"]?.bool ?? false
         runsAlone = json["alone"]?.bool ?? false
         counts = (json["counts"]?.array ?? []).compactMap { count in

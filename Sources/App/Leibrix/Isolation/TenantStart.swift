@@ -6,6 +6,8 @@ internal import Platform
 struct TenantStart {
     var tenant: String
     var configuration: Configuration
+    /// On a worker.
+    var clusterSecret: String?
 
     /// Settings that are the doors', which the server keeps.
     private static let doors: Set<String> = ["pg", "http", "rpc", "flight", "ready_file", "tls.cert", "tls.key", "tls.allow_plaintext", "isolation"]
@@ -20,6 +22,7 @@ struct TenantStart {
         let settings = Setting.table.filter { !Self.doors.contains($0.name) }.map { JSON.Member($0.name, .string($0.text(in: configuration))) }
         return [
             "tenant": .string(tenant), "settings": .object(settings), "secrets": Self.json(configuration.secrets),
+            "cluster": .optional(clusterSecret),
         ]
     }
 
@@ -27,6 +30,7 @@ struct TenantStart {
         guard let tenant = json["tenant"]?.string else { throw LeibrixError(.internal, "a tenant's process was started without a tenant") }
         self.tenant = tenant
         configuration = Configuration()
+        clusterSecret = json["cluster"]?.string
         for member in json["settings"]?.members ?? [] {
             guard let text = member.value.string, !text.isEmpty, let setting = Setting.named(member.name) else { continue }
             try setting.apply(&configuration, text)

@@ -1,6 +1,7 @@
 // What pg_catalog and information_schema describe: the datasets and the system's own relations.
 internal import Base
 internal import Catalog
+internal import ClusterStore
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
@@ -21,6 +22,8 @@ final class CatalogDescription: Sendable {
     private let tenant: String
     private let database: String
     private let ofCluster: [SystemTable]
+    private let clusterTables: ClusterTables?
+    private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
     private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
     /// What the default tenant's users see of all tenants.
@@ -28,9 +31,11 @@ final class CatalogDescription: Sendable {
 
     init(
         _ engine: DatasetEngine?, _ tables: TableEngine, _ streams: StreamHost?, _ principals: PrincipalDirectory, tenant: String, database: String?,
-        ofCluster: [SystemTable]
+        _ quotas: QuotaSource, _ cluster: HomeKeeper?
     ) {
-        self.ofCluster = ofCluster
+        self.quotas = quotas
+        ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant) } ?? []
+        clusterTables = cluster.map { ClusterTables($0, tenant: tenant) }
         self.database = database ?? SQLServerConfiguration.firstDatabase
         self.engine = engine
         self.tables = tables
@@ -53,6 +58,11 @@ final class CatalogDescription: Sendable {
 
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
+        let local = localTables.map { $0.name == "tenants" ? quotas.extending(tenants: $0, principals) : $0 }
+        return clusterTables?.extending(local) ?? local
+    }
+
+    private var localTables: [SystemTable] {
         ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
     }
 

@@ -64,8 +64,20 @@ final class DatasetService: DatasetAdministration {
     func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }
 
     func refreshDataset(_ name: String) async throws(LeibrixError) {
-        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded { return try await shards.refresh(record) }
-        try await engine.refreshDataset(tenant: tenant, name: name)
+        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded {
+            try await shards.refresh(record)
+        } else {
+            try await refreshOwnCopy(name)
+        }
+        await cluster?.awaitReplicas(of: TenantName(tenant, name))
+    }
+
+    /// The leader refuses a load that another replica has overtaken.
+    private func refreshOwnCopy(_ name: String, attempts: Int = 5) async throws(LeibrixError) {
+        do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name) } catch {
+            guard error.code == .serializationFailure, attempts > 1 else { throw error }
+            try await refreshOwnCopy(name, attempts: attempts - 1)
+        }
     }
 
     func isSharded(_ name: @autoclosure () -> String) -> Bool { shards != nil && engine.record(TenantName(tenant, name()))?.spec.isSharded == true }

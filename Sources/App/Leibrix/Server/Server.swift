@@ -63,6 +63,7 @@ public final class Server: Sendable {
         // Passwords do not go over a network in plain text unless told so; the rest of the door tells nothing of tenants.
         let takesStatements = configuration.http.isLoopback || configuration.allowPlaintext
         state.started(takesStatements ? parts.servers : nil) { parts.reasonsNotReady() }
+        if takesStatements { state.serve(TenantMetrics(parts)) }
         parts.metrics.computed("leibrix_connections", "Connections open on all doors.") { group.connections }
         try writeReadyFile()
     }

@@ -14,6 +14,7 @@ internal import ControlStore
 internal import DatasetEngine
 internal import Platform
 internal import PostgresCatalog
+internal import ProcessLink
 internal import Session
 internal import Shards
 internal import StreamHost
@@ -31,8 +32,10 @@ final class ServerParts: Sendable {
     /// The first tenant's.
     let streams: StreamHost
     let tenants: TenantService
-    private let processes: TenantProcesses?
+    let processes: TenantProcesses?
     let rules: PlaceRules
+    /// Whether a tenant's engines are in this process.
+    private let serves: @Sendable (String) -> Bool
     /// A worker's.
     let shards: ShardKeeper?
 
@@ -45,17 +48,23 @@ final class ServerParts: Sendable {
         try Files.createDirectory(directory)
         let store: any ControlStore = if let cluster { cluster } else { try SQLiteControlStore(directory: directory) }
         try Files.removeTree(directory + "/scratch")
-        try self.init(configuration, directory, store, cluster, try PrincipalDirectory(store: store), TenantRecord.defaultName)
+        let context = cluster.map { ClusterContext(member: $0, feed: ClusterFeed(following: $0.client)) }
+        try self.init(configuration, directory, store, nil, context, TenantRecord.defaultName)
     }
 
     /// Those of one tenant's process. Blocks.
-    convenience init(_ start: TenantStart, _ store: LinkedControlStore) throws(LeibrixError) {
-        try self.init(start.configuration, Files.absolute(start.configuration.dataDirectory ?? ""), nil, nil, try PrincipalDirectory(store: store), start.tenant)
+    convenience init(_ start: TenantStart, _ store: LinkedControlStore, _ server: CallLink, cluster: ClusterContext?)
+        throws(LeibrixError)
+    {
+        let directory = Files.absolute(start.configuration.dataDirectory ?? "")
+        try self.init(start.configuration, directory, store, server, cluster, start.tenant)
     }
 
     private init(
-        _ configuration: Configuration, _ directory: String, _ store: (any ControlStore)?, _ cluster: WorkerStore?, _ principals: PrincipalDirectory, _ first: String
+        _ configuration: Configuration, _ directory: String, _ records: any ControlStore, _ server: CallLink?,
+        _ cluster: ClusterContext?, _ first: String
     ) throws(LeibrixError) {
+        let (store, principals) = (server == nil ? records : nil, try PrincipalDirectory(store: records))
         self.store = store
         self.principals = principals
         let rules = PlaceRules(principals, directory: directory, secrets: configuration.secrets)
@@ -63,38 +72,76 @@ final class ServerParts: Sendable {
         if store != nil { try rules.keepEarlierPlaces(principals, variables: configuration.secrets.merging(configuration.variables) { $1 }) }
         let isolation = TenantIsolation(configuration, principals)
         let serves: @Sendable (String) -> Bool = { store == nil ? $0 == first : !isolation.applies(to: $0) }
-        var engine = try Self.datasets(configuration, directory, principals, rules, cluster)
+        self.serves = serves
+        let quotas: QuotaSource =
+            if let server { .server(server) } else {
+                .own(TenantResources(configuration, isolation, stored: try records.load()))
+            }
+        var engine = try Self.datasets(configuration, directory, principals, rules, cluster?.member)
+        engine.claimBudget = { quotas.claimDatasetMemory(held: $0, more: $1) }
+        engine.loaderThreads = min(engine.loaderThreads, Int(principals.tenant(first)?.cpu ?? .max))
         engine.serves = serves
         engine.ownsDirectory = store != nil
         let datasets = DatasetEngine(configuration: engine, store: principals.store)
         self.datasets = datasets
         let own = principals.tenant(first) ?? TenantRecord(name: first)
-        let home = try TenantParts(own, configuration, directory, datasets, principals, rules, metrics, home: nil)
+        let homeDirectory = server != nil && cluster != nil ? directory + "/scratch" : directory
+        let home = try TenantParts(
+            own, configuration, homeDirectory, datasets, principals, rules, metrics, quotas, home: nil)
         self.home = home
         guard let streams = home.streams else { throw LeibrixError(.internal, "the first database has no streams") }
         self.streams = streams
         sql = home.sql
-        // Those of a worker would need the cluster's store.
-        let processes = (store as? SQLiteControlStore).map { TenantProcesses(configuration, isolation, principals, $0, rules, home: home.sql, datasets) }
+        let processes = try Self.processes(configuration, isolation, principals, rules, home.sql, quotas, cluster)
         self.processes = processes
-        let settings = configuration.cluster
-        let homes = try cluster.map { (store) throws(LeibrixError) in
-            try HomeKeeper(store, directory: directory, tls: try settings.tls(), leaseMS: settings.leaseMS, wantsStandby: settings.standby)
+        let homes = try Self.homes(configuration.cluster, directory, cluster) {
+            principals.tenant($0) != nil && serves($0)
         }
-        let shards: ShardKeeper? = if let cluster, let homes { try ShardKeeper(Self.shards(configuration, directory, principals, homes), cluster, datasets) } else { nil }
+        let shards = try homes.map { (homes) throws(LeibrixError) in
+            try ShardKeeper(Self.shards(configuration, directory, principals, homes), homes.member, datasets)
+        }
         self.shards = shards
         // On a worker the default tenant comes and goes with its home like any other. The first parts serve nobody, and keep what all sessions share.
         tenants = TenantService(home, homes == nil ? first : "", datasets, principals, rules, processes, homes, directory) {
             [metrics] (tenant, database) throws(LeibrixError) in
             let metrics = tenant.name == first && database == nil ? metrics : MetricsRegistry()
-            return try TenantParts(
-                tenant, database: database, configuration, directory, datasets, principals, rules, metrics, home: home.sql, cluster: homes, shards: shards)
+            let parts = try TenantParts(
+                tenant, database: database, configuration, directory, datasets, principals, rules, metrics, quotas,
+                home: home.sql, cluster: homes, shards: shards)
+            if let processes { parts.include { [weak processes] in processes?.rows(of: $0) ?? [] } }
+            return parts
         }
         for tenant in principals.tenants where serves(tenant.name) { try tenants.removeForeignDatabases(of: tenant) }
         if let processes { home.include { [weak processes] in processes?.rows(of: $0) ?? [] } }
         try tenants.start()
         sql.setKeeper(tenants)
+        _ = principals.follow { [weak sql] write, _ in
+            if case .delete(.user(let name)) = write { sql?.terminateSessions(of: name) }
+        }
         publishGauges()
+    }
+
+    private static func processes(
+        _ configuration: Configuration, _ isolation: TenantIsolation, _ principals: PrincipalDirectory,
+        _ rules: PlaceRules, _ sql: SQLServer, _ quotas: QuotaSource, _ cluster: ClusterContext?
+    ) throws(LeibrixError) -> TenantProcesses? {
+        guard case .own(let resources) = quotas, let store = principals.store as? any DirectoryOwner else { return nil }
+        var worker: WorkerTenants?
+        if let cluster, let store = store as? WorkerStore {
+            let directory = Files.absolute(configuration.dataDirectory ?? "")
+            worker = try WorkerTenants(store, cluster.feed, directory: directory, isolation)
+        }
+        return TenantProcesses(configuration, isolation, principals, store, rules, home: sql, resources, worker: worker)
+    }
+
+    private static func homes(
+        _ settings: ClusterSettings, _ directory: String, _ cluster: ClusterContext?,
+        manages: @escaping @Sendable (String) -> Bool
+    ) throws(LeibrixError) -> HomeKeeper? {
+        guard let cluster else { return nil }
+        return try HomeKeeper(
+            cluster.member, cluster.feed, directory: directory, tls: try settings.tls(), leaseMS: settings.leaseMS,
+            wantsStandby: settings.standby, manages: manages)
     }
 
     private static func shards(
@@ -107,7 +154,8 @@ final class ServerParts: Sendable {
     }
 
     private static func datasets(
-        _ configuration: Configuration, _ directory: String, _ principals: PrincipalDirectory, _ rules: PlaceRules, _ cluster: WorkerStore?
+        _ configuration: Configuration, _ directory: String, _ principals: PrincipalDirectory, _ rules: PlaceRules,
+        _ cluster: (any ClusterMember)?
     ) throws(LeibrixError) -> DatasetEngineConfiguration {
         // Only sources want extensions: tables and streams are served without. A folder that was named must be there.
         if let named = configuration.extensions { _ = try ExtensionFolder.require(named) }
@@ -117,10 +165,14 @@ final class ServerParts: Sendable {
             memoryBudgetBytes: Int64(configuration.datasetMemory), epochsMax: { principals.tenant($0)?.maxEpochs },
             faultPoint: Environment.variables["LEIBRIX_FAULT"])
         datasets.access = { rules.access(of: $0) }
+        datasets.tenantBytesMax = { principals.tenant($0)?.datasetMemoryBytes }
         if let cluster {
             datasets.loads = { cluster.mayLoad($0) }
             datasets.readyMark = { cluster.readyMark($0) }
             datasets.willRefresh = { cluster.willRefresh($0) }
+            datasets.admitEpochs = { (dataset, count) throws(LeibrixError) in
+                try cluster.admit(epochs: count, of: dataset)
+            }
         }
         return datasets
     }
@@ -128,7 +180,13 @@ final class ServerParts: Sendable {
     /// Brings all parts to records that others of the cluster changed. Blocks.
     func follow(_ writes: [ControlWrite]) {
         principals.follow(writes)
-        datasets.follow(writes)
+        datasets.follow(
+            writes.filter { write in
+                switch write.key {
+                case .catalog(let name), .dataset(let name): serves(name.tenant)
+                default: true
+                }
+            })
         for write in writes {
             switch write {
             case .put(.tenant(let tenant)):
@@ -167,19 +225,33 @@ final class ServerParts: Sendable {
             return principals.tenants.reduce(others) { $0 + datasets.datasets(tenant: $1.name).count }
         }
         if let shards { metrics.computed("leibrix_stages_running", "Stages that run or wait at this worker's shards.") { shards.runningStages } }
-        metrics.computed("leibrix_resident_bytes", "Bytes of all epochs held.") {
-            Int((processes?.reports ?? []).reduce(datasets.residentBytes) { $0 + $1.residentBytes })
+        metrics.computed("leibrix_resident_bytes", "Bytes of all epochs held.") { [weak self] in
+            Int(self?.residentBytes ?? 0)
         }
     }
 
-    /// One line a dataset that nothing can be read of yet.
+    /// Of this process and its tenants'.
+    var residentBytes: Int64 { (processes?.reports ?? []).reduce(datasets.residentBytes) { $0 + $1.residentBytes } }
+
+    /// A system table as this process has it. On a worker a tenant's streams are not in the first parts. Blocks.
+    func systemTable(_ name: String, of tenant: String) -> SystemTable? {
+        tenants.opened(TenantPlace(tenant))?.streams?.systemTables.first { $0.name == name } ?? home.systemTable(name)
+    }
+
+    /// One line for each dataset of the default tenant that nothing can be read of yet. Other tenants neither take the
+    /// server out of a load balancer, nor have their names shown without a login.
     func reasonsNotReady() -> [String] {
-        principals.tenants.flatMap { tenant in
+        principals.tenants.filter { $0.name == TenantRecord.defaultName }.flatMap { tenant in
             datasets.datasets(tenant: tenant.name).compactMap { dataset in
                 guard (store as? WorkerStore)?.mayLoad(dataset.spec.key) ?? true else { return nil }
+                if let mark = (store as? WorkerStore)?.readyMark(dataset.spec.key), dataset.sourceMark ?? mark != mark,
+                    let failure = datasets.failure(of: dataset.spec.key), failure.code != .serializationFailure
+                {
+                    return "dataset \(dataset.spec.name): the copy is outdated: \(failure.message)"
+                }
                 guard case .notReady(let error, _) = datasets.readiness(tenant: tenant.name, name: dataset.spec.name) else { return nil }
                 return "dataset \(dataset.spec.name): \(error.message)"
             }
-        } + (processes?.reports ?? []).flatMap(\.reasons)
+        }
     }
 }

@@ -10,6 +10,7 @@ final class ServerState: HTTPService {
         var isStarted = false
         var isDraining = false
         var sessions: TenantServers?
+        var namedMetrics: (any NamedMetrics)?
     }
 
     let allowedOrigins: [String]
@@ -42,6 +43,9 @@ final class ServerState: HTTPService {
             "reasons": .array(reasons.map { .string($0) }), "sessions": .integer(Int64(sessions?.sessionCount ?? 0)),
         ]
     }
+
+    var namedMetrics: (any NamedMetrics)? { state.withLock { $0.namedMetrics } }
+    func serve(_ metrics: any NamedMetrics) { state.withLock { $0.namedMetrics = metrics } }
 
     func draining() { state.withLock { $0.isDraining = true } }
 

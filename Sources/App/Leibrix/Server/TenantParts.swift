@@ -24,6 +24,8 @@ final class TenantParts: Sendable {
     /// nil for a database that CREATE DATABASE made: datasets and streams are in the tenant's first.
     let streams: StreamHost?
     let relations: RelationCatalog
+    /// nil outside a cluster.
+    let coordinator: DatabaseCoordinator?
     private let catalog: PostgresCatalog
     private let description: CatalogDescription
     private let systemRows: SystemRows
@@ -34,7 +36,8 @@ final class TenantParts: Sendable {
     /// Blocks. `home` is nil for the first database of the process's first tenant. The default tenant's engines have the server's memory and threads.
     init(
         _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String, _ datasets: DatasetEngine,
-        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
+        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, _ quotas: QuotaSource,
+        home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
@@ -43,7 +46,14 @@ final class TenantParts: Sendable {
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
         tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
-        let definitions: any ControlStore = cluster == nil ? principals.store : try StreamDefinitions(storage, worker: principals.store)
+        coordinator = cluster.flatMap { [tables] homes in
+            let place = TenantPlace(tenant.name, database: name)
+            return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
+        }
+        let definitions: any ControlStore =
+            if let coordinator { try StreamDefinitions(storage, worker: principals.store, coordinator) } else {
+                principals.store
+            }
         let engine = try Database(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         shards?.install(into: connection)
@@ -54,8 +64,9 @@ final class TenantParts: Sendable {
             : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
         relations = try RelationCatalog(attachingTo: connection, name: "lbx")
         for schema in Self.schemas { relations.addSchema(schema) }
-        let ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant.name) } ?? []
-        let description = CatalogDescription(name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, ofCluster: ofCluster)
+        let description = CatalogDescription(
+            name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, quotas,
+            cluster)
         self.description = description
         let relations = relations
         // Roles and databases are the directory's.
@@ -64,7 +75,7 @@ final class TenantParts: Sendable {
         try catalog.install(into: connection, relations: relations)
         let catalog = catalog
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, storage, isHome: isHome), engine: engine, principals: principals,
+            Self.sql(tenant, name, configuration, coordinator, isHome: isHome), engine: engine, principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: { schema, name in
@@ -79,6 +90,9 @@ final class TenantParts: Sendable {
         try relations.publish(systemRows.relations)
         if name == nil { try datasets.attach(relations, tenant: tenant.name) }
         try tables.attach(relations) { tables, token in catalog.overlay(token: token) { description.snapshot(tables) } }
+        if let cluster, name == nil {
+            try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
+        }
         // Streams are made again with the functions that CREATE had: all are installed by now.
         try streams?.open()
         try streams?.attach(relations)
@@ -149,6 +163,7 @@ final class TenantParts: Sendable {
 
     /// The logs' last writes. Blocks.
     func close() {
+        coordinator?.stop()
         streams?.close()
         tables.close()
     }
@@ -172,11 +187,14 @@ final class TenantParts: Sendable {
             settings: ["temp_directory": scratch, "allow_persistent_secrets": "false"])
     }
 
-    private static func sql(_ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ storage: TenantStorage, isHome: Bool) -> SQLServerConfiguration {
+    private static func sql(
+        _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ cluster: DatabaseCoordinator?,
+        isHome: Bool
+    ) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
-        sql.claimHome = storage.claim
+        sql.cluster = cluster
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current

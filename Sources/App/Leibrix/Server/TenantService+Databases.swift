@@ -22,7 +22,7 @@ extension TenantService {
 
     func createDatabase(_ database: DatabaseRecord, of tenant: String, copying source: String?) throws(LeibrixError) {
         let storage = try storage(of: tenant)
-        try storage.claim?()
+        if homes != nil { try open(TenantPlace(tenant)).coordinator?.claimHome() }
         try changing { () throws(LeibrixError) in
             let folder = TenantParts.folder(of: database.name, in: storage.folder)
             try storage.disk.removeTree(folder)

@@ -3,6 +3,7 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import ControlStore
+internal import Coordination
 internal import Platform
 internal import Session
 internal import TableEngine
@@ -34,6 +35,7 @@ extension TenantService: HomeEngines {
     /// What a role owns or was granted at the homes of these tenants.
     func object(naming role: String, atHomesOf tenants: [String], _ homes: HomeKeeper) throws(LeibrixError) -> String? {
         for tenant in tenants {
+            if let object = try homes.stored(tenant).record?.sharedCatalog().object(of: role) { return object }
             if let object = try homes.askHome(of: tenant, ["kind": "role", "tenant": .string(tenant), "role": .string(role)])?.string { return object }
         }
         return nil
@@ -44,10 +46,16 @@ extension TenantService: HomeEngines {
         // These will be refused, and must keep what they have.
         guard tenant != TenantRecord.defaultName, !principals.users.contains(where: { $0.tenant == tenant }) else { return }
         _ = try homes.askHome(of: tenant, ["kind": "drop", "tenant": .string(tenant)])
+        var stored = try homes.stored(tenant)
+        if let record = stored.record, record.views != nil { try stored.replace(with: record.with(primary: nil)) }
     }
 
     /// The home's side of the two. Blocks.
     func answer(_ request: JSON) throws(LeibrixError) -> JSON {
+        if request["kind"]?.string == "views" {
+            try opened(TenantPlace(request["tenant"]?.string ?? ""))?.coordinator?.reloadViews()
+            return .null
+        }
         guard let homes, let tenant = request["tenant"]?.string, homes.serves(tenant) else {
             throw LeibrixError(.notReady, "the tables of tenant \"\(request["tenant"]?.string ?? "")\" are not served just now", hint: "Try again.")
         }

@@ -63,6 +63,8 @@ final class TenantService: TenantKeeper {
 
     /// Opens what runs by itself. One that cannot be opened is told of in the log and to who connects, and keeps nobody else waiting. Blocks.
     func start() throws(LeibrixError) {
+        // On a worker, homes and assignments say what runs.
+        guard homes == nil else { return }
         let stored = try principals.store.load()
         for tenant in principals.tenants where tenant.name != first {
             let hasStreams = stored.settings.keys.contains { $0.hasPrefix(StreamHost.keyPrefix(tenant.name)) }
@@ -158,7 +160,10 @@ final class TenantService: TenantKeeper {
 
     // MARK: What statements change
 
-    func check(_ tenant: TenantRecord) throws(LeibrixError) { try rules.check(tenant) }
+    func check(_ tenant: TenantRecord) throws(LeibrixError) {
+        try rules.check(tenant)
+        try processes?.resources.check(tenant, among: principals.tenants)
+    }
 
     func tenantAltered(_ tenant: TenantRecord) throws(LeibrixError) {
         if let processes, processes.serves(tenant.name) { return try processes.altered(tenant.name) }
@@ -200,7 +205,9 @@ final class TenantService: TenantKeeper {
 
     func tenantDropped(_ name: String) {
         if homes != nil { closeEngines(of: name) }
-        if let processes, processes.serves(name) { processes.drop(name) } else { remove(TenantPlace(name)) }
+        remove(TenantPlace(name))
+        processes?.drop(name)
+        homes?.forget(name, self)
         datasets.accessChanged(of: name)
         // To a worker, a store that has lost its records looks as if every tenant were dropped. Only a home's own record deletes its files.
         if homes == nil { try? Files.removeTree(TenantParts.folder(of: name, directory)) }

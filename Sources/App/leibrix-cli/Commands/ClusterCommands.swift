@@ -35,7 +35,9 @@ enum WorkerCommand: Command {
         let loaded = try ServerOptions.load(arguments)
         try ClusterRole.worker.check(loaded)
         let shutdown = ShutdownSignal()
-        let node = try await WorkerNode.start(loaded.configuration)
+        var configuration = loaded.configuration
+        configuration.tenantProgram = OwnProgram.path
+        let node = try await WorkerNode.start(configuration)
         await shutdown.wait()
         await node.stop()
         return 0

@@ -17,12 +17,14 @@ public struct ClusterView: Sendable {
     public private(set) var replicas = 1
     /// Each tenant's datasets as workers' reports name them, with their own names in lower case.
     private var names: [String: [String: String]] = [:]
+    /// By tenant, the views that all workers serve, in lower case.
+    private var viewNames: [String: Set<String>] = [:]
     /// What gateways prove to workers; nil until a first master has led.
     public private(set) var secret: String?
     public private(set) var generation: Int64 = 0
     /// Since when the store has not answered, by the steady clock; nil while it does.
     public private(set) var silentSinceMS: Int64?
-    public private(set) var isKnown = false
+    public internal(set) var isKnown = false
     private var reports: [String: WorkerReport] = [:]
     private var drained: Set<String> = []
 
@@ -54,7 +56,7 @@ public struct ClusterView: Sendable {
         }
     }
 
-    private mutating func apply(_ key: String, _ value: String?, _ keys: ClusterKeys) {
+    mutating func apply(_ key: String, _ value: String?, _ keys: ClusterKeys) {
         if let path = ClusterKeys.tail(key, after: keys.records) {
             record(path, value)
         } else if let path = ClusterKeys.tail(key, after: keys.sets), let dataset = LeaderRecords.dataset(path) {
@@ -65,6 +67,9 @@ public struct ClusterView: Sendable {
             datasets[dataset] = ReadySummary(
                 token: set?.token ?? 0, epochs: ready.count, rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
             map.ready(ControlKey.part(dataset.tenant), dataset: LeaderRecords.name(dataset), token: set?.token)
+            if let set, let worker = set.worker {
+                map.loaded(LeaderRecords.name(dataset), token: set.token, by: worker)
+            }
         } else if let name = ClusterKeys.tail(key, after: keys.workers) {
             reports[name] = value.flatMap { try? JSON.parse($0) }.flatMap { WorkerReport(json: $0) }
             tell(name)
@@ -75,7 +80,9 @@ public struct ClusterView: Sendable {
             assignments[unit] = value.map(Assignments.read)
             map.assign(unit, assignments[unit] ?? [])
         } else if let tenant = ClusterKeys.tail(key, after: keys.homes) {
-            map.homes[ClusterKeys.name(tenant)] = value.map { HomeRecord($0) }
+            let (tenant, record) = (ClusterKeys.name(tenant), value.map { HomeRecord($0) })
+            map.homes[tenant] = record
+            viewNames[tenant] = (try? record?.sharedCatalog()).map { Set($0.views.map { $0.name.lowercased() }) }
         } else if key == keys.replicas {
             replicas = value.flatMap { Int($0) } ?? 1
         } else if key == keys.leader {
@@ -134,7 +141,33 @@ extension ClusterView {
     }
 
     /// The tenant's datasets that are among these words in lower case; none stands for all.
-    public func datasets(of tenant: String, among words: Set<String>) -> [String] { (names[tenant] ?? [:]).filter { words.contains($0.value) }.keys.sorted() }
+    public func datasets(of tenant: String, among words: Set<String>) -> [String] {
+        // A view may read any of them.
+        guard viewNames[tenant]?.isDisjoint(with: words) ?? true else { return [] }
+        return (names[tenant] ?? [:]).filter { words.contains($0.value) }.keys.sorted()
+    }
+
+    /// The tenant's datasets without their shards; those of all tenants for nil.
+    public func wholeDatasets(of tenant: String?) -> [TenantName] {
+        names.filter { tenant ?? $0.key == $0.key }.flatMap { $0.value.keys.compactMap(LeaderRecords.dataset) }
+    }
+
+    /// Whether a worker still takes an earlier set than this one for the newest.
+    public func isServed(_ dataset: TenantName, before token: Int64) -> Bool {
+        map.workers.values.contains { $0.serving[LeaderRecords.name(dataset)] ?? token < token }
+    }
+
+    /// Whether a running worker that would take a dataset over from this one has yet to load it.
+    public func awaitsSuccessor(of worker: String, for dataset: TenantName) -> Bool {
+        var successors = assigned(dataset).filter { $0 != worker }
+        if let home = map.homes[dataset.tenant], home.primary != nil,
+            names[dataset.tenant]?[LeaderRecords.name(dataset)] != nil
+        {
+            successors = home.primary?.worker == worker ? Array(home.workers.dropFirst()) : []
+        }
+        return successors.contains { map.workers[$0] != nil }
+            && !holders(of: dataset).contains(where: successors.contains)
+    }
 
     /// Who may answer a statement over these datasets: the tenant's home alone, if it has one.
     public func rank(_ tenant: String, datasets: [String]) -> (best: [WorkerReport], others: [WorkerReport]) {
@@ -158,6 +191,11 @@ extension ClusterView {
             guard let worker = map.workers[name], names.allSatisfy({ assignments[$0]?.contains(name) == true }) else { return nil }
             return (worker, zip(names, shards).allSatisfy { worker.serving[$0] == datasets[$1]?.token })
         }
+    }
+
+    /// Assigned copies of datasets and shards that do not serve the READY set.
+    public var missingCopies: Int {
+        datasets.keys.reduce(0) { $0 + Set(assigned($1)).subtracting(holders(of: $1)).count }
     }
 
     /// Workers that serve the newest READY set of a dataset.

@@ -8,7 +8,11 @@ internal import Coordination
 struct WorkerRecords: Sendable {
     /// Definitions as the leader has them, by path.
     var known: [String: String] = [:]
-    var sets: [TenantName: ReadySet] = [:]
+    var sets: [TenantName: ReadySet] = [:] { didSet { setsVersion += 1 } }
+    private(set) var setsVersion = 0
+    /// This worker's changes of datasets that the leader has not answered yet. Engines must not hear them as news,
+    /// which could reach a tenant's process after its next change.
+    var pending: [LeaderRequest.Definition] = []
     private(set) var datasets: [TenantName: DatasetRecord] = [:]
     private var epochs: [TenantName: [EpochKey: EpochRecord]] = [:]
     /// The READY set that was known when a refresh began.
@@ -112,6 +116,10 @@ struct WorkerRecords: Sendable {
     mutating func hear(_ values: [String: String?]) -> [ControlWrite] {
         var writes: [ControlWrite] = []
         for (path, value) in values.sorted(by: { $0.key < $1.key }) where known[path] != value {
+            if pending.contains(where: { $0.path == path && $0.value == value }) {
+                known[path] = value
+                continue
+            }
             let old = known[path].flatMap { ControlRecord(etcdValue: $0) }
             guard let value else {
                 known[path] = nil
@@ -142,6 +150,13 @@ struct WorkerRecords: Sendable {
         guard let assigned else { return datasets[dataset]?.flippedMicros != nil }
         return assigned[LeaderRecords.name(dataset)] ?? (assigned[ControlKey.part(dataset.tenant)] == true && datasets[dataset]?.spec.isShard != true)
     }
+
+    func assignment(of dataset: TenantName) -> DatasetAssignment {
+        DatasetAssignment(isHeld: holds(dataset), token: sets[dataset]?.token ?? 0, mark: sets[dataset]?.mark)
+    }
+
+    /// Datasets that are loaded here, of which a restored store has no READY set.
+    var unrecorded: [TenantName] { datasets.filter { $1.flippedMicros != nil && sets[$0] == nil }.keys.sorted() }
 
     /// Datasets of which others have a newer set than this worker, which should have it.
     var behind: [TenantName] {

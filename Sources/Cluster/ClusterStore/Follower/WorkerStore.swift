@@ -21,12 +21,16 @@ public enum ClusterChange: Sendable {
     case assigned([TenantName])
     /// The cluster has a newer READY set of a dataset than this worker.
     case behind(TenantName)
+    /// The store was restored, and cannot tell whether this worker's copy is the newest: it is loaded again.
+    case unrecorded(TenantName)
+    /// Definitions or READY sets have changed. Comes before what follows from it.
+    case updated
 }
 
-public final class WorkerStore: ControlStore {
+public final class WorkerStore: ControlStore, ClusterMember {
     private let local: SQLiteControlStore
-    let client: EtcdClient
-    let keys: ClusterKeys
+    public let client: EtcdClient
+    public let keys: ClusterKeys
     private let tie: WorkerTie
     public let name: String
     /// What gateways prove. It lies beside the worker's own store, so that a restart needs nobody.
@@ -42,9 +46,9 @@ public final class WorkerStore: ControlStore {
         self.client = client
         self.keys = keys
         self.name = name
-        tie = WorkerTie(name: name, client, keys: keys, leaseSeconds: leaseSeconds, clock: clock)
         let own = try local.load()
         secret = try Self.secret(client, keys, directory)
+        tie = WorkerTie(name: name, secret: secret, client, keys: keys, leaseSeconds: leaseSeconds, clock: clock)
         state.withLock { $0.remember(own) }
         try meet(isNew: own.users.isEmpty)
         tie.start()
@@ -52,6 +56,8 @@ public final class WorkerStore: ControlStore {
 
     private static func secret(_ client: EtcdClient, _ keys: ClusterKeys, _ directory: String) throws(LeibrixError) -> String {
         let path = directory + "/cluster.secret"
+        // The data belongs to the cluster that it was written in, whatever the store holds now.
+        if Files.exists(path) { return String(decoding: try Files.read(path), as: UTF8.self) }
         var told = false
         while true {
             let found = client.attempt { () throws(EtcdError) in try client.get(.key(keys.secret)).entries.first?.value }
@@ -59,17 +65,21 @@ public final class WorkerStore: ControlStore {
                 try Files.replace(path, with: Array(secret.utf8))
                 return secret
             }
-            if case .failure = found, Files.exists(path) { return String(decoding: try Files.read(path), as: UTF8.self) }
             if !told { Log.info("worker.waiting", .text("for", "a master that leads")) }
             told = true
             Pause.milliseconds(200)
         }
     }
 
+    private func readData() throws(EtcdError) -> (entries: [EtcdEntry], revision: Int64) {
+        guard try client.get(.key(keys.secret)).entries.first?.value == secret else { throw .foreignCluster }
+        return try client.get(.prefix(keys.data))
+    }
+
     private func meet(isNew: Bool) throws(LeibrixError) {
         var told = false
         while true {
-            switch client.attempt({ () throws(EtcdError) in try client.get(.prefix(keys.data)) }) {
+            switch client.attempt({ () throws(EtcdError) in try readData() }) {
             case .success(let (entries, revision)) where !entries.isEmpty:
                 _ = try absorb(entries, revision)
                 return
@@ -94,24 +104,35 @@ public final class WorkerStore: ControlStore {
     @discardableResult
     public func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
         let definitions = state.withLock { $0.definitions(in: writes) }
-        if !definitions.isEmpty {
-            let answer = try tie.ask(.define(definitions))
-            state.withLock { state in
-                state.ownRevision = max(state.ownRevision, answer.revision)
-                for definition in definitions { state.known[definition.path] = definition.value }
-            }
-        }
+        if !definitions.isEmpty { try define(definitions) }
         if let proposal = state.withLock({ $0.proposal(in: writes) }) {
             guard mayLoad(proposal.dataset) else {
                 throw LeibrixError(
                     .notReady, "dataset \"\(proposal.dataset.name)\" went to other workers while it loaded", hint: "Run the statement again.")
             }
             let answer = try tie.ask(.ready(proposal))
-            state.withLock { $0.accepted(proposal, token: answer.token) }
+            state.withLock { state in
+                state.ownRevision = max(state.ownRevision, answer.revision)
+                state.accepted(proposal, token: answer.token)
+            }
         }
         let revision = try local.commit(writes)
         state.withLock { $0.apply(writes) }
         return revision
+    }
+
+    private func define(_ definitions: [LeaderRequest.Definition]) throws(LeibrixError) {
+        let pending = definitions.filter { $0.path.split(separator: "/").dropFirst(2).first == "datasets" }
+        state.withLock { $0.pending += pending }
+        let answer = EtcdControlStore.caught { () throws(LeibrixError) in try tie.ask(.define(definitions)) }
+        try state.withLock { (state) throws(LeibrixError) in
+            state.pending.removeAll(where: pending.contains)
+            // The news of the change came first: it is made, even if the answer was lost.
+            let isHeard = !pending.isEmpty && pending.allSatisfy { state.known[$0.path] == $0.value }
+            if isHeard, case .failure = answer { return }
+            state.ownRevision = max(state.ownRevision, try answer.get().revision)
+            for definition in definitions { state.known[definition.path] = definition.value }
+        }
     }
 
     /// Everybody hears at once that the worker is gone. Blocks.
@@ -121,24 +142,30 @@ public final class WorkerStore: ControlStore {
         local.close()
     }
 
+    /// A descriptor of the data directory's lock, for a tenant's process.
+    public func shareLock() throws(LeibrixError) -> Int32 { try local.shareLock() }
+
     // MARK: - The cluster
 
     /// Tells of changes from now on, on one thread; first what there is.
     public func follow(_ tell: @escaping @Sendable (ClusterChange) -> Void) {
-        let made = ClusterFollower(client, keys: keys) { [weak self] news in self?.heard(news, tell) }
+        let made = ClusterFollower(client, keys: keys, cluster: .withSecret(secret)) { [weak self] news in
+            self?.heard(news, tell)
+        }
         follower.withLock { $0 = made }
     }
 
-    /// Whether this worker is to hold a dataset.
-    public func mayLoad(_ dataset: TenantName) -> Bool { state.withLock { $0.holds(dataset) } }
+    public var setsVersion: Int { state.withLock { $0.setsVersion } }
 
-    /// The source's mark of the set that is READY in the cluster.
-    public func readyMark(_ dataset: TenantName) -> String? { state.withLock { $0.sets[dataset]?.mark } }
+    public func assignment(of dataset: TenantName) -> DatasetAssignment {
+        state.withLock { $0.assignment(of: dataset) }
+    }
 
-    /// The same set with its epochs, from the store. Blocks.
-    public func readySet(_ dataset: TenantName) -> (mark: String, epochs: [EpochRecord])? {
-        guard let entry = try? client.get(.key(keys.set(dataset))).entries.first, let set = EpochSet(entry.value), let mark = set.mark else { return nil }
-        return (mark, set.epochs)
+    /// Of all datasets, by tenant and name.
+    public var assignments: [String: [String: DatasetAssignment]] {
+        state.withLock { state in
+            state.datasets.keys.reduce(into: [:]) { $0[$1.tenant, default: [:]][$1.name] = state.assignment(of: $1) }
+        }
     }
 
     /// Notes what is READY before a dataset's source is asked.
@@ -183,13 +210,17 @@ public final class WorkerStore: ControlStore {
         while true {
             do throws(LeibrixError) {
                 if let writes = try absorb(entries, revision) {
+                    tell(.updated)
                     if !writes.isEmpty { tell(.records(writes)) }
+                    for dataset in state.withLock({ $0.unrecorded }) { tell(.unrecorded(dataset)) }
                     for dataset in state.withLock({ $0.behind }) { tell(.behind(dataset)) }
                     return
                 }
             } catch { return Log.error("worker.records", .text("error", error.description)) }
             // Read before a change of this worker's own.
-            guard case .success(let again) = client.attempt({ () throws(EtcdError) in try client.get(.prefix(keys.data)) }) else { return }
+            // The next read is not, although a restored store counts from a lower revision.
+            state.withLock { $0.ownRevision = 0 }
+            guard case .success(let again) = client.attempt({ () throws(EtcdError) in try readData() }) else { return }
             (entries, revision) = again
         }
     }
@@ -221,10 +252,9 @@ public final class WorkerStore: ControlStore {
             return state.hear(values)
         }
         do throws(LeibrixError) {
-            if !writes.isEmpty {
-                try write(writes)
-                tell(.records(writes))
-            }
+            if !writes.isEmpty { try write(writes) }
+            tell(.updated)
+            if !writes.isEmpty { tell(.records(writes)) }
         } catch { Log.error("worker.records", .text("error", error.description)) }
         for dataset in state.withLock({ $0.behind }) { tell(.behind(dataset)) }
     }

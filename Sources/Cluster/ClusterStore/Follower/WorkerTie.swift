@@ -14,8 +14,11 @@ final class WorkerTie: Sendable {
 
     /// How long a change waits for a leader.
     static let requestMS = 20_000
+    /// How long it waits for the store.
+    private static let electionMS: Int64 = 8_000
 
     private let name: String
+    private let secret: String
     private let client: EtcdClient
     private let keys: ClusterKeys
     private let leaseSeconds: Int
@@ -24,8 +27,9 @@ final class WorkerTie: Sendable {
     private let state: Lock<State>
     private let ticker = Lock<Ticker?>(nil)
 
-    init(name: String, _ client: EtcdClient, keys: ClusterKeys, leaseSeconds: Int, clock: Clock) {
+    init(name: String, secret: String, _ client: EtcdClient, keys: ClusterKeys, leaseSeconds: Int, clock: Clock) {
         self.name = name
+        self.secret = secret
         self.client = client
         self.keys = keys
         self.leaseSeconds = leaseSeconds
@@ -98,7 +102,7 @@ final class WorkerTie: Sendable {
         let place = "\(name)/\(lease)-\(number)"
         let answer: EtcdEntry?
         do throws(EtcdError) {
-            let sent = try client.transact([.put(keys.requests + place, request.text, lease: lease)]).revision
+            let sent = try send(request, as: place, lease: lease)
             answer = try wait(place, sent)
         } catch { throw error.asLeibrixError }
         guard let answer else {
@@ -107,10 +111,36 @@ final class WorkerTie: Sendable {
         return (try LeaderAnswer(answer.value).result.get(), answer.modRevision)
     }
 
+    /// Writes the request once, however many attempts that takes while etcd elects a leader. Returns the revision from
+    /// which to watch for the answer.
+    private func send(_ request: LeaderRequest, as place: String, lease: Int64) throws(EtcdError) -> Int64 {
+        let (key, answer) = (keys.requests + place, keys.answers + place)
+        let deadline = nowMS + Self.electionMS
+        var uncertain: EtcdError?
+        while true {
+            do throws(EtcdError) {
+                let outcome = try client.transact(
+                    if: [.value(keys.secret, secret), .createRevision(key, 0), .createRevision(answer, 0)],
+                    [.put(key, request.text, lease: lease)], else: [.get(.key(key)), .get(.key(answer))])
+                if outcome.succeeded { return outcome.revision }
+                guard let earlier = outcome.found.joined().first else { break }
+                return earlier.createRevision
+            } catch {
+                if error.kind == .outcomeUnknown { uncertain = error }
+                guard [.outcomeUnknown, .unavailable].contains(error.kind), nowMS < deadline else {
+                    throw uncertain ?? error
+                }
+                Pause.milliseconds(100)
+            }
+        }
+        throw .foreignCluster
+    }
+
     /// nil when the request was taken back because nobody answered it.
     private func wait(_ place: String, _ sent: Int64) throws(EtcdError) -> EtcdEntry? {
         let key = keys.answers + place
-        let deadline = nowMS + Int64(Self.requestMS)
+        // An election in etcd renews the lease of a leader that has died.
+        let deadline = nowMS + Int64(max(Self.requestMS, leaseSeconds * 2_000))
         while nowMS < deadline {
             do throws(EtcdError) {
                 let watch = try client.watch(key, from: sent, silenceMS: Int(max(1, deadline - nowMS)))

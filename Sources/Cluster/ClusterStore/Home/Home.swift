@@ -15,6 +15,8 @@ final class Home: Sendable {
         var isServing = false
         /// No blank copy is opened between one copy and the next.
         var isChanging = false
+        /// The standby that the store was last known to name.
+        var recordedStandby: HomeRecord.Copy?
     }
 
     private let folder: HomeFolder
@@ -33,8 +35,9 @@ final class Home: Sendable {
     }
 
     private var tenant: String { folder.tenant }
-    private func read() throws(LeibrixError) -> StoredHome { try StoredHome(tenant, context.client, keys: context.keys) }
+    func read() throws(LeibrixError) -> StoredHome { try StoredHome(tenant, context.client, keys: context.keys) }
     var isServing: Bool { state.withLock { $0.isServing } }
+    var hasStandby: Bool { state.withLock { $0.recordedStandby != nil } }
 
     var machine: HomeState {
         var (machine, standbys) = state.withLock { ($0.machine, $0.standbys) }
@@ -43,7 +46,7 @@ final class Home: Sendable {
     }
 
     /// The whole copy that was in use last.
-    var newestCopy: String? { machine.copies.filter { $0.value.names($0.key) }.keys.max { folder.markedNanos($0) < folder.markedNanos($1) } }
+    var newestCopy: String? { folder.newest(of: machine.copies) }
 
     // MARK: - The engines
 
@@ -62,23 +65,20 @@ final class Home: Sendable {
         }
         // Engines would make the folder anew, and the standby would get its emptiness.
         guard Files.exists(disk.folder) else { throw LeibrixError(.notReady, "\(disk.folder) is gone", hint: "Restart worker \(context.worker).") }
-        return TenantStorage(folder: disk.folder, disk: disk) { [self] () throws(LeibrixError) in try claim(disk) }
+        return TenantStorage(folder: disk.folder, disk: disk, home: HomeCopy(home: self, disk: disk))
     }
 
     private func makeDisk(_ id: String) -> MirroredDisk { MirroredDisk(folder.path(id)) { [weak self] in self?.releaseStandby($0) ?? false } }
 
-    private func claim(_ disk: MirroredDisk) throws(LeibrixError) {
-        func isDone() throws(LeibrixError) -> Bool {
-            guard let isPrimary = state.withLock({ $0.disk === disk ? $0.machine.isPrimary : nil }) else { throw StoredHome.moved }
-            return isPrimary
-        }
-        if try isDone() { return }
+    func claim(_ disk: MirroredDisk, replacing stored: StoredHome) throws(LeibrixError) {
         try recording.withLock { (_) throws(LeibrixError) in
-            if try isDone() { return }
-            var stored = try read()
-            guard let next = machine.claim(stored.record) else { throw StoredHome.moved }
+            var stored = stored
+            guard state.withLock({ $0.disk === disk }), let next = machine.claim(stored.record) else {
+                throw StoredHome.moved
+            }
             try stored.replace(with: next)
             try remember(next)
+            disk.isPrimary.withLock { $0 = true }
             state.withLock { $0.isServing = $0.disk === disk }
             Log.info("home.claimed", .text("tenant", tenant))
         }
@@ -118,6 +118,32 @@ final class Home: Sendable {
         }
     }
 
+    /// For a worker that stops: lets the standby take over now. A home without one stays.
+    func handOver(_ workers: [String: WorkerReport], _ engines: any HomeEngines) throws(LeibrixError) {
+        var workers = workers
+        workers[context.worker]?.isDraining = true
+        try working.withLock { (_) throws(LeibrixError) in
+            state.withLock { $0.disk }?.heartbeat()
+            guard hasStandby else { return }
+            var stored = try read()
+            guard let step = machine.step(stored.record, tenant: tenant, workers: workers), case .handOver = step else {
+                return
+            }
+            try perform(step, &stored, workers, engines)
+        }
+    }
+
+    /// For a tenant that was dropped: deletes the copies that its record has given up.
+    func discardCopies(_ engines: any HomeEngines) throws(LeibrixError) {
+        guard !machine.copies.isEmpty else { return }
+        try working.withLock { (_) throws(LeibrixError) in
+            var stored = try read()
+            while let step = machine.step(stored.record, tenant: tenant, workers: [:]), case .discard = step {
+                try perform(step, &stored, [:], engines)
+            }
+        }
+    }
+
     /// For a start while the store is away.
     func openIfUndisputed(_ engines: any HomeEngines) throws(LeibrixError) {
         if let record = machine.undisputed { try serve(record, engines) }
@@ -152,7 +178,9 @@ final class Home: Sendable {
 
     private func serve(_ record: HomeRecord, _ engines: any HomeEngines) throws(LeibrixError) {
         guard let id = record.primary?.id else { return }
-        state.withLock { ($0.machine.opened, $0.disk) = (id, makeDisk(id)) }
+        let disk = makeDisk(id)
+        disk.isPrimary.withLock { $0 = true }
+        state.withLock { ($0.machine.opened, $0.disk) = (id, disk) }
         do throws(LeibrixError) { try engines.openEngines(of: tenant) } catch {
             close(engines)
             throw error
@@ -177,6 +205,7 @@ final class Home: Sendable {
             // A marker without a standby lets the worker start without the store: it must never say so while the store names one.
             if record.standby != nil { try remember(record) }
             try stored.replace(with: record)
+            state.withLock { $0.recordedStandby = record.standby }
             if record.standby == nil { try remember(record) }
         }
     }

@@ -8,12 +8,33 @@ internal import Reactor
 public struct TenantStorage: Sendable {
     public let folder: String
     public let disk: any Disk
-    /// In a cluster: makes this folder the tenant's home, before anything is defined in it. Blocks.
-    public let claim: (@Sendable () throws(LeibrixError) -> Void)?
+    /// nil outside a cluster.
+    public let home: HomeCopy?
 
-    public init(folder: String, disk: any Disk = LinuxDisk(), claim: (@Sendable () throws(LeibrixError) -> Void)? = nil) {
-        (self.folder, self.disk, self.claim) = (folder, disk, claim)
+    public init(folder: String, disk: any Disk = LinuxDisk(), home: HomeCopy? = nil) {
+        (self.folder, self.disk, self.home) = (folder, disk, home)
     }
+}
+
+/// The copy that a tenant's engines have open: its home, or a blank one that can become it.
+public struct HomeCopy: Sendable {
+    let home: Home
+    let disk: MirroredDisk
+
+    /// False while it is blank.
+    public var isClaimed: Bool { disk.isPrimary.withLock { $0 } }
+    /// Whether commits reach a standby that can take over.
+    public var hasStandby: Bool { home.hasStandby }
+
+    /// The record of a tenant that has no home. Throws `serializationFailure` if it has one. Blocks.
+    public func readUnclaimed() throws(LeibrixError) -> StoredHome {
+        let stored = try home.read()
+        guard stored.record?.primary == nil else { throw StoredHome.moved }
+        return stored
+    }
+
+    /// Makes it the home. Throws `serializationFailure` unless the record is still `stored`. Blocks.
+    public func claim(replacing stored: StoredHome) throws(LeibrixError) { try home.claim(disk, replacing: stored) }
 }
 
 /// A worker's engines, as homes come and go. Both calls block.

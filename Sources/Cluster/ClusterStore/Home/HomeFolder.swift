@@ -35,6 +35,7 @@ public struct HomeFolder: Sendable {
 
     func read() throws(LeibrixError) -> (copies: [String: HomeRecord], blank: String?) {
         var (copies, blank) = ([String: HomeRecord](), String?.none)
+        guard Files.exists(path("")) else { return (copies, blank) }
         for entry in try Files.list(path("")) where entry.isDirectory && entry.name != "trash" {
             let marker = path(entry.name) + ".json"
             if Files.exists(marker) { copies[entry.name] = HomeRecord(String(decoding: try Files.read(marker), as: UTF8.self)) } else { blank = entry.name }
@@ -45,6 +46,13 @@ public struct HomeFolder: Sendable {
     /// The copy that this worker served last, if it still has one.
     public func lastPrimary() throws(LeibrixError) -> String? {
         try read().copies.filter { $0.value.primary?.id == $0.key }.keys.max { markedNanos($0) < markedNanos($1) }
+    }
+
+    /// The whole copy that was in use last.
+    public func newestCopy() throws(LeibrixError) -> String? { newest(of: try read().copies) }
+
+    func newest(of copies: [String: HomeRecord]) -> String? {
+        copies.filter { $0.value.names($0.key) }.keys.max { markedNanos($0) < markedNanos($1) }
     }
 
     /// A new, empty copy.

@@ -149,9 +149,10 @@ final class Leader: Sendable {
         let first: [ControlRecord] = [.tenant(tenant), .user(UserRecord(name: UserRecord.adminName, tenant: tenant.name, isAdministrator: true))]
         let definitions = first.map { LeaderRequest.Definition(path: $0.key.path, value: $0.etcdValue, was: nil) }
         let change = try state.withLock({ $0.records }).define(definitions, store.keys)
-        // Before the records: who sees those finds it.
-        _ = try store.commit([], [.put(store.keys.secret, Base64.encode(Random.bytes(32)))])
-        _ = try store.commit([], change.operations)
+        // Never over records that `cluster load` has just written: that would take admin's password away.
+        _ = try store.commit(
+            [], change.operations + [.put(store.keys.secret, Base64.encode(Random.bytes(32)))],
+            given: first.map { .createRevision(store.keys.record($0.key), 0) })
         state.withLock { $0.records.done(change) }
     }
 
@@ -161,7 +162,9 @@ final class Leader: Sendable {
         let decided: Result<LeaderRecords.Change, LeibrixError> = EtcdControlStore.caught { () throws(LeibrixError) in
             switch LeaderRequest(request.value) {
             case .define(let definitions): return try records.define(definitions, keys)
-            case .ready(let proposal): return try records.ready(proposal, keys, floor: store.fence)
+            case .ready(let proposal):
+                let worker = request.key.dropFirst(keys.requests.count).prefix { $0 != "/" }
+                return try records.ready(proposal, keys, floor: store.fence, from: String(worker))
             case nil: throw LeibrixError(.protocolViolation, "the request cannot be read", hint: "Bring all masters and workers to one version.")
             }
         }

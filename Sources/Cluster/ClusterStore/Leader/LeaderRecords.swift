@@ -93,7 +93,9 @@ struct LeaderRecords: Sendable {
     }
 
     /// `floor`: what every new token is above.
-    func ready(_ proposal: LeaderRequest.Proposal, _ keys: ClusterKeys, floor: Int64) throws(LeibrixError) -> Change {
+    func ready(_ proposal: LeaderRequest.Proposal, _ keys: ClusterKeys, floor: Int64, from worker: String? = nil)
+        throws(LeibrixError) -> Change
+    {
         guard case .dataset(let record)? = parsed[ControlKey.dataset(proposal.dataset).path],
             record.createdMicros == proposal.createdMicros
         else { throw LeibrixError(.cancelled, "dataset \"\(proposal.dataset.name)\" was dropped while it loaded") }
@@ -108,6 +110,7 @@ struct LeaderRecords: Sendable {
             var set = EpochSet()
             set.token = max((old?.token ?? 0) + 1, floor)
             set.mark = proposal.mark
+            set.worker = worker
             set.epochs = proposal.epochs
             change.token = set.token
             change.sets[proposal.dataset] = set

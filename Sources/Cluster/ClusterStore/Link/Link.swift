@@ -25,6 +25,15 @@ public final class Link: @unchecked Sendable {
 
     private init(_ socket: Socket) { self.socket = socket }
 
+    /// Continues a link that another process accepted, with the bytes that it had read ahead.
+    public init(continuing socket: Socket, unread: [UInt8]) {
+        self.socket = socket
+        input.append(bytes: unread)
+    }
+
+    /// What was read beyond the last frame.
+    public var unread: [UInt8] { input.isEmpty ? [] : input.bytes(at: 0, count: input.count) }
+
     /// Sends a request; `answer` reads what comes of it. Throws `io` when the worker cannot be reached.
     public static func open(_ worker: WorkerReport, _ request: JSON, secret: String, tls: TLSClientContext?, on loop: EventLoop) async throws(LeibrixError) -> Link {
         guard let (host, port) = worker.link.flatMap(WorkerReport.endpoint) else {

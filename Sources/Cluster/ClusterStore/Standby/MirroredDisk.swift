@@ -35,6 +35,8 @@ final class MirroredDisk: Disk {
     }
 
     let folder: String
+    /// False for a blank copy.
+    let isPrimary = Lock(false)
     private let local = LinuxDisk()
     private let state = Lock(State())
     private let release: @Sendable (LeibrixError) -> Bool

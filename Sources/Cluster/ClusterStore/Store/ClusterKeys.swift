@@ -38,6 +38,8 @@ public struct ClusterKeys: Sendable, Hashable {
     var homes: String { prefix + "homes/" }
     var requests: String { prefix + "requests/" }
     var answers: String { prefix + "answers/" }
+    /// Beside the prefix, not below it: no follower needs to hear of every login.
+    var connections: String { prefix.dropLast() + "-connections/" }
 
     func record(_ key: ControlKey) -> String { records + key.path }
     func set(_ dataset: TenantName) -> String { "\(sets)\(ControlKey.part(dataset.tenant))/\(ControlKey.part(dataset.name))" }

@@ -22,13 +22,24 @@ extension ControlRecord {
 
 /// A dataset's epochs as one record.
 struct EpochSet: Sendable, Hashable {
+    /// What one epoch adds to `text` at least, without the names of its tenant and dataset.
+    static let epochBytesMin = 390
+
     /// Of the READY set: larger for each later one. 0 where nobody serves from this store.
     var token: Int64 = 0
     /// What the source said of its state.
     var mark: String?
     var epochs: [EpochRecord] = []
+    /// Who loaded it first.
+    var worker: String?
 
-    var text: String { (["token": .integer(token), "mark": .optional(mark), "epochs": .array(epochs.map(\.json))] as JSON).text() }
+    var text: String {
+        let json: JSON = [
+            "token": .integer(token), "mark": .optional(mark), "worker": .optional(worker),
+            "epochs": .array(epochs.map(\.json)),
+        ]
+        return json.text()
+    }
 
     init() {}
 
@@ -37,6 +48,7 @@ struct EpochSet: Sendable, Hashable {
         guard let json = try? JSON.parse(text), let token = json["token"]?.integer, let items = json["epochs"]?.array else { return nil }
         self.token = token
         mark = json["mark"]?.string
+        worker = json["worker"]?.string
         epochs = items.compactMap { EpochRecord(json: $0) }
         guard epochs.count == items.count else { return nil }
     }

@@ -23,6 +23,10 @@ public struct HomeRecord: Sendable, Hashable {
     public var primary: Copy?
     /// A copy that has every acknowledged commit.
     public var standby: Copy?
+    /// Until there is a primary: the tenant's views and schemas, which every worker serves.
+    public var views: String?
+    /// Until there is a primary: the first object id that no worker has reserved.
+    public var nextID: Int64?
 
     public init(origin: String, primary: Copy?, standby: Copy? = nil) {
         self.origin = origin
@@ -43,6 +47,7 @@ public struct HomeRecord: Sendable, Hashable {
         var next = with(standby: nil)
         next.term += 1
         next.primary = primary
+        (next.views, next.nextID) = (nil, nil)
         return next
     }
 
@@ -57,7 +62,8 @@ public struct HomeRecord: Sendable, Hashable {
         let record: JSON = [
             "format": 1, "origin": .string(origin), "term": .integer(term), "version": .integer(version), "primary": json(primary), "standby": json(standby),
         ]
-        return record.text()
+        let shared: JSON = ["views": .optional(views), "next_id": .optional(nextID)]
+        return JSON.object((record.members ?? []) + (shared.members ?? []).filter { !$0.value.isNull }).text()
     }
 
     /// A record that this release cannot read is a home on an unknown worker: taking it for none would let a second one begin.
@@ -71,5 +77,6 @@ public struct HomeRecord: Sendable, Hashable {
             return Copy(worker: worker, id: id)
         }
         (self.origin, self.term, self.version, primary, standby) = (origin, term, version, copy("primary"), copy("standby"))
+        (views, nextID) = (json["views"]?.string, json["next_id"]?.integer)
     }
 }

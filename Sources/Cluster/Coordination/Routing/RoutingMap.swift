@@ -15,7 +15,13 @@ public struct RoutingMap: Sendable {
 
     public mutating func worker(_ report: WorkerReport) {
         workers[report.name] = report
-        for (dataset, token) in report.serving { served[dataset, default: [:]][report.name] = token }
+        for (dataset, token) in report.serving { loaded(dataset, token: token, by: report.name) }
+    }
+
+    /// The worker that made a set READY has it before its report says so.
+    public mutating func loaded(_ dataset: String, token: Int64, by worker: String) {
+        let known = served[dataset]?[worker] ?? 0
+        served[dataset, default: [:]][worker] = max(known, token)
     }
 
     public mutating func workerGone(_ name: String) { workers[name] = nil }

@@ -51,7 +51,8 @@ extension GatewayConnection {
             case "E":
                 let error = WorkerError.read(worker.input, length, at: end)
                 if WorkerError.isFatal(worker.input, length, at: end) {
-                    progress.isFinal = error.code != .shuttingDown
+                    // 57P02: the tenant's process died. The statement may have run, and may be what killed it.
+                    progress.isFinal = error.code != .shuttingDown || (error.sqlState == "57P02" && progress.mayHaveRun)
                     // A worker sends a session away only while it waits for it.
                     if !progress.hasAnswered { progress.mayHaveRun = false }
                     throw error

@@ -18,6 +18,9 @@ extension GatewayConnection {
         try await authenticate(name, view, deadline)
         guard let user = view.users[name] else { throw Self.refused(name) }
         tenant = user.tenant
+        secret = view.secret ?? ""
+        directory.loggedIn(key, as: name)
+        if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
         startup = Self.startup(parameters)
         let options = parameters.map(\.name).filter { $0.hasPrefix("_pq_.") }
         if minor > 0 || !options.isEmpty { output.negotiateProtocolVersion(unknown: options) }
@@ -29,6 +32,19 @@ extension GatewayConnection {
         output.readyForQuery(.idle)
         try await flush()
         return true
+    }
+
+    private func count() async throws(LeibrixError) {
+        isCounted = await ledger.acquire(tenant)
+        if isCounted { return }
+        // The client may just have closed a connection that a gateway still counts.
+        await socket.loop.sleep(nanos: GatewayLimits.pauseNanos)
+        isCounted = await ledger.acquire(tenant)
+        if isCounted { return }
+        directory.refusals.add()
+        throw LeibrixError(
+            .tooManyConnections, "too many connections for tenant \"\(tenant)\"",
+            hint: "Close sessions, use a connection pool, or ask an administrator to raise the tenant's connections.")
     }
 
     /// What a worker is told: the client's own words, but for extensions of the protocol, which are not served.

@@ -68,6 +68,7 @@ extension GatewayConnection {
 
     /// Has a worker answer an exchange, and another one where that is lost and nothing can be done twice.
     private func serve(_ exchange: Exchange) async throws(LeibrixError) {
+        try directory.checkUser(key)
         let owed = turn
         let deadline = socket.loop.nowNanos &+ configuration.waitNanos
         let binds = exchange.binds || !owed.awaitsReady
@@ -103,6 +104,7 @@ extension GatewayConnection {
                         up: repeats == .freely ? Self.lost("the worker that ran the statement was lost", hint: "Run it again.", isDone: false) : Self.unknown)
                 }
                 if repeats == .readOnly { (isGuarded, parked) = (true, []) }
+                directory.retries.add()
                 continue
             }
             let wouldWrite = isGuarded && progress.error?.code == .readOnlyTransaction && !progress.isSeen
@@ -112,6 +114,7 @@ extension GatewayConnection {
                 output.truncate(to: 0)
                 turn = owed
                 if wouldWrite { return try await give(up: Self.unknown) }
+                directory.retries.add()
                 continue
             }
             if made.term == nil, directory.home(of: tenant) == made.name { made.term = directory.term(of: tenant) }

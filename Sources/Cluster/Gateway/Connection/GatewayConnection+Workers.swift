@@ -24,7 +24,9 @@ extension GatewayConnection {
         if let worker, !worker.isOpen { return worker }
         if let worker, !turn.isSynced || journal.isListening, directory.home(of: tenant) ?? worker.name == worker.name { return worker }
         var reason: LeibrixError?
+        let begun = socket.loop.nowNanos
         repeat {
+            try directory.checkUser(key)
             for candidate in candidates(names).prefix(GatewayLimits.triesMax) where !isGone {
                 if let worker, worker.name == candidate.name, worker.isOpen { return worker }
                 do throws(LeibrixError) { return try await move(to: candidate, deadline) } catch {
@@ -34,6 +36,9 @@ extension GatewayConnection {
                     if error.code == .io { directory.shun(candidate.name) }
                     reason = error
                 }
+            }
+            if let reason, reason.code == .tooManyConnections, socket.loop.nowNanos > begun + GatewayLimits.fullNanos {
+                throw reason
             }
             await socket.loop.sleep(nanos: GatewayLimits.pauseNanos)
         } while !isGone && socket.loop.nowNanos < deadline
@@ -48,7 +53,8 @@ extension GatewayConnection {
             next = parked.remove(at: at)
         } else {
             let limit = min(deadline, socket.loop.nowNanos &+ GatewayLimits.loginNanos)
-            next = try await WorkerConnection(candidate, startup, secret: directory.view.secret ?? "", tls: configuration.workers, on: socket.loop, deadline: limit)
+            next = try await WorkerConnection(
+                candidate, startup, secret: secret, tls: configuration.workers, on: socket.loop, deadline: limit)
         }
         if let worker { parked.append(worker) }
         if parked.count > GatewayLimits.parkedMax { parked.removeFirst() }

@@ -1,6 +1,7 @@
 // One client's connection: logged in by the cluster's own users, then relayed turn by turn. A worker that is lost is replaced where nobody can
 // tell the difference: between statements, and in the middle of one that changes nothing and of whose answer the client has seen nothing.
 internal import Base
+internal import ClusterStore
 internal import PostgresDoor
 internal import Reactor
 internal import Session
@@ -9,6 +10,9 @@ final class GatewayConnection {
     let socket: Socket
     var key: CancelKey
     let directory: GatewayDirectory
+    let ledger: ConnectionLedger
+    /// The ledger counts this connection.
+    var isCounted = false
     let configuration: GatewayConfiguration
     let input = ByteBuffer()
     let output = ByteBuffer()
@@ -24,13 +28,19 @@ final class GatewayConnection {
     /// What every worker is told of the session first.
     var startup: [UInt8] = []
     var tenant = ""
+    /// Of the cluster that authenticated the client. Workers of any other refuse it.
+    var secret = ""
     /// The client has left, or cannot be written to.
     var isGone = false
 
-    init(_ socket: Socket, _ key: CancelKey, _ directory: GatewayDirectory, _ configuration: GatewayConfiguration) {
+    init(
+        _ socket: Socket, _ key: CancelKey, _ directory: GatewayDirectory, _ ledger: ConnectionLedger,
+        _ configuration: GatewayConfiguration
+    ) {
         self.socket = socket
         self.key = key
         self.directory = directory
+        self.ledger = ledger
         self.configuration = configuration
         spread = directory.nextTurn()
     }
@@ -46,6 +56,7 @@ final class GatewayConnection {
         }
         lose()
         parked = []
+        if isCounted { ledger.release(tenant) }
     }
 
     func flush() async throws(LeibrixError) {

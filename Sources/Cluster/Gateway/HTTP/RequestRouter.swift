@@ -25,7 +25,8 @@ struct RequestRouter: RequestForwarder {
     }
 
     func forward(_ request: [UInt8], sql: String?, _ opening: SessionOpening, from client: Socket) async throws(LeibrixError) -> Bool {
-        guard let tenant = directory.view.users[opening.user]?.tenant else { throw GatewayConnection.refused(opening.user) }
+        let view = directory.view
+        guard let tenant = view.users[opening.user]?.tenant else { throw GatewayConnection.refused(opening.user) }
         guard let key = directory.add(client, most: configuration.connectionsMax) else {
             throw LeibrixError(.tooManyConnections, "this gateway is full, or shutting down", hint: "Send the request again, or to another gateway.")
         }
@@ -35,12 +36,15 @@ struct RequestRouter: RequestForwarder {
         var reason: LeibrixError?
         repeat {
             for worker in directory.route(tenant, words.names).workers(turn: turn).prefix(GatewayLimits.triesMax) where client.isOpen {
+                // The login was checked against another cluster's users.
+                guard directory.view.secret == view.secret else { throw GatewayConnection.refused(opening.user) }
                 var progress = Progress()
                 do throws(LeibrixError) {
                     try await relay(request, opening, client, key, worker, &progress)
                     return true
                 } catch {
                     if progress.isSeen { return false }
+                    if error.code == .tooManyConnections { throw error }
                     if progress.mayHaveRun, words.kind != .read || directory.home(of: tenant) != nil { throw GatewayConnection.unknown }
                     if error.code == .io, client.isOpen { directory.shun(worker.name) }
                     reason = error

@@ -19,14 +19,15 @@ public final class Gateway: Sendable {
     /// Listens at once; clients that come before the cluster is known wait for it. Throws when the address cannot be had.
     public init(_ configuration: GatewayConfiguration, _ client: EtcdClient, keys: ClusterKeys = ClusterKeys(), group: EventLoopGroup) throws(LeibrixError) {
         let directory = GatewayDirectory()
+        let ledger = ConnectionLedger(client, keys: keys) { directory.view }
         self.directory = directory
         self.group = group
         requests = RequestRouter(directory: directory, configuration: configuration)
-        follower = ClusterFollower(client, keys: keys) { directory.hear($0, keys) }
+        follower = ClusterFollower(client, keys: keys, cluster: .first) { directory.hear($0, keys) }
         listener = try Listener(host: configuration.host, port: configuration.port, group: group) { socket in
             guard let key = directory.add(socket, most: configuration.connectionsMax) else { return socket.close() }
             Task(executorPreference: socket.loop) {
-                let connection = GatewayConnection(socket, key, directory, configuration)
+                let connection = GatewayConnection(socket, key, directory, ledger, configuration)
                 await connection.run()
                 directory.remove(connection.key)
                 socket.close()
@@ -36,6 +37,7 @@ public final class Gateway: Sendable {
 
     public var localPort: UInt16 { listener.localPort }
     public var connections: Int { directory.count }
+    public var metrics: MetricsRegistry { directory.metrics }
     /// The cluster as this gateway last heard of it.
     public var view: ClusterView { directory.view }
 

@@ -1,5 +1,6 @@
 // What all connections of a gateway share: the cluster as it was last heard of, and who is connected to which worker.
 internal import Base
+internal import Catalog
 internal import ClusterStore
 internal import Coordination
 internal import EtcdClient
@@ -13,6 +14,9 @@ final class GatewayDirectory: Sendable {
         var worker: Socket?
         var workerName = ""
         var workerKey: CancelKey?
+        var user: String?
+        /// The user was dropped; one of the same name may have been made since.
+        var isRevoked = false
     }
 
     private struct State {
@@ -26,12 +30,26 @@ final class GatewayDirectory: Sendable {
     }
 
     private let state = Lock(State())
+    let metrics = MetricsRegistry()
+    let retries: Counter
+    let refusals: Counter
+
+    init() {
+        retries = metrics.counter("leibrix_gateway_retries_total", "Statements sent to another worker after a failure.")
+        refusals = metrics.counter("leibrix_gateway_refusals_total", "Logins refused by a tenant's connection limit.")
+    }
 
     /// Connections to workers that are gone are ended: one that froze would keep its clients for ever.
     func hear(_ news: ClusterNews, _ keys: ClusterKeys) {
         let (lost, silent) = state.withLock { state -> ([Socket], Bool) in
             let wasSilent = state.view.silentSinceMS != nil
+            let users = state.view.users
             state.view.hear(news, keys: keys)
+            if state.view.users != users {
+                for (key, entry) in state.entries where entry.user.map({ state.view.users[$0] == nil }) == true {
+                    state.entries[key]?.isRevoked = true
+                }
+            }
             state.routes = [:]
             let workers = state.view.map.workers
             let lost = state.entries.values.filter { $0.worker != nil && workers[$0.workerName] == nil }.compactMap(\.worker)
@@ -115,6 +133,21 @@ final class GatewayDirectory: Sendable {
             state.entries[new] = state.entries.removeValue(forKey: key)
             return new
         }
+    }
+
+    func loggedIn(_ key: CancelKey, as user: String) {
+        state.withLock { state in
+            let isDropped = state.view.users[user] == nil
+            state.entries[key]?.user = user
+            state.entries[key]?.isRevoked = isDropped
+        }
+    }
+
+    /// Throws once the client's user has been dropped.
+    func checkUser(_ key: CancelKey) throws(LeibrixError) {
+        guard state.withLock({ $0.entries[key]?.isRevoked }) == true else { return }
+        throw LeibrixError(
+            .undefinedUser, "terminating connection: its user was dropped", hint: "Connect as another user.")
     }
 
     func remove(_ key: CancelKey) {

@@ -8,6 +8,8 @@ enum GatewayLimits {
     static let readBytes = 64 << 10
     /// How long a worker may take to accept a connection and its login.
     static let loginNanos: UInt64 = 5_000_000_000
+    /// How long workers without a free session are tried: one that a client has closed takes a moment to end.
+    static let fullNanos: UInt64 = 500_000_000
     /// Workers that are tried in one round.
     static let triesMax = 6
     /// How long a worker that could not be reached is tried last.

@@ -11,7 +11,7 @@ internal import Reactor
 
 public final class ShardKeeper: Sendable {
     private let configuration: ShardConfiguration
-    private let store: WorkerStore
+    private let store: any ClusterMember
     private let datasets: DatasetEngine
     private let client: ShardClient
     private let service: ShardService
@@ -20,7 +20,9 @@ public final class ShardKeeper: Sendable {
     private let busy = Lock<Set<TenantName>>([])
     private let catchUpDueNanos = Lock<UInt64>(0)
 
-    public init(_ configuration: ShardConfiguration, _ store: WorkerStore, _ datasets: DatasetEngine) throws(LeibrixError) {
+    public init(_ configuration: ShardConfiguration, _ store: any ClusterMember, _ datasets: DatasetEngine)
+        throws(LeibrixError)
+    {
         self.configuration = configuration
         self.store = store
         self.datasets = datasets

@@ -1,3 +1,4 @@
+public import Base
 public import Catalog
 public import Platform
 
@@ -18,6 +19,12 @@ public struct DatasetEngineConfiguration: Sendable {
     public var concurrentLoads: Int
     /// Bytes that all epochs together may keep resident; nil is unbounded.
     public var memoryBudgetBytes: Int64?
+    /// Where processes share one budget: reports what this one holds, claims `more`, and returns its budget. Blocks.
+    public var claimBudget: (@Sendable (_ held: Int64, _ more: Int64) -> Int64)?
+    /// Bytes of epochs that a tenant may hold; nil is unbounded.
+    public var tenantBytesMax: @Sendable (_ tenant: String) -> Int64? = { _ in nil }
+    /// Throws if the control store cannot record a READY set of so many epochs. Blocks.
+    public var admitEpochs: (@Sendable (_ dataset: TenantName, _ count: Int) throws(LeibrixError) -> Void)?
     /// READY epochs that a tenant's datasets may have together; nil is unbounded.
     public var epochsMax: @Sendable (_ tenant: String) -> Int64?
     /// What a tenant's catalogs may reach; nil: everything.

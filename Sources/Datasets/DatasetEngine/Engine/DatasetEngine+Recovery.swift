@@ -36,7 +36,8 @@ extension DatasetEngine {
 
     /// Deletes what a crash left, and returns what is left of the records.
     private func sweep() throws(LeibrixError) -> ControlState {
-        try Files.removeTree(LoaderDatabase.scratch(in: configuration.dataDirectory))
+        // Loaders of other tenants' processes are using it.
+        if configuration.ownsDirectory { try Files.removeTree(LoaderDatabase.scratch(in: configuration.dataDirectory)) }
         var stored = try store.load()
         var writes: [ControlWrite] = []
         var kept: [EpochRecord] = []

@@ -10,6 +10,7 @@ extension DatasetEngine {
     func tick() {
         verifyAfterDamage()
         releaseEarlierShards()
+        renewBudget(onlyIfDue: true)
         let now = steadyMS
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
             let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)

@@ -22,6 +22,7 @@ public final class DatasetEngine: Sendable {
     let publishing = Lock(())
     /// Orders changes of datasets' records; held over the store alone.
     let recordChanges = Lock(())
+    let sharedBudget = Lock(SharedBudget())
     /// Asks sources whether they changed.
     let pollPool = BlockingPool(name: "dataset-poll", threads: 8)
     /// Answers DDL, whatever polls wait for.

@@ -80,7 +80,9 @@ final class EpochLoad {
     /// Counted before it is written: what passes the budget ends the load.
     private func reserve(_ bytes: Int) -> JSON {
         do throws(LeibrixError) {
-            try counted.reserve(bytes, engine, plan.dataset.name)
+            try engine.claimForLoad(Int64(bytes), of: plan.dataset.tenant) { () throws(LeibrixError) in
+                try counted.reserve(bytes, engine, plan.dataset.name)
+            }
             engine.faults.reach(.whileLoading)
             return ["granted": true]
         } catch { return ["error": error.asMessage] }
@@ -158,7 +160,7 @@ final class EpochLoad {
     }
 
     /// The bytes written are the epochs' from now on.
-    func handOver() { counted.giveBack(engine) }
+    func handOver() { counted.giveBack(engine, tenant: plan.dataset.tenant) }
 
     /// Takes its records back, as if it had never begun.
     func forget() throws(LeibrixError) {
@@ -172,7 +174,7 @@ final class EpochLoad {
     /// Deletes everything that was written. The loader is done with it, or ended.
     func abandon() {
         for key in epochs.keys { epochs[key]?.segments = [] }
-        counted.giveBack(engine)
+        counted.giveBack(engine, tenant: plan.dataset.tenant)
         do throws(LeibrixError) {
             try Files.removeTree(directory)
         } catch {
@@ -193,11 +195,12 @@ final class LoadCounters: Sendable {
         bytes.withLock { $0 += Int64(more) }
     }
 
-    func giveBack(_ engine: DatasetEngine) {
+    func giveBack(_ engine: DatasetEngine, tenant: String) {
         let all = bytes.withLock { bytes in
             defer { bytes = 0 }
             return bytes
         }
         engine.state.withLock { $0.loadingBytes -= all }
+        engine.releaseFromLoad(all, of: tenant)
     }
 }

@@ -53,6 +53,7 @@ struct RefreshRun: Sendable {
     func load() throws(LeibrixError) {
         let dataset = try engine.requireDataset(key, generation: generation)
         let loadID = engine.beginLoad(key)
+        engine.renewBudget()
         let begun = engine.steadyMS
         defer {
             let now = engine.steadyMS
@@ -88,6 +89,8 @@ struct RefreshRun: Sendable {
             plan.generation = generation
             planned = plan.loads
             try checkEpochs(plan)
+            let epochs = plan.loads.count + plan.kept.count
+            if epochs > dataset.ready.count { try engine.configuration.admitEpochs?(key, epochs) }
             return try perform(plan, loadID, loader)
         }
     }

@@ -27,6 +27,8 @@ public enum LoaderMain {
         // Whoever stops a server means it, not what reads for it: it ends loads itself, and each loader ends with its link.
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_IGN) }
         boundMemory(configuration)
+        // Queries go before refreshes. Threads that start later inherit this.
+        _ = nice(5)
         // A source that does not answer would keep the process for good, long after its engine.
         let watch = BlockingPool(name: "watch", threads: 1)
         watch.start {

@@ -17,10 +17,13 @@ public protocol HTTPService: Sendable {
     var allowedOrigins: [String] { get }
     /// Who has statements answered elsewhere instead.
     var forwarder: (any RequestForwarder)? { get }
+    /// Answers /metrics for requests with a login; nil where no passwords are taken.
+    var namedMetrics: (any NamedMetrics)? { get }
 }
 
 extension HTTPService {
     public var forwarder: (any RequestForwarder)? { nil }
+    public var namedMetrics: (any NamedMetrics)? { nil }
 }
 
 enum HTTPRoutes {
@@ -52,6 +55,7 @@ enum HTTPRoutes {
             return HTTPResponse(405, "\(request.path) takes GET.\n", allow: "GET, HEAD, OPTIONS")
         }
         switch request.path {
+        case "/metrics" where service.namedMetrics != nil && !request.values("authorization").isEmpty: return nil
         case "/health": return HTTPResponse(200, "ok\n")
         case "/ready":
             let reasons = service.reasonsNotReady()

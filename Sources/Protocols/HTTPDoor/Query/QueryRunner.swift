@@ -29,6 +29,12 @@ final class QueryRunner<Service: HTTPService> {
         let fields = OriginAccess(request, allowed: service.allowedOrigins).fields
         let body = AnswerBody(request, to: socket, fields: fields)
         do throws(LeibrixError) {
+            if request.path == "/metrics", let metrics = service.namedMetrics {
+                let user = try await user(request) { (user) throws(LeibrixError) in
+                    try metrics.authentication(user: user, isLoopback: socket.peer.isLoopback)
+                }
+                return try await metrics.answer(request, as: user, over: socket)
+            }
             if let forwarder = service.forwarder { return try await forward(request, forwarder) }
             guard let sessions = service.sessions else { throw LeibrixError(
                     .shuttingDown, "no statements are taken here now",

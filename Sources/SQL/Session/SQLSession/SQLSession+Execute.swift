@@ -151,6 +151,7 @@ extension SQLSession {
     func query(
         _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
     ) async throws(LeibrixError) -> SQLExecution {
+        if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
         let token = try beginReading(plan)
         let resolved = try resolve(plan.rewritten.references, parameters)
         let text = plan.text { resolved[$0] ?? "NULL" }

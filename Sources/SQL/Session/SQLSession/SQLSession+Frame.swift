@@ -106,6 +106,7 @@ extension SQLSession {
     func rows(
         of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID] = []
     ) async throws(LeibrixError) -> [Batch] {
+        if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
         try context.privileges.requireReadable(plan, except: exempt)
         context.privileges.noteReads(plan, try tableTransaction())
         let resolved = try resolve(plan.rewritten.references, parameters)

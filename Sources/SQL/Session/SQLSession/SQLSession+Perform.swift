@@ -8,7 +8,9 @@ extension SQLSession {
     func perform(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         if case .transaction(let statement) = parsed.statement { return try await perform(statement) }
         try enterTransaction(parsed)
-        if let claim = server.configuration.claimHome, !isReadOnly, Self.defines(parsed.statement) { try await server.engine.pool.run(claim) }
+        if let cluster = server.configuration.cluster, !isReadOnly, Self.defines(parsed.statement) {
+            try await cluster.willDefine()
+        }
         switch parsed.statement {
         case .setting(let statement): return try await perform(statement)
         case .show(let show): return try ShowHandler(context).showRows(show)

@@ -61,10 +61,14 @@ extension SQLSession {
 
     /// Makes what was written last, and visible.
     func commitTables() async throws(LeibrixError) {
+        let isDurableWrite = tables?.hasWritten == true && derived.isSynchronous && !derived.commitsLocally
+        let cluster = server.configuration.cluster
+        let needsStandby = isDurableWrite || !work.pendingRows.isEmpty
         do throws(LeibrixError) {
             if !work.deferred.values.isEmpty, tables != nil { try await ConstraintChecks(context).checkDeferred() }
             if !work.onCommit.isEmpty, tables != nil { try await TemporaryRelations(context).applyOnCommit() }
             if !work.notifications.sent.isEmpty { try server.notifications.requireRoom(work.notifications.sent) }
+            if let cluster { try await cluster.willCommit(tables, needsStandby: needsStandby) }
         } catch {
             work.pendingRows = []
             rollBackTables()
@@ -80,6 +84,7 @@ extension SQLSession {
                 tables = nil
                 work.definitions = 0
                 work.deferred = DeferredKeys()
+                if let cluster, try await cluster.commitShared(running) { return }
                 try await running.commit(waits: waits, isLocal: isLocal)
             }
         } catch {
@@ -90,6 +95,7 @@ extension SQLSession {
         endTransactionLocks()
         try await SourceInsertHandler(context).pushPending()
         announceNotifications()
+        if needsStandby { try cluster?.confirmReplicated() }
     }
 
     func rollBackTables() {

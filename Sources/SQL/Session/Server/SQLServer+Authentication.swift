@@ -10,8 +10,15 @@ extension SQLServer {
     public func authentication(
         user: String, database: String, isLoopback: Bool, isEncrypted: Bool
     ) throws(LeibrixError) -> Authentication {
+        if let gateways = configuration.gateways, principals.user(user)?.mayLogIn == true {
+            return .scramSHA256(gateways)
+        }
+        return authentication(ofUser: user, isLoopback: isLoopback)
+    }
+
+    /// By the user's own password, also on a worker.
+    public func authentication(ofUser user: String, isLoopback: Bool) -> Authentication {
         guard let record = principals.user(user), record.mayLogIn else { return .scramSHA256(unmeetable(user)) }
-        if let gateways = configuration.gateways { return .scramSHA256(gateways) }
         if let password = record.password {
             return .scramSHA256(
                 ScramVerifier(

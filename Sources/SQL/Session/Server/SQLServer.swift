@@ -128,6 +128,8 @@ public final class SQLServer: DoorService {
     public var ownSessionCount: Int { own.count }
     /// Tells each of them to go.
     public func terminateOwnSessions() { for session in own { session.terminate() } }
+    /// Ends a user's sessions in every database and process.
+    public func terminateSessions(of user: String) { registry.terminateSessions(of: user) }
 
     /// Tells those between two transactions to go. Nothing that runs is cancelled.
     public func dismissIdleSessions() {

@@ -1,4 +1,3 @@
-public import Base
 internal import SQLSyntax
 
 /// What a deployment may bound.
@@ -25,8 +24,8 @@ public struct SQLServerConfiguration: Sendable {
 
     /// What all logins have to prove instead of their users' own passwords: a worker is reached through gateways alone, which asked for those.
     public var gateways: ScramVerifier?
-    /// In a cluster: makes this worker the tenant's home before something is defined, or throws. Blocks.
-    public var claimHome: (@Sendable () throws(LeibrixError) -> Void)?
+    /// nil outside a cluster.
+    public var cluster: (any ClusterCoordinator)?
 
     public init() {}
 

@@ -67,6 +67,11 @@ final class SessionRegistry: Sendable {
         return key
     }
 
+    func terminateSessions(of user: String) {
+        for session in all where session.login.name == user && !session.isOfSink { session.terminate() }
+        for session in state.withLock({ $0.away.values.filter { $0.user == user } }) { session.end(.session) }
+    }
+
     func away(_ number: Int32) -> AwaySession? { state.withLock { $0.away[number] } }
 
     private func makeKey(_ place: Place) throws(LeibrixError) -> CancelKey {

@@ -54,7 +54,8 @@ extension CatalogSpec: ControlRecordCoding {
 extension TenantRecord: ControlRecordCoding {
     private static var counts: [(String, WritableKeyPath<TenantRecord, Int64?>)] {
         [
-        ("memory_bytes", \.memoryBytes), ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue),
+            ("cpu_reserved", \.cpuReserved), ("dataset_memory_bytes", \.datasetMemoryBytes),
+            ("memory_bytes", \.memoryBytes), ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue),
         ("statement_timeout_ms", \.statementTimeoutMS), ("max_scan_rows", \.maxScanRows),
         ("max_result_rows", \.maxResultRows), ("max_datasets", \.maxDatasets), ("max_epochs", \.maxEpochs),
         ("connections", \.connections),

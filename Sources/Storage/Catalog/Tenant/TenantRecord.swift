@@ -12,6 +12,10 @@ public struct TenantRecord: Sendable, Hashable {
     public var name: String
     public var memoryBytes: Int64?
     public var cpu: Int64?
+    /// Processors that no other tenant runs on.
+    public var cpuReserved: Int64?
+    /// Bytes of epochs that it may hold on one server.
+    public var datasetMemoryBytes: Int64?
     public var concurrency: Int64?
     public var queue: Int64?
     public var statementTimeoutMS: Int64?
@@ -31,6 +35,7 @@ public struct TenantRecord: Sendable, Hashable {
     public init(name: String) { self.name = name }
 
     public static let optionNames = [
+        "cpu_reserved", "dataset_memory",
         "memory", "cpu", "concurrency", "queue", "statement_timeout", "max_scan_rows", "max_result_rows", "max_datasets",
         "max_epochs", "connections", "isolation",
     ]
@@ -68,6 +73,7 @@ public struct TenantRecord: Sendable, Hashable {
         var record = self
         var reader = try OptionReader(options, subject: "tenant")
         let counts: [(String, WritableKeyPath<TenantRecord, Int64?>)] = [
+            ("cpu_reserved", \.cpuReserved),
             ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue), ("max_scan_rows", \.maxScanRows),
             ("max_result_rows", \.maxResultRows), ("max_datasets", \.maxDatasets), ("max_epochs", \.maxEpochs),
             ("connections", \.connections),
@@ -81,6 +87,7 @@ public struct TenantRecord: Sendable, Hashable {
             guard Self.optionNames.contains(option.name) else { continue }
             _ = reader.take(option.name)
             if let path = counts.first(where: { $0.0 == option.name })?.1 { record[keyPath: path] = nil }
+            if option.name == "dataset_memory" { record.datasetMemoryBytes = nil }
             if option.name == "memory" { record.memoryBytes = nil }
             if option.name == "statement_timeout" { record.statementTimeoutMS = nil }
             if option.name == "isolation" { record.isolation = nil }
@@ -89,6 +96,7 @@ public struct TenantRecord: Sendable, Hashable {
             record[keyPath: path] = try reader.integer(name, in: (name == "queue" ? 0 : 1)...Int64.max)
         }
         if reader.has("memory") { record.memoryBytes = try reader.size("memory") }
+        if reader.has("dataset_memory") { record.datasetMemoryBytes = try reader.size("dataset_memory") }
         if reader.has("statement_timeout") {
             let duration = try reader.duration("statement_timeout")
             record.statementTimeoutMS = duration.map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 }

@@ -32,6 +32,8 @@ public final class PrincipalDirectory: Sendable {
     private let changeCount = Atomic<UInt64>(0)
     /// Held over a change, so that its check and its commit are one.
     private let changes = Lock(())
+    /// Held while a change is applied and announced, so that followers get changes in order.
+    private let announcing = Lock(())
     private let source: (any PrincipalSource)?
     /// Told of each change before whoever made it: they hand it on, and wait for nobody.
     private let followers = Lock<[Int: @Sendable (ControlWrite, UInt64) -> Void]>([:])
@@ -145,8 +147,12 @@ public final class PrincipalDirectory: Sendable {
 
     /// Takes over what others changed; it is in the store already.
     public func follow(_ writes: [ControlWrite]) {
-        state.withLock { state in for write in writes { Self.apply(write, &state) } }
-        changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent)
+        for write in writes {
+            switch write.key {
+            case .user, .tenant: announce(write)
+            default: break
+            }
+        }
     }
 
     static func user(_ name: String, _ state: State) throws(LeibrixError) -> UserRecord {
@@ -180,9 +186,15 @@ public final class PrincipalDirectory: Sendable {
     /// While `changes` is held.
     private func commit(_ write: ControlWrite) throws(LeibrixError) {
         try store.commit([write])
-        state.withLock { Self.apply(write, &$0) }
-        let version = changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent).newValue
-        for follower in followers.withLock({ Array($0.values) }) { follower(write, version) }
+        announce(write)
+    }
+
+    private func announce(_ write: ControlWrite) {
+        announcing.withLock { _ in
+            state.withLock { Self.apply(write, &$0) }
+            let version = changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent).newValue
+            for follower in followers.withLock({ Array($0.values) }) { follower(write, version) }
+        }
     }
 
     // MARK: Followers
@@ -209,7 +221,7 @@ public final class PrincipalDirectory: Sendable {
 
     /// All records, and the number of this state.
     func snapshot() -> (records: [ControlRecord], version: UInt64) {
-        changes.withLock { _ in
+        announcing.withLock { _ in
             let now = state.withLock { $0 }
             return (now.tenants.values.map { .tenant($0) } + now.users.values.map { .user($0) }, version)
         }

@@ -1,9 +1,9 @@
-internal import Base
+package import Base
 internal import Catalog
 
 extension ControlWrite {
     /// As it goes to another process.
-    var json: JSON {
+    package var json: JSON {
         switch self {
         case .put(let record):
             let (kind, value) = record.encoded
@@ -12,7 +12,7 @@ extension ControlWrite {
         }
     }
 
-    init?(json: JSON) {
+    package init?(json: JSON) {
         if let kind = json["put"]?.string, let value = json["value"]?.string, let record = ControlRecord(kind: kind, value: value) {
             self = .put(record)
         } else if let key = json["delete"].flatMap({ ControlKey(json: $0) }) {

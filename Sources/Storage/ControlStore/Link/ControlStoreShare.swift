@@ -48,7 +48,7 @@ public final class ControlStoreShare: Sendable {
         return ["revision": .integer(all.revision), "records": .array(records.filter { isOwn($0.key) }.map { ControlWrite.put($0).json })]
     }
 
-    private func isOwn(_ key: ControlKey) -> Bool {
+    package func isOwn(_ key: ControlKey) -> Bool {
         switch key {
         case .catalog(let name), .dataset(let name), .epoch(let name, _, _): name.tenant == tenant
         case .setting(let name): name.hasPrefix(settings)
@@ -85,7 +85,7 @@ public final class ControlStoreShare: Sendable {
 }
 
 extension ControlWrite {
-    var key: ControlKey {
+    package var key: ControlKey {
         switch self {
         case .put(let record): record.key
         case .delete(let key): key

@@ -27,7 +27,8 @@ import Testing
             _ = try client.query("SET application_name = 'roams'")
             _ = try client.prepare("join", "SELECT count(*) FROM rare JOIN orders USING (id)")
             for _ in 0..<2 {
-                let sql = "SELECT count(*), current_setting('application_name'), (SELECT state FROM leibrix.datasets WHERE dataset = 'rare') FROM orders"
+                let held = "SELECT count(*) FROM leibrix.epochs WHERE dataset = 'rare' AND state = 'READY'"
+                let sql = "SELECT count(*), current_setting('application_name'), (\(held)) FROM orders"
                 let row = try client.query(sql)[0].textRows[0]
                 #expect(row[..<2] == ["200000", "roams"])
                 states.insert(row[2])

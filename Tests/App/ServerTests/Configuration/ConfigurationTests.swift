@@ -104,6 +104,13 @@ import Testing
         let container = ControlGroup(memberships: "4:memory:/docker\n0::/\n", root: folder.path)
         #expect(container.memoryMax == 4_000_000_000 && container.processorsMax == nil)
         #expect(ControlGroup(memberships: "", root: folder.path).memoryMax == nil)
+        try write("system.slice/leibrix.service/memory.high", "2000000000\n")
+        #expect(service.memoryMax == 2_000_000_000)
+        for (group, quota) in [("cpu", "-1"), ("cpu/docker", "250000")] {
+            try write(group + "/cpu.cfs_quota_us", quota)
+            try write(group + "/cpu.cfs_period_us", "100000")
+        }
+        #expect(ControlGroup(memberships: "3:cpu,cpuacct:/docker\n", root: folder.path).processorsMax == 3)
     }
 
     @Test func strangersAreKeptOut() throws {

@@ -1,0 +1,77 @@
+// System tables whose rows are gathered from other workers. One that does not answer in time is left out.
+internal import Base
+internal import Catalog
+internal import ClusterStore
+internal import Columnar
+internal import Coordination
+
+struct ClusterTables: Sendable {
+    private let homes: HomeKeeper
+    /// nil for the default tenant, whose users see all.
+    private let tenant: String?
+
+    init(_ homes: HomeKeeper, tenant: String) {
+        self.homes = homes
+        self.tenant = tenant == TenantRecord.defaultName ? nil : tenant
+    }
+
+    /// Adds cluster_sessions and cluster_queries, and completes datasets.
+    func extending(_ tables: [SystemTable]) -> [SystemTable] {
+        let gathered = tables.filter { ["sessions", "queries"].contains($0.name) }.map(ofAllWorkers)
+        return tables.map { $0.name == "datasets" ? completed($0) : $0 } + gathered
+    }
+
+    /// The other side of `rows(of:at:)`. Blocks.
+    static func answer(_ request: JSON, _ parts: ServerParts) throws(LeibrixError) -> JSON {
+        guard let table = parts.home.systemTable(request["table"]?.string ?? ""),
+            let column = table.position(of: "tenant")
+        else { return [] }
+        let rows = try table.coded().array ?? []
+        guard let tenant = request["tenant"]?.string else { return .array(rows) }
+        return .array(rows.filter { $0.array?[column].string == tenant })
+    }
+
+    private func rows(of table: SystemTable, at workers: [WorkerReport]) -> [(worker: String, row: [Value])] {
+        let answers = homes.ask(workers, ["kind": "rows", "table": .string(table.name), "tenant": .optional(tenant)])
+        return workers.flatMap { worker in table.rows(coded: answers[worker.name] ?? []).map { (worker.name, $0) } }
+    }
+
+    private func ofAllWorkers(_ table: SystemTable) -> SystemTable {
+        let columns = [DataType.Field("worker", .varchar)] + table.columns
+        return SystemTable(schema: table.schema, name: "cluster_" + table.name, columns: columns) {
+            rows(of: table, at: homes.view.workers).map { [.string($0.worker)] + $0.row }
+        }
+    }
+
+    /// A dataset that this worker does not hold is shown as a worker sees it that does.
+    private func completed(_ table: SystemTable) -> SystemTable {
+        SystemTable(schema: table.schema, name: table.name, columns: table.columns) { () throws(LeibrixError) in
+            func key(_ row: [Value]) -> TenantName {
+                TenantName(table.text("tenant", in: row), table.text("dataset", in: row))
+            }
+            var found = Dictionary(try table.rows().map { (key($0), $0) }) { $1 }
+            let view = homes.view
+            var holders: [TenantName: String] = [:]
+            for dataset in view.wholeDatasets(of: tenant) {
+                guard found[dataset] == nil || !homes.member.mayLoad(dataset) else { continue }
+                holders[dataset] = (view.holders(of: dataset) + view.assigned(dataset)).first {
+                    view.map.workers[$0] != nil
+                }
+            }
+            let workers = Set(holders.values).compactMap { view.map.workers[$0] }
+            for (worker, row) in rows(of: table, at: workers) where holders[key(row)] == worker {
+                found[key(row)] = row
+            }
+            return found.sorted { $0.key < $1.key }.map(\.value)
+        }
+    }
+}
+
+extension SystemTable {
+    func position(of column: String) -> Int? { columns.firstIndex { $0.name == column } }
+
+    /// Empty for a value that is no text.
+    func text(_ column: String, in row: [Value]) -> String {
+        if let position = position(of: column), case .string(let text) = row[position] { text } else { "" }
+    }
+}

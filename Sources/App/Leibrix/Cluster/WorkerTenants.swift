@@ -1,0 +1,106 @@
+// A worker's side of its tenants' processes. Each has its tenant's datasets, shards and copies of the home. The worker
+// keeps the lease, the listeners and the control store, and reports for all of them.
+//
+//   worker -> process   cluster.view, cluster.assignments, cluster.change, cluster.link, cluster.alive, cluster.leave
+//   process -> worker   cluster.holdings (note), cluster.willRefresh (call)
+internal import Base
+internal import Catalog
+internal import ClusterStore
+internal import ControlStore
+internal import Coordination
+internal import Platform
+
+final class WorkerTenants: Sendable {
+    private struct Entry {
+        var process: TenantProcess?
+        var holdings = Holdings()
+        var sentAssignments: [String: DatasetAssignment] = [:]
+    }
+
+    private let store: WorkerStore
+    private let feed: ClusterFeed
+    private let entries = Lock<[String: Entry]>([:])
+    private let needed = Lock<Set<String>>([])
+
+    init(_ store: WorkerStore, _ feed: ClusterFeed, directory: String, _ isolation: TenantIsolation)
+        throws(LeibrixError)
+    {
+        self.store = store
+        self.feed = feed
+        for folder in try HomeFolder.all(in: directory) where isolation.applies(to: folder.tenant) {
+            let copy = try folder.newestCopy()
+            entries.withLock { $0[folder.tenant, default: Entry()].holdings.copies[folder.tenant] = copy }
+        }
+    }
+
+    var secret: String { store.secret }
+    var holdings: [Holdings] { entries.withLock { $0.values.map(\.holdings) } }
+    private var processes: [TenantProcess] { entries.withLock { $0.values.compactMap(\.process) } }
+
+    func attach(_ process: TenantProcess) {
+        entries.withLock { entries in
+            entries[process.tenant, default: Entry()].process = process
+            entries[process.tenant]?.sentAssignments = [:]
+            feed.subscribe(process.tenant) { process.tell("cluster.view", $0) }
+        }
+        sendAssignments()
+    }
+
+    /// Its copies stay on the disk; nothing of it is served.
+    func detach(_ process: TenantProcess) {
+        entries.withLock { entries in
+            guard let entry = entries[process.tenant], entry.process === process else { return }
+            entries[process.tenant] = Entry(holdings: Holdings(copies: entry.holdings.copies))
+            feed.unsubscribe(process.tenant)
+        }
+    }
+
+    func forget(_ tenant: String) {
+        _ = entries.withLock { $0.removeValue(forKey: tenant) }
+        feed.unsubscribe(tenant)
+    }
+
+    func hear(_ name: String, _ argument: JSON, from process: TenantProcess) {
+        guard name == "cluster.holdings" else { return }
+        let holdings = Holdings(json: argument, of: process.tenant)
+        entries.withLock { if $0[process.tenant]?.process === process { $0[process.tenant]?.holdings = holdings } }
+    }
+
+    func willRefresh(_ dataset: TenantName) { store.willRefresh(dataset) }
+    func tellAll(_ name: String) { for process in processes { process.tell(name) } }
+
+    /// Read and sent under one lock, so that an older state never follows a newer one.
+    func sendAssignments() {
+        entries.withLock { entries in
+            guard !entries.isEmpty else { return }
+            let all = store.assignments
+            for (tenant, entry) in entries where all[tenant, default: [:]] != entry.sentAssignments {
+                let own = all[tenant, default: [:]]
+                entry.process?.tell("cluster.assignments", .object(own.map { JSON.Member($0, $1.json) }))
+                entries[tenant]?.sentAssignments = own
+            }
+        }
+    }
+
+    func forward(_ change: ClusterChange) {
+        switch change {
+        case .updated, .assigned: sendAssignments()
+        default: break
+        }
+        for process in processes {
+            if let own = change.json(keeping: process.share.isOwn) { process.tell("cluster.change", own) }
+        }
+    }
+
+    /// Starts the processes of tenants that have anything here, or are to.
+    func startNeeded(_ processes: TenantProcesses) {
+        var tenants = Set(store.assignments.filter { $1.values.contains(where: \.isHeld) }.keys)
+        tenants.formUnion(holdings.flatMap(\.copies.keys))
+        tenants.formUnion(processes.resources.datasetBytesHeld.keys)
+        tenants.formUnion(feed.view.map.homes.filter { $1.workers.contains(store.name) }.keys)
+        needed.withLock { $0 = tenants }
+        for tenant in tenants { processes.keepRunning(tenant) }
+    }
+
+    func needs(_ tenant: String) -> Bool { needed.withLock { $0.contains(tenant) } }
+}
