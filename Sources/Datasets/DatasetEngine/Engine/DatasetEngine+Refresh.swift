@@ -9,6 +9,7 @@ extension DatasetEngine {
     /// Starts what is due. Runs on the ticker's thread and does not block.
     func tick() {
         verifyAfterDamage()
+        updateAccelerator()
         releaseEarlierShards()
         renewBudget(onlyIfDue: true)
         let now = steadyMS

@@ -1,6 +1,7 @@
 public import Base
 internal import Catalog
 internal import DuckDBKit
+internal import QueryExecution
 public import TableEngine
 
 /// What one database's statements must agree on with the rest of a cluster.
