@@ -31,6 +31,9 @@ struct MaintenanceHandler: StatementWork {
         try await TriggerFiring(context).fireTruncate("BEFORE", all, control)
         try await context.defining(control) { (tables) async throws(LeibrixError) in
             for table in all {
+                // A foreign key may have been added while the statement waited.
+                let children = tables.catalog.foreignKeys(referencing: table.id).map(\.table.id)
+                guard Set(children).isSubset(of: all.map(\.id)) else { return .changed }
                 let outcome = try tables.truncate(table.id)
                 if outcome != .done { return outcome }
                 guard truncate.restartIdentity else { continue }

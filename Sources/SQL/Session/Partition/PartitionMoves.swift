@@ -35,10 +35,12 @@ struct PartitionMoves: StatementWork {
         return false
     }
 
-    private func move(_ statements: [String]) async throws(LeibrixError) {
+    private func move(_ statements: [String], from tables: [TableID]) async throws(LeibrixError) {
         let before = exchange(&context.work.movesRows, with: true)
         defer { context.work.movesRows = before }
-        try await context.run(statements)
+        try await context.tableTransaction().readingLatest(of: tables) { () async throws(LeibrixError) in
+            try await context.run(statements)
+        }
     }
 
     /// Nobody may add a row between the look at the rows and the end of the transaction.
@@ -71,7 +73,7 @@ struct PartitionMoves: StatementWork {
                 guard drop.cascade || dropped.contains(child.id) else { throw DropHandler.depended("table \(view.name)", dependent.name) }
                 try await context.run([dependent.drop])
             }
-            try await move(["DELETE FROM \(view.quotedName)"])
+            try await move(["DELETE FROM \(view.quotedName)"], from: [partition.table])
         }
     }
 
@@ -92,7 +94,7 @@ struct PartitionMoves: StatementWork {
         guard !deletes.isEmpty else { return false }
         let options = (truncate.restartIdentity ? " RESTART IDENTITY" : "") + (truncate.cascade ? " CASCADE" : "")
         if !tables.isEmpty { try await context.run(["TRUNCATE \(tables.joined(separator: ", "))" + options]) }
-        try await move(deletes)
+        try await move(deletes, from: named.compactMap { $0.flatMap(catalog.view)?.partition?.table })
         return true
     }
 
@@ -143,7 +145,8 @@ struct PartitionMoves: StatementWork {
         }
         let columns = table.columns.filter { $0.generatedSQL == nil }.map { sqlIdentifier($0.name) }.joined(separator: ", ")
         let source = "\(sqlIdentifier(old.schema)).\(aside(old))"
-        try await move(["INSERT INTO \(old.quotedName) (\(columns)) OVERRIDING SYSTEM VALUE SELECT \(columns) FROM \(source)", "DROP TABLE \(source)"])
+        let copy = "INSERT INTO \(old.quotedName) (\(columns)) OVERRIDING SYSTEM VALUE SELECT \(columns) FROM \(source)"
+        try await move([copy, "DROP TABLE \(source)"], from: [table.id])
         for var relation in all {
             relation.comment = before.view(relation.id)?.comment ?? relation.comment
             try await write { (tables) throws(LeibrixError) in try handOn(relation, of: table, tables) }

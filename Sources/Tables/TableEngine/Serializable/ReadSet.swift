@@ -61,6 +61,11 @@ final class ReadSet {
         return false
     }
 
+    /// Whether a read would have found the row.
+    func contains(_ store: TableStore, _ row: RowID) -> Bool {
+        tables[ObjectIdentifier(store)].map { $0.isWhole || Self.contains($0, store, row) } ?? false
+    }
+
     private static func contains(_ reads: Reads, _ store: TableStore, _ row: RowID) -> Bool {
         guard let reader = unsafe store.reader(row) else { return true }
         let cells = unsafe reader.pointee.columns

@@ -31,6 +31,9 @@ extension TableTransaction {
         guard newest !== version else { return }
         let old = version
         version = newest
+        if isolation != .readCommitted {
+            rewrittenTables.formUnion(old.stores.filter { newest.stores[$0.key] !== $0.value }.keys)
+        }
         guard let own = ownVersion else { return }
         ownVersion = own.moved(from: old, onto: newest, as: engine.makeOwnVersion())
         // The names are this transaction's, so they are free.
@@ -53,7 +56,12 @@ extension TableTransaction {
             state.exclusive = id
             return .done
         }
-        return outcome
+        guard outcome == .done else { return outcome }
+        // Other DDL may have committed and released the table between the first check and the lock.
+        if store.isRetired.load(ordering: .acquiring) { return try changed("the table was altered") }
+        guard hasStaleConstraints(store.id) else { return .done }
+        if isolation != .readCommitted { adopt(engine.newest().1) }
+        return .changed
     }
 
     /// Changes the transaction's catalog, and remembers how it was.
@@ -111,6 +119,13 @@ extension TableTransaction {
         precondition(table.storedTypes == store.types, "rows stay as they are")
         let outcome = try lockStore(store)
         guard outcome == .done else { return outcome }
+        // A new index holds the latest versions only. With an older snapshot, lookups and scans would disagree.
+        let known = Set(store.indexes.map(\.definition.id))
+        if isolation != .readCommitted, table.indexes.contains(where: { $0.isOrdered && !known.contains($0.id) }),
+            store.locked({ $0.newestCommit }) > suspendedSnapshot ?? snapshot
+        {
+            return try rewriteTable(table, columns: store.types.indices.map { .column($0) })
+        }
         let undo = try adopt(table, store)
         try edit(undo: undo) { (catalog, _) throws(LeibrixError) in catalog.put(table) }
         return .done

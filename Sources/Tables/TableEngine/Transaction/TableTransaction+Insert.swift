@@ -61,23 +61,25 @@ extension TableTransaction {
         if store.isRetired.load(ordering: .acquiring) { return try changed("the table was altered") }
         let id = id
         if touched.last === store { return nil }
+        var isFirst = false
         let blocker = store.locked { state -> TransactionID? in
             if let other = state.exclusive, other != id { return other }
-            state.writers.insert(id)
+            isFirst = state.writers.insert(id).inserted
             return nil
         }
         if let blocker { return .blocked(by: blocker) }
+        // DDL may have committed and released the table between the first check and the lock.
+        if isFirst, store.isRetired.load(ordering: .acquiring) || hasStaleConstraints(store.id) {
+            store.locked { _ = $0.writers.remove(id) }
+            return try changed("the table was altered")
+        }
         _ = touch(store)
         return nil
     }
 
     /// READ COMMITTED runs the statement again; the others cannot go on.
     func changed(_ reason: String) throws(LeibrixError) -> WriteOutcome {
-        guard isolation == .readCommitted else {
-            throw LeibrixError(
-                .serializationFailure, "could not serialize access due to concurrent update", detail: reason,
-                hint: "Run the transaction again.")
-        }
+        guard isolation == .readCommitted else { throw Self.concurrentUpdate(reason) }
         return .changed
     }
 
@@ -131,6 +133,7 @@ extension TableTransaction {
             case .taken(let index, let existing):
                 let id = index.definition.id
                 let row = first + slot - start
+                try requireUnread(store, taken: existing)
                 noteTaken(store, index, existing)
                 if case .report(let indexes) = conflicts, indexes?.contains(id) ?? true { return .duplicate(row, id, existing) }
                 guard case .skip(let indexes) = conflicts, indexes?.contains(id) ?? true else {

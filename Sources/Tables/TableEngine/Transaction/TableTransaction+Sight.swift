@@ -26,7 +26,7 @@ extension TableTransaction {
     }
 
     package func keepSight() -> Sight {
-        sights.append((view, false))
+        sights.append((scannedView, false))
         return Sight(transaction: self)
     }
 

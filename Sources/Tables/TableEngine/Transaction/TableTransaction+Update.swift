@@ -82,7 +82,9 @@ extension TableTransaction {
             group.truncate(to: slot)
             switch conflict {
             case .blocked(let other): return other
-            case .taken: throw error
+            case .taken(_, let existing):
+                try requireUnread(store, taken: existing)
+                throw error
             }
         }
         let new = RowID(group: group.number, slot: slot)

@@ -20,6 +20,10 @@ public final class TableTransaction: @unchecked Sendable {
     var sights: [(view: ReadView, isScanned: Bool)] = []
     /// The statements of the functions that were called last.
     var calledCommands: Range<UInt64> = 0..<0
+    /// While `readingLatest` runs: the transaction's own snapshot.
+    var suspendedSnapshot: UInt64?
+    /// Tables that were rewritten after the snapshot, where the transaction has adopted their newer definitions.
+    var rewrittenTables: Set<TableID> = []
     var version: CatalogVersion
     /// The version of one that has ended, for as long as others keep it.
     private weak var lastVersion: CatalogVersion?

@@ -115,7 +115,10 @@ struct ConstraintChecks: StatementWork {
             let newKey = new.map { row in places.map { row[$0] } }
             guard !oldKey.contains(.null), oldKey != newKey else { continue }
             // Another row may have the key now. That is enough for NO ACTION alone: the others follow the row.
-            if action == .noAction, let lookup = try handle.index.key(parent.ordered(oldKey, of: key.referencedColumns, by: index)), tables.lookup(handle, lookup) != nil
+            if action == .noAction,
+                let lookup = try handle.index.key(parent.ordered(oldKey, of: key.referencedColumns, by: index)),
+                tables.lookup(handle, lookup) != nil,
+                try await tables.readingLatest({ tables.lookup(handle, lookup) }) != nil
             {
                 continue
             }
@@ -127,7 +130,7 @@ struct ConstraintChecks: StatementWork {
         return try await perform(action, found, changes, key, child: child, parent: parent, tables, control, depth)
     }
 
-    /// Rows of the child whose foreign key has one of the values.
+    /// The latest committed rows of the child whose foreign key has one of the values.
     func referencing(
         _ values: [[Value]], _ key: ForeignKey, _ child: TableDefinition, _ parent: TableDefinition, _ control: StatementControl
     ) async throws(LeibrixError) -> [(id: RowID, key: [Value])] {
@@ -144,7 +147,11 @@ struct ConstraintChecks: StatementWork {
         let plan = try await context.planner.enginePlan(try context.server.parsed.parse(sql), [type], tag: "SELECT")
         let parameter = Value.list(values.map { value in .structure(zip(fields, value).map { .init($0.name, $1) }) })
         var found: [(id: RowID, key: [Value])] = []
-        for batch in try await context.rows(of: plan, [parameter], control, exempt: [child.id]) {
+        let tables = try context.tableTransaction()
+        let batches = try await tables.readingLatest(of: [child.id]) { () async throws(LeibrixError) in
+            try await context.rows(of: plan, [parameter], control, exempt: [child.id])
+        }
+        for batch in batches {
             for row in 0..<batch.rowCount {
                 guard case .integer(let number) = batch.value(row: row, column: 0) else { continue }
                 let values = columns.indices.map { batch.value(row: row, column: $0 + 1) }
@@ -163,7 +170,7 @@ struct ConstraintChecks: StatementWork {
             context.work.deferred.values[key.id, default: []].formUnion(found.map(\.key))
             return .done
         case .noAction, .restrict: throw .stillReferenced(key, parent, from: child, values: found[0].key)
-        case .cascade, .setNull, .setDefault: break
+        case .cascade, .setNull, .setDefault: try tables.requireInSnapshot(child.id, found.map(\.id))
         }
         let defaults = action == .setDefault ? try await defaultValues(of: PartitionHandler(context).withRules(child), key.columns, control) : [:]
         let places = key.columns.compactMap { child.position(ofAttribute: $0) }

@@ -74,10 +74,13 @@ extension AlterTableHandler {
 }
 
 extension StatementContext {
+    /// Among the latest committed rows, whatever the isolation level.
     func hasRows(_ sql: String, _ control: StatementControl, exempt: [TableID] = []) async throws(LeibrixError) -> Bool {
         let plan = try await planner.correcting(try ParsedQuery(sql + " LIMIT 1")) { (parsed) async throws(LeibrixError) in
             try await planner.enginePlan(parsed, [], tag: "SELECT")
         }
-        return try await rows(of: plan, [], control, exempt: exempt).contains { $0.rowCount > 0 }
+        return try await tablesForStatement().readingLatest(of: exempt) { () async throws(LeibrixError) in
+            try await rows(of: plan, [], control, exempt: exempt).contains { $0.rowCount > 0 }
+        }
     }
 }

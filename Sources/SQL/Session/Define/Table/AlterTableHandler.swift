@@ -202,6 +202,15 @@ struct AlterTableHandler: StatementWork {
         if parents != .done { return parents }
         // What was committed before the locks were taken is looked at, too.
         tables.beginStatement()
+        return try await tables.readingLatest(of: [original.id]) { () async throws(LeibrixError) in
+            try await alterLocked(alteration, parsed, tables, control)
+        }
+    }
+
+    private func alterLocked(
+        _ alteration: Alteration, _ parsed: ParsedQuery, _ tables: TableTransaction, _ control: StatementControl
+    ) async throws(LeibrixError) -> WriteOutcome {
+        let (table, original) = (alteration.table, alteration.original)
         for check in alteration.checks {
             let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.forEngine(check.parts), tag: "SELECT")
             if try await context.rows(of: plan, [], control).contains(where: { $0.rowCount > 0 }) { throw check.error }
