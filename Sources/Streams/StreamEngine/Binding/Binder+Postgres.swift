@@ -13,6 +13,9 @@ extension Binder {
     /// Throws `streamNotSupported` for what is the library's.
     func bindPostgres(_ call: FunctionCall, _ expression: Expression) throws(LeibrixError) -> Scalar {
         guard call.isPlain else { throw Self.unsupported("\(call.name)() with DISTINCT, FILTER or ORDER BY here", expression) }
+        if scope.library?.hasDuckDBAccessors == false, call.hasJSONPath {
+            throw Self.unsupported("a key that looks like a path", expression)
+        }
         var plain = call
         plain.schema = nil
         // A moment and a constant interval.

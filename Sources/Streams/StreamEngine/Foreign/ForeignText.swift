@@ -62,6 +62,7 @@ struct ForeignText {
         functions.append(call.name)
         var texts: [String] = []
         for argument in call.arguments { texts.append((argument.alias.map { "\(sqlIdentifier($0)) := " } ?? "") + (try sql(argument))) }
+        if let accessor = binder.duckDBAccessor(call, texts) { return accessor }
         if call.isPostgres { return "system.pg_catalog.\(sqlIdentifier(call.name))(\(texts.joined(separator: ", ")))" }
         guard call.isOperator else { return "\(sqlIdentifier(call.name))(\(texts.joined(separator: ", ")))" }
         return texts.count == 1 ? "(\(call.name) \(texts[0]))" : "(\(texts.joined(separator: " \(call.name) ")))"

@@ -14,6 +14,10 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// Whether sums and products of decimals get room for all the digits that they may have.
     var provesDigits: Bool { get }
 
+    /// Whether `doc->'$.a'` is a path and `list[-1]` the last element, as in DuckDB. nil keeps a stored plan, in
+    /// which only the engine's own instructions read paths.
+    var hasDuckDBAccessors: Bool? { get }
+
     /// `sql` over the columns c0, c1, … of these types. `functions` are the names it calls. Throws what it is refused with.
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression
 
@@ -23,6 +27,7 @@ public protocol FunctionLibrary: AnyObject, Sendable {
 
 extension FunctionLibrary {
     public var hasOwnZone: Bool { false }
+    public var hasDuckDBAccessors: Bool? { nil }
     public var isExact: Bool { false }
     public var provesDigits: Bool { false }
 }

@@ -11,6 +11,8 @@ public struct QueryMeaning: Sendable, Hashable {
     public var dialect: SQLDialect
     public var dayOrder: DayOrder
     public var timeZone: String
+    /// See `FunctionLibrary`: false for views over tables alone, nil for a query that was stored without it.
+    var hasDuckDBAccessors: Bool? = true
     /// Schemas in which names without one are looked for, in their order.
     public var searchPath: [String]
     /// Whether its values are a SELECT's to the last digit, as those of a view over tables are. Other streams compute with numbers of a fixed size, which is faster.
@@ -28,6 +30,7 @@ public struct QueryMeaning: Sendable, Hashable {
 extension QueryMeaning {
     var json: JSON {
         [
+            "accessors": hasDuckDBAccessors.map { .bool($0) } ?? .null,
             "text": .string(text), "dialect": .string(dialect.rawValue), "days": .string(dayOrder.rawValue), "zone": .string(timeZone),
             "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact), "scales": .bool(gathersScales), "digits": .bool(provesDigits),
         ]
@@ -39,6 +42,7 @@ extension QueryMeaning {
             let days = json["days"]?.string.flatMap(DayOrder.init(rawValue:)), let zone = json["zone"]?.string, let path = json["path"]?.array
         else { return nil }
         self.init(text: text, dialect: dialect, dayOrder: days, timeZone: zone, searchPath: path.compactMap(\.string))
+        hasDuckDBAccessors = if case .bool(let stored)? = json["accessors"] { stored } else { nil }
         isExact = json["exact"] == .bool(true)
         gathersScales = json["scales"] == .bool(true)
         provesDigits = json["digits"] == .bool(true)

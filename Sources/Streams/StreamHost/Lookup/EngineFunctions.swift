@@ -20,6 +20,7 @@ final class EngineFunctions: FunctionLibrary {
     /// Why the last row failed for which an expression had no value.
     var lastFailure: String? { last.withLock { $0 } }
 
+    var hasDuckDBAccessors: Bool? { engine.meaning?.hasDuckDBAccessors }
     var provesDigits: Bool { isExact && engine.meaning?.provesDigits == true }
 
     /// The engine's own instructions know UTC alone.

@@ -151,6 +151,9 @@ extension StreamHost {
         let follows = !tables.allSatisfy(\.isAsked)
         let isExact = object.meaning?.dialect == .postgres && object.kind == .view && follows || named.contains { self.object($0)?.isExact == true }
         object.meaning?.isExact = isExact
+        if isExact, object.meaning?.hasDuckDBAccessors != nil {
+            object.meaning?.hasDuckDBAccessors = named.contains { self.object($0)?.isExact == false }
+        }
         guard follows else { return }
         let words = try MentionedNames(serialized: serialized)
         object.tables = try tables.filter { !$0.isAsked }.map { (made) throws(LeibrixError) in try Self.input(made.table, words, isExact: isExact) }

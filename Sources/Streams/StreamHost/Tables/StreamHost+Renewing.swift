@@ -39,6 +39,7 @@ extension StreamHost {
         else { return nil }
         (current.gathersScales, current.provesDigits) = (true, true)
         var view = old
+        current.hasDuckDBAccessors = old.meaning?.hasDuckDBAccessors
         (view.meaning, view.number) = (current, 0)
         guard let columns = try? explain(view).explanation.columns, (try? engine.columns(of: old.name))?.map(\.name) == columns.map(\.name) else { return nil }
         (view.number, view.failure) = (old.number, Self.renewing)

@@ -16,6 +16,7 @@ static bool IsKnownFrom1(const Expression &index) {
 	       index.Cast<BoundConstantExpression>().value.GetValue<int64_t>() >= 1;
 }
 
+template <bool COUNTS_FROM_END>
 static Bound BindPart(FunctionBindExpressionInput &input) {
 	auto &index = input.children[1];
 	auto &type = input.children[0]->return_type;
@@ -30,7 +31,7 @@ static Bound BindPart(FunctionBindExpressionInput &input) {
 		return EngineCall(input.context, type.id() == LogicalTypeId::MAP ? "map_extract_value" : "variant_extract", std::move(input.children));
 	}
 	// The engine counts negative ones from the end. int2vector and oidvector, which have names, count from 0.
-	if (type.id() == LogicalTypeId::LIST && !type.HasAlias() && !IsKnownFrom1(*index)) {
+	if (!COUNTS_FROM_END && type.id() == LogicalTypeId::LIST && !type.HasAlias() && !IsKnownFrom1(*index)) {
 		auto zero = make_uniq<BoundConstantExpression>(Value::BIGINT(0));
 		index = EngineCall(input.context, "greatest", Arguments(CastTo(input.context, std::move(index), INT8), Bound(std::move(zero))));
 	}
@@ -138,7 +139,11 @@ void AddSubscripts(Functions &functions) {
 		function.SetReturnType(arguments[0]->return_type);
 		return nullptr;
 	});
-	part.SetBindExpressionCallback(BindPart);
+	part.SetBindExpressionCallback(BindPart<false>);
+	functions.Add(part);
+	// For queries over a source.
+	part.name = "lbx_part_from_end";
+	part.SetBindExpressionCallback(BindPart<true>);
 	functions.Add(part);
 }
 
