@@ -1,6 +1,7 @@
 // Tells functions and casts written in Swift which connection calls them. DuckDB's C interface hides that from casts.
 #include "catalog.hpp"
 #include "scan.hpp"
+#include "scanning_session.hpp"
 
 #include "lbx_system.h"
 
@@ -58,6 +59,10 @@ void lbx_function_keep_caller(duckdb_init_info info) {
 
 uint64_t lbx_caller_token(void *caller) {
 	return ScanContext::Of(*static_cast<ClientContext *>(caller))->token;
+}
+
+int32_t lbx_scanning_session(void) {
+	return ScanningSession::current;
 }
 
 const char *lbx_caller_schema(void *caller, idx_t index) {

@@ -1,6 +1,7 @@
 #include "scan.hpp"
 #include "named.hpp"
 #include "replay.hpp"
+#include "scanning_session.hpp"
 
 #include "postgres/dialect.hpp"
 
@@ -76,6 +77,7 @@ static shared_ptr<Snapshot> Materialize(const ScanBindData &bind) {
 
 shared_ptr<Snapshot> ScanBindData::Rows(ClientContext &context) const {
 	if (is_virtual) {
+		ScanningSession reader(DialectState::Of(context)->session);
 		return Materialize(*this);
 	}
 	if (!facts) {

@@ -56,7 +56,7 @@ final class CatalogDescription: Sendable {
         ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
     }
 
-    private var ofSQL: [SystemTable] { (sql.withLock { $0 }?.systemTables ?? []).map(whole) }
+    private var ofSQL: [SystemTable] { sql.withLock { $0 }.map { $0.systemTables.map(whole).map($0.redacting) } ?? [] }
 
     /// With the rows that tenants' own processes have.
     private func whole(_ table: SystemTable) -> SystemTable {

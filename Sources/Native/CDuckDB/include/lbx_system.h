@@ -25,6 +25,8 @@ char *lbx_system_list_cast(duckdb_connection connection, duckdb_logical_type sou
 // For duckdb_scalar_function_set_init: the function's state is its caller.
 void lbx_function_keep_caller(duckdb_init_info info);
 uint64_t lbx_caller_token(void *caller);
+// While this thread makes the rows of a virtual relation: the session that scans it, 0 for none. Otherwise -1.
+int32_t lbx_scanning_session(void);
 // NULL behind the last schema of its search path.
 const char *lbx_caller_schema(void *caller, idx_t index);
 // Casts flat `input`. It returns NULL or a message from malloc; with `is_try` it goes on behind a value that fails. `caller` may be NULL.
