@@ -14,7 +14,7 @@ extension EngineWriter {
         case _ where syntax.dimensions > 0:
             value = ArrayText.sql(string).map { Phrase($0) } ?? value
             // int[] is an array of any dimensions there, and of one here.
-            let depth = string.utf8.prefix { $0 == UInt8(ascii: "{") || $0 == UInt8(ascii: " ") }.count { $0 == UInt8(ascii: "{") }
+            let depth = ArrayText.dimensions(string)
             syntax.bounds += repeatElement(-1, count: max(depth - syntax.dimensions, 0))
         case "regclass": value = "\(session: .relation(string))"
         case "bytea": if let bytes = EngineWords.bytesConstant(string) { return Phrase(bytes) }

@@ -1,3 +1,5 @@
+internal import Catalog
+
 extension QueryAnalyzer {
     /// Its columns. Constants and parameters that stand there by themselves have no type yet: a UNION or an INSERT around it may give them one.
     /// `recursing` is the name by which its later branches read the first.
@@ -79,7 +81,12 @@ extension QueryAnalyzer {
     }
 
     mutating func conditions(_ conditions: [ExpressionSyntax], _ scope: Scope) {
-        for condition in conditions { coerce(expression(condition, scope), to: PostgresOID.bool) }
+        for condition in conditions {
+            let value = expression(condition, scope)
+            coerce(value, to: PostgresOID.bool)
+            guard let type = value.type.flatMap({ PostgresType[$0.oid] }), type.category == "N" else { continue }
+            analysis.numericCondition = analysis.numericCondition ?? (type.name, condition.position)
+        }
     }
 
     mutating func items(_ items: [ExpressionSyntax], _ scope: Scope) -> [Typed]? { targets(items.map { TargetSyntax(name: "", value: $0) }, scope) }

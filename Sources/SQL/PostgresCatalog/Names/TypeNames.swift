@@ -69,7 +69,9 @@ enum TypeNames {
     static func oid(_ text: String, _ model: PostgresModel, schemas: [String] = []) -> UInt32? {
         var body = text.trimmed
         if body.hasSuffix("[]") {
-            guard let element = oid(String(body.dropLast(2)), model, schemas: schemas) else { return nil }
+            // Arrays of any number of dimensions are one type.
+            while body.hasSuffix("[]") || body.last?.isWhitespace == true { body.removeLast(body.last == "]" ? 2 : 1) }
+            guard let element = oid(body, model, schemas: schemas) else { return nil }
             let own = model.relation(rowType: element)?.arrayTypeOID ?? model.snapshot.types.first { $0.id.rawValue == element }?.arrayOID
             let array = PostgresType[element]?.arrayOID ?? own ?? PostgresModel.Domain.all.first { $0.oid == element }?.arrayOID ?? 0
             return array == 0 ? nil : array

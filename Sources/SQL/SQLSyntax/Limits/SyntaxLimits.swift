@@ -6,6 +6,10 @@ public enum SyntaxLimits {
     public static let tokensMax = 4 << 20
     /// Brackets inside brackets. DuckDB's own expression depth is 1,000, and a bracket may cost it several levels.
     public static let nestingMax = 250
+    /// Dimensions of an array type or constant: as many as a table's column may have.
+    public static let dimensionsMax = 8
+    /// Blocks, loops and branches of PL/pgSQL inside each other.
+    static let blockDepthMax = 100
     /// The product of the numbers of WHENs, where a CASE is the subject of another.
     static let subjectCopiesMax = 4_096
     /// Statements in one query text.

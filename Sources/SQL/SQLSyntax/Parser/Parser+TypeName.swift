@@ -87,6 +87,7 @@ extension Parser {
             if token.kind == .integer { advance() }
             try expect(.rightBracket, "]")
             dimensions += 1
+            guard dimensions <= SyntaxLimits.dimensionsMax else { throw ArrayText.tooDeep }
         }
         if dimensions == 0, accept("array") {
             dimensions = 1

@@ -19,6 +19,8 @@ public struct ParsedStatement: Sendable {
 struct Parser {
     let text: SQLText
     private(set) var index = 0
+    /// Open blocks of PL/pgSQL.
+    var blockDepth = 0
 
     init(_ text: SQLText) { self.text = text }
     init(_ text: SQLText, at index: Int) { (self.text, self.index) = (text, min(index, text.tokens.count - 1)) }

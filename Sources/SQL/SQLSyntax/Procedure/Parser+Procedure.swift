@@ -154,6 +154,13 @@ extension Parser {
     }
 
     private mutating func steps(until stops: [String]) throws(LeibrixError) -> [ProcedureStep] {
+        guard blockDepth < SyntaxLimits.blockDepthMax else {
+            throw LeibrixError(
+                .limitExceeded, "blocks are nested more than \(SyntaxLimits.blockDepthMax) deep",
+                hint: "Use ELSIF, or move inner blocks into functions.", sqlState: "54001")
+        }
+        blockDepth += 1
+        defer { blockDepth -= 1 }
         var steps: [ProcedureStep] = []
         while !stops.contains(where: { isAt($0) }) {
             guard !isAtEnd else { throw unexpected(wanted: stops[stops.count - 1].uppercased()) }

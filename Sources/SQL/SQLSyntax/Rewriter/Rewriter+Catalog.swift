@@ -196,7 +196,7 @@ extension Rewriter {
         guard kind(cast) == .cast || isWord(cast, "as"), token.end - token.start > 2, kind(endOfType(cast + 1)) == .leftBracket else { return false }
         guard let value = text.stringValue(token), let array = ArrayText.sql(value) else { return false }
         // int[] is an array of any dimensions there, and of one here.
-        let depth = value.prefix { $0 == "{" || $0 == " " }.filter { $0 == "{" }.count
+        let depth = ArrayText.dimensions(value)
         var end = endOfType(cast + 1)
         var written = 0
         while kind(end) == .leftBracket {
@@ -234,15 +234,31 @@ extension Rewriter {
 
 /// PostgreSQL's text of an array.
 public enum ArrayText {
-    /// As DuckDB's list of strings; nil when it is not well-formed.
+    /// As DuckDB's list of strings; nil when it is not well-formed. With too many dimensions, a call that fails.
     public static func sql(_ text: String) -> String? {
         var rest = Array(text.unicodeScalars)[...]
-        guard let list = list(&rest), rest.isEmpty else { return nil }
-        return list
+        do throws(LeibrixError) {
+            guard let list = try list(&rest, depth: 1), rest.isEmpty else { return nil }
+            return list
+        } catch {
+            return "error(\(sqlString("\(error.code.rawValue)/54000: \(error.message)\n\(error.hint ?? "")")))"
+        }
     }
 
-    private static func list(_ rest: inout ArraySlice<Unicode.Scalar>) -> String? {
+    /// By the braces at its start, and no more than a type may have.
+    package static func dimensions(_ text: String) -> Int {
+        let brace = UInt8(ascii: "{")
+        let count = text.utf8.prefix { $0 == brace || $0 == UInt8(ascii: " ") }.count { $0 == brace }
+        return min(count, SyntaxLimits.dimensionsMax)
+    }
+
+    static let tooDeep = LeibrixError(
+        .limitExceeded, "number of array dimensions exceeds the maximum allowed (\(SyntaxLimits.dimensionsMax))",
+        hint: "Use jsonb for deeply nested values.")
+
+    private static func list(_ rest: inout ArraySlice<Unicode.Scalar>, depth: Int) throws(LeibrixError) -> String? {
         guard rest.popFirst() == "{" else { return nil }
+        guard depth <= SyntaxLimits.dimensionsMax else { throw tooDeep }
         var items: [String] = []
         skipBlanks(&rest)
         if rest.first == "}" {
@@ -251,7 +267,7 @@ public enum ArrayText {
         }
         while true {
             skipBlanks(&rest)
-            guard let item = rest.first == "{" ? list(&rest) : item(&rest) else { return nil }
+            guard let item = rest.first == "{" ? try list(&rest, depth: depth + 1) : item(&rest) else { return nil }
             items.append(item)
             skipBlanks(&rest)
             switch rest.popFirst() {

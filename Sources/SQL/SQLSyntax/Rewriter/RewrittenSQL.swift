@@ -13,7 +13,7 @@ public struct RewrittenSQL: Sendable, Hashable {
     }
 
     let bytes: [UInt8]
-    let pieces: [Piece]
+    package let pieces: [Piece]
     /// What the text asks of the session, in order.
     public let references: [SessionReference]
     /// The numbers of the parameters that the text itself holds, ascending.

@@ -12,7 +12,9 @@ extension QueryPlanner {
     func analyzing<T>(
         _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?], _ plan: (ParsedQuery) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
-        guard let analysis = analysis(parsed, range, types) else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }
+        let analysis = analysis(parsed, range, types)
+        if case .change = parsed.statement, range == nil { try refuseNumericCondition(parsed, analysis) }
+        guard let analysis else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }
         func text(_ meanings: [Int: TokenMeaning]) -> SQLText {
             var text = parsed.text
             text.notes.meanings = Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) })
@@ -26,6 +28,16 @@ extension QueryPlanner {
             return try await plan(
                 ParsedQuery(parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }), analysis: Analysis(columns: analysis.columns)))
         }
+    }
+
+    /// The engine takes a number for a condition, so `WHERE id = 1 OR 2` would change every row, in either dialect.
+    private func refuseNumericCondition(_ parsed: ParsedQuery, _ known: Analysis?) throws(LeibrixError) {
+        let analysis = known ?? StatementSyntax(parsed.sql).map { QueryAnalyzer.analyze($0, in: namespace) }
+        guard let (type, position) = analysis?.numericCondition else { return }
+        throw LeibrixError(
+            .typeMismatch, "a condition must be type boolean, not type \(type)",
+            hint: "Compare the number, as in id IN (1, 2). Assignments are separated by commas, not by AND.",
+            position: position < 0 ? nil : parsed.text.characters(before: position) + 1, sqlState: "42804")
     }
 
     /// nil where PostgreSQL's grammar does not read it, and where it may have DuckDB's meaning.
@@ -87,5 +99,5 @@ extension QueryPlanner {
 
 extension LeibrixError {
     /// A wrong value or type, or something that is not supported: another text for the engine may do without it.
-    fileprivate var isOfMeaning: Bool { ["22", "42", "0A", "XX"].contains { sqlState.hasPrefix($0) } }
+    var isOfMeaning: Bool { ["22", "42", "0A", "XX"].contains { sqlState.hasPrefix($0) } }
 }

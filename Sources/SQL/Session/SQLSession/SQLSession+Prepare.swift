@@ -63,6 +63,7 @@ extension SQLSession {
         case .query(let head):
             if head.keyword == "describe", let sql = try ShowHandler(context).describeStream(parsed) { return try await ShowHandler(context).objects(text, sql) }
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
+            if let packed = try await packedPlan(parsed, text, types) { return packed }
             if let point = PointPlanning(context).analyzedPoint(parsed, text, types) { return point }
             let plan = try await context.planner.enginePlan(parsed, types, tag: Self.tag(head))
             if let point = PointPlanning(context).pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
@@ -102,6 +103,7 @@ extension SQLSession {
         case .refused(let refused): throw Self.error(refused)
         case .change(let change):
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
+            if let packed = try await packedPlan(parsed, text, types) { return packed }
             let base = try ChangeHandler(context).throughViews(parsed, change)
             if base.checks.isEmpty, let written = try WrittenHandler(context).written(base.parsed, text, base.change) { return written.prepared }
             return try await ChangeHandler(context).changePlan(base.parsed, text, types, base.change, viewChecks: base.checks)

@@ -5,18 +5,22 @@ internal import Base
 enum JSONBText {
     static func canonical(_ text: String) throws(LeibrixError) -> String {
         var parser = Parser(bytes: Array(text.utf8))
-        let value = try parser.value(depth: 0)
+        try parser.value(depth: 0)
         parser.skipBlanks()
         guard parser.at == parser.bytes.count else { throw Parser.invalid }
-        return String(decoding: value, as: UTF8.self)
+        return String(decoding: parser.out, as: UTF8.self)
     }
 
     private struct Parser {
         static let depthMax = 1_000
+        static let keysMax = 4_000_000
+        static let bytesMax = 1 << 28 - 1
         static var invalid: LeibrixError { LeibrixError(.invalidValue, "invalid input syntax for type json", hint: "Strings and names stand in double quotes.") }
 
         let bytes: [UInt8]
         var at = 0
+        /// All values are written here, so that memory stays in proportion to the text.
+        var out: [UInt8] = []
 
         private var next: UInt8 { at < bytes.count ? bytes[at] : 0 }
 
@@ -31,56 +35,73 @@ enum JSONBText {
             return true
         }
 
-        mutating func value(depth: Int) throws(LeibrixError) -> [UInt8] {
+        mutating func value(depth: Int) throws(LeibrixError) {
             guard depth <= Self.depthMax else { throw LeibrixError(.limitExceeded, "json is nested deeper than \(Self.depthMax) levels", sqlState: "54001") }
             skipBlanks()
             switch next {
-            case UInt8(ascii: "{"): return try object(depth)
-            case UInt8(ascii: "["): return try array(depth)
-            case UInt8(ascii: "\""): return Self.quoted(try string())
-            case UInt8(ascii: "-"), 0x30...0x39: return try number()
+            case UInt8(ascii: "{"): try object(depth)
+            case UInt8(ascii: "["): try array(depth)
+            case UInt8(ascii: "\""): out += Self.quoted(try string())
+            case UInt8(ascii: "-"), 0x30...0x39: out += try number()
             default:
-                for word in ["true", "false", "null"] where bytes[at...].starts(with: word.utf8) {
-                    at += word.utf8.count
-                    return Array(word.utf8)
-                }
-                throw Self.invalid
+                let word = ["true", "false", "null"].first { bytes[at...].starts(with: $0.utf8) }
+                guard let word else { throw Self.invalid }
+                at += word.utf8.count
+                out += word.utf8
             }
+            guard out.count <= Self.bytesMax else { throw Self.tooLarge("\(Self.bytesMax) bytes") }
         }
 
-        private mutating func object(_ depth: Int) throws(LeibrixError) -> [UInt8] {
+        private static func tooLarge(_ limit: String) -> LeibrixError {
+            LeibrixError(.limitExceeded, "json has more than \(limit)", hint: "Split the document into several rows.")
+        }
+
+        /// Members are written as they come, and then put in order.
+        private mutating func object(_ depth: Int) throws(LeibrixError) {
             at += 1
-            var members: [(key: [UInt8], value: [UInt8])] = []
+            out += "{".utf8
+            let start = out.count
+            var members: [(key: [UInt8], text: Range<Int>)] = []
             if !take("}") {
                 repeat {
                     skipBlanks()
                     guard next == UInt8(ascii: "\"") else { throw Self.invalid }
-                    let key = try string()
+                    let (key, begin) = (try string(), out.count - start)
                     guard take(":") else { throw Self.invalid }
-                    members.append((key, try value(depth: depth + 1)))
+                    out += Self.quoted(key)
+                    out += ": ".utf8
+                    try value(depth: depth + 1)
+                    members.append((key, begin..<out.count - start))
+                    if members.count > Self.keysMax { throw Self.tooLarge("\(Self.keysMax) keys in one object") }
                 } while take(",")
                 guard take("}") else { throw Self.invalid }
             }
-            let ordered = members.enumerated().sorted { a, b in
-                let (x, y) = (a.element.key, b.element.key)
-                if x.count != y.count { return x.count < y.count }
-                return x == y ? a.offset < b.offset : x.lexicographicallyPrecedes(y)
-            }.map(\.element)
-            var kept: [[UInt8]] = []
-            for (index, member) in ordered.enumerated() where index + 1 == ordered.count || ordered[index + 1].key != member.key {
-                kept.append(Self.quoted(member.key) + Array(": ".utf8) + member.value)
+            members.sort { a, b in
+                if a.key.count != b.key.count { return a.key.count < b.key.count }
+                return a.key == b.key ? a.text.lowerBound < b.text.lowerBound : a.key.lexicographicallyPrecedes(b.key)
             }
-            return Array("{".utf8) + Array(kept.joined(separator: ", ".utf8)) + Array("}".utf8)
+            let written = Array(out[start...])
+            out.removeLast(written.count)
+            for (index, member) in members.enumerated() {
+                guard index + 1 == members.count || members[index + 1].key != member.key else { continue }
+                if out.count > start { out += ", ".utf8 }
+                out += written[member.text]
+            }
+            out += "}".utf8
         }
 
-        private mutating func array(_ depth: Int) throws(LeibrixError) -> [UInt8] {
+        private mutating func array(_ depth: Int) throws(LeibrixError) {
             at += 1
-            var items: [[UInt8]] = []
+            out += "[".utf8
             if !take("]") {
-                repeat { items.append(try value(depth: depth + 1)) } while take(",")
+                try value(depth: depth + 1)
+                while take(",") {
+                    out += ", ".utf8
+                    try value(depth: depth + 1)
+                }
                 guard take("]") else { throw Self.invalid }
             }
-            return Array("[".utf8) + Array(items.joined(separator: ", ".utf8)) + Array("]".utf8)
+            out += "]".utf8
         }
 
         private mutating func digits() throws(LeibrixError) -> ArraySlice<UInt8> {

@@ -16,6 +16,10 @@ LogicalType JsonbType() {
 
 namespace {
 
+string PlainNumber(const string &text);
+bool IsBefore(const string &a, const string &b);
+void AppendQuoted(string &result, const string &text);
+
 class Parser {
 public:
 	Parser(std::string_view text, bool names_fields) : text(text), names_fields(names_fields) {
@@ -23,15 +27,119 @@ public:
 
 	Json Whole() {
 		auto value = Value(0);
+		RequireEnd();
+		return value;
+	}
+
+	// Without a tree, which would take many times the memory of the text.
+	string Canonical() {
+		string out;
+		out.reserve(text.size());
+		Write(out, 0);
+		RequireEnd();
+		return out;
+	}
+
+private:
+	// Values of a tree, or members of one object: about 100 bytes each.
+	static constexpr idx_t VALUES_MAX = 4'000'000;
+	// As in PostgreSQL.
+	static constexpr idx_t CANONICAL_BYTES_MAX = (1 << 28) - 1;
+
+	static void RequireAtMost(idx_t count, idx_t most, const char *unit) {
+		if (count > most) {
+			Fail("LBX-3006", "54000",
+			     "json has more than " + std::to_string(most) + " " + unit + "\nSplit the document into several rows.");
+		}
+	}
+
+	void RequireEnd() {
 		SkipBlanks();
 		if (at < text.size()) {
 			Invalid();
 		}
-		return value;
 	}
 
-private:
-	static constexpr idx_t DEPTH_MAX = 1000;
+	// Calls `item` for each one of an array or object whose opening bracket was taken.
+	template <class F>
+	void Items(char closing, F item) {
+		if (Take(closing)) {
+			return;
+		}
+		do {
+			item();
+		} while (Take(','));
+		if (!Take(closing)) {
+			Invalid();
+		}
+	}
+
+	// With its colon. `place` counts from 0.
+	string Key(idx_t place) {
+		SkipBlanks();
+		if (at >= text.size() || text[at] != '"') {
+			Invalid();
+		}
+		auto key = Quoted();
+		if (!Take(':')) {
+			Invalid();
+		}
+		return names_fields && key.empty() ? "f" + std::to_string(place + 1) : key;
+	}
+
+	void Write(string &out, idx_t depth) {
+		Json::RequireDepth(depth);
+		if (Take('{')) {
+			WriteObject(out, depth);
+		} else if (Take('[')) {
+			out += '[';
+			auto separator = "";
+			Items(']', [&] {
+				out += std::exchange(separator, ", ");
+				Write(out, depth + 1);
+			});
+			out += ']';
+		} else {
+			auto scalar = Value(depth);
+			out += scalar.kind == Json::NUMBER ? PlainNumber(scalar.text) : scalar.ToText();
+		}
+		RequireAtMost(out.size(), CANONICAL_BYTES_MAX, "bytes");
+	}
+
+	// Members are written as they come, and moved afterwards if their keys are out of order.
+	void WriteObject(string &out, idx_t depth) {
+		struct Member {
+			string key;
+			uint32_t begin, end;
+		};
+		vector<Member> members;
+		out += '{';
+		auto start = out.size();
+		bool is_sorted = true;
+		Items('}', [&] {
+			auto key = Key(members.size());
+			is_sorted = is_sorted && (members.empty() || IsBefore(members.back().key, key));
+			out += members.empty() ? "" : ", ";
+			uint32_t begin = out.size() - start;
+			AppendQuoted(out, key);
+			out += ": ";
+			Write(out, depth + 1);
+			members.push_back({std::move(key), begin, static_cast<uint32_t>(out.size() - start)});
+			RequireAtMost(members.size(), VALUES_MAX, "keys in one object");
+		});
+		if (!is_sorted) {
+			std::stable_sort(members.begin(), members.end(), [](auto &a, auto &b) { return IsBefore(a.key, b.key); });
+			auto written = out.substr(start);
+			out.resize(start);
+			for (idx_t i = 0; i < members.size(); i++) {
+				if (i + 1 == members.size() || members[i + 1].key != members[i].key) {
+					out += out.size() == start ? "" : ", ";
+					out.append(written, members[i].begin, members[i].end - members[i].begin);
+				}
+			}
+		}
+		out += '}';
+	}
 
 	[[noreturn]] void Invalid() {
 		Fail(failures::INVALID_VALUE, "22P02", "invalid input syntax for type json");
@@ -53,9 +161,7 @@ private:
 	}
 
 	Json Value(idx_t depth) {
-		if (depth > DEPTH_MAX) {
-			Fail("LBX-3006", "54001", "json is nested deeper than 1000 levels");
-		}
+		Json::RequireDepth(depth);
 		SkipBlanks();
 		if (at >= text.size()) {
 			Invalid();
@@ -92,24 +198,10 @@ private:
 		Json json;
 		json.kind = Json::OBJECT;
 		at++;
-		if (Take('}')) {
-			return json;
-		}
-		do {
-			SkipBlanks();
-			if (at >= text.size() || text[at] != '"') {
-				Invalid();
-			}
-			auto key = Quoted();
-			json.keys.push_back(names_fields && key.empty() ? "f" + std::to_string(json.keys.size() + 1) : key);
-			if (!Take(':')) {
-				Invalid();
-			}
-			json.items.push_back(Value(depth + 1));
-		} while (Take(','));
-		if (!Take('}')) {
-			Invalid();
-		}
+		Items('}', [&] {
+			json.keys.push_back(Key(json.keys.size()));
+			AddItem(json, depth);
+		});
 		return json;
 	}
 
@@ -117,16 +209,13 @@ private:
 		Json json;
 		json.kind = Json::ARRAY;
 		at++;
-		if (Take(']')) {
-			return json;
-		}
-		do {
-			json.items.push_back(Value(depth + 1));
-		} while (Take(','));
-		if (!Take(']')) {
-			Invalid();
-		}
+		Items(']', [&] { AddItem(json, depth); });
 		return json;
+	}
+
+	void AddItem(Json &json, idx_t depth) {
+		RequireAtMost(++values, VALUES_MAX, "values for this function");
+		json.items.push_back(Value(depth + 1));
 	}
 
 	idx_t Digits() {
@@ -225,6 +314,7 @@ private:
 
 	std::string_view text;
 	idx_t at = 0;
+	idx_t values = 0;
 	const bool names_fields;
 };
 
@@ -286,6 +376,12 @@ Json Json::Parse(std::string_view text, bool names_fields) {
 	return Parser(text, names_fields).Whole();
 }
 
+void Json::RequireDepth(idx_t depth) {
+	if (depth > 1000) {
+		Fail("LBX-3006", "54001", "json is nested deeper than 1000 levels");
+	}
+}
+
 Json Json::String(string text) {
 	Json json;
 	json.kind = STRING;
@@ -322,9 +418,7 @@ void Json::Canonicalise() {
 }
 
 string CanonicalJson(std::string_view text, bool names_fields) {
-	auto json = Json::Parse(text, names_fields);
-	json.Canonicalise();
-	return json.ToText();
+	return Parser(text, names_fields).Canonical();
 }
 
 // 2. Writing

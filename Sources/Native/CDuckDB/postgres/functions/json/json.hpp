@@ -15,6 +15,8 @@ struct Json {
 
 	// Throws 22P02. `names_fields` calls members without a name f1, f2 and so on, as those of ROW(…) are.
 	static Json Parse(std::string_view text, bool names_fields = false);
+	// Throws 54001 beyond the deepest nesting that a value may have.
+	static void RequireDepth(idx_t depth);
 	static Json String(string text);
 
 	string ToText(bool is_canonical = true) const;

@@ -18,9 +18,31 @@ using namespace duckdb;
 // What becomes of the place that a path names.
 enum class Change { SET, SET_OR_ADD, INSERT_BEFORE, INSERT_AFTER, REMOVE };
 
-static void Apply(Json &json, const vector<string> &path, idx_t depth, const Json &value, Change change) {
+using ChangePath = vector<std::optional<string>>;
+
+// Of a value and a path, which keeps its NULLs.
+template <class F>
+static ScalarFunction WithPath(const char *name, vector<LogicalType> arguments, LogicalType type, F body) {
+	auto run = [body](DataChunk &input, ExpressionState &, Vector &result) {
+		auto change = [&](const Row &row) {
+			auto steps = input.GetValue(1, row.row);
+			ChangePath path;
+			for (auto &step : ListValue::GetChildren(steps)) {
+				path.push_back(step.IsNull() ? std::optional<string>() : StringValue::Get(step));
+			}
+			return body(row, path);
+		};
+		RunRows(input, result, change, false);
+	};
+	return ScalarFunction(name, std::move(arguments), std::move(type), run);
+}
+
+static void Apply(Json &json, const ChangePath &path, idx_t depth, const Json &value, Change change) {
 	bool is_last = depth + 1 == path.size();
-	auto &step = path[depth];
+	if (!path[depth]) {
+		Fail(failures::INVALID_VALUE, "22004", "path element at position " + std::to_string(depth + 1) + " is null");
+	}
+	auto &step = *path[depth];
 	if (json.kind == Json::OBJECT) {
 		auto known = const_cast<Json *>(json.Member(step));
 		if (!is_last) {
@@ -67,7 +89,7 @@ static void Apply(Json &json, const vector<string> &path, idx_t depth, const Jso
 	}
 }
 
-static string Changed(std::string_view text, const vector<string> &path, const Json &value, Change change) {
+static string Changed(std::string_view text, const ChangePath &path, const Json &value, Change change) {
 	auto json = Json::Parse(text);
 	if (json.kind < Json::ARRAY) {
 		Fail(failures::INVALID_OPTION, "22023", change == Change::REMOVE ? "cannot delete path in scalar" : "cannot set path in scalar");
@@ -105,6 +127,7 @@ static void Assign(Json &json, bool is_new, const vector<string> &path, idx_t de
 
 // (jsonb, value, subscripts…)
 static string Assigned(const Row &row) {
+	Json::RequireDepth(row.Count() - 2);
 	vector<string> path;
 	for (idx_t i = 2; i < row.Count(); i++) {
 		if (row.IsNull(i)) {
@@ -237,7 +260,7 @@ static void AddOperators(Functions &functions, const LogicalType &jsonb) {
 		return Changed(row.Text(0), {std::to_string(row.Get<int32_t>(1))}, Json(), Change::REMOVE);
 	}));
 	functions.Replace(WithList("-", {jsonb, TEXTS}, jsonb, [](const Row &row, const vector<string> &keys) { return Without(row.Text(0), keys); }));
-	functions.Add(WithList("`~-", {jsonb, TEXTS}, jsonb, [](const Row &row, const vector<string> &path) {
+	functions.Add(WithPath("`~-", {jsonb, TEXTS}, jsonb, [](const Row &row, const ChangePath &path) {
 		return Changed(row.Text(0), path, Json(), Change::REMOVE);
 	}));
 }
@@ -253,11 +276,11 @@ static void AddChanges(Functions &functions, const LogicalType &jsonb) {
 	for (idx_t count : {3, 4}) {
 		vector<LogicalType> arguments {jsonb, TEXTS, jsonb, LogicalType::BOOLEAN};
 		arguments.resize(count);
-		functions.Add(WithList("jsonb_set", arguments, jsonb, [](const Row &row, const vector<string> &path) {
+		functions.Add(WithPath("jsonb_set", arguments, jsonb, [](const Row &row, const ChangePath &path) {
 			bool adds = row.Count() < 4 || row.Get<bool>(3);
 			return Changed(row.Text(0), path, Json::Parse(row.Text(2)), adds ? Change::SET_OR_ADD : Change::SET);
 		}));
-		functions.Add(WithList("jsonb_insert", arguments, jsonb, [](const Row &row, const vector<string> &path) {
+		functions.Add(WithPath("jsonb_insert", arguments, jsonb, [](const Row &row, const ChangePath &path) {
 			bool is_after = row.Count() > 3 && row.Get<bool>(3);
 			return Changed(row.Text(0), path, Json::Parse(row.Text(2)), is_after ? Change::INSERT_AFTER : Change::INSERT_BEFORE);
 		}));

@@ -1,5 +1,6 @@
 // Texts that become dates and times while a statement runs: what the engine does not read, PostgreSQL may.
 #include "../binding.hpp"
+#include "../rows.hpp"
 #include "../../dialect.hpp"
 #include "moments.hpp"
 
@@ -34,11 +35,26 @@ int DaysAhead(const string &word) {
 	return word == "tomorrow" ? 1 : word == "yesterday" ? -1 : 0;
 }
 
+// As 03/04/25, where the engine takes the first field for the year and PostgreSQL goes by DateStyle.
+bool StartsWithShortField(std::string_view text) {
+	idx_t at = 0;
+	while (at < text.size() && StringUtil::CharacterIsSpace(text[at])) {
+		at++;
+	}
+	auto begin = at;
+	while (at < text.size() && StringUtil::CharacterIsDigit(text[at])) {
+		at++;
+	}
+	return at > begin && at - begin <= 2 && at < text.size() && strchr("-/ ", text[at]);
+}
+
 struct MomentCast final : public BoundCastData {
 	MomentCast(BoundCastInfo inner, MomentKind kind, lbx_day_order order, ClientContext *context) : inner(std::move(inner)), kind(kind), order(order), context(context) {
 	}
 	unique_ptr<BoundCastData> Copy() const override {
-		return make_uniq<MomentCast>(inner.Copy(), kind, order, context);
+		auto copy = make_uniq<MomentCast>(inner.Copy(), kind, order, context);
+		copy->follows_date_style = follows_date_style;
+		return std::move(copy);
 	}
 
 	// The text as the engine reads it; as it is where neither knows it.
@@ -50,12 +66,20 @@ struct MomentCast final : public BoundCastData {
 			date.days += DaysAhead(word);
 			return word == "now" ? now : Date::ToString(date);
 		}
-		return IsoMoment(text, kind, order).value_or(string(text));
+		auto iso = IsoMoment(text, kind, order);
+		bool is_numeric = text.substr(0, 8).find_first_not_of("0123456789-/ ") == string::npos;
+		if (!iso && follows_date_style && is_numeric && StartsWithShortField(text)) {
+			Fail(failures::INVALID_VALUE, "22008",
+			     "date/time field value out of range: \"" + string(text) + "\"\nPerhaps you need another DateStyle.");
+		}
+		return iso.value_or(string(text));
 	}
 
 	BoundCastInfo inner;
 	const MomentKind kind;
 	const lbx_day_order order;
+	// False in DuckDB's dialect, where its own reading comes first.
+	bool follows_date_style = true;
 	// Of the connection whose plan this is part of.
 	ClientContext *const context;
 };
@@ -63,20 +87,25 @@ struct MomentCast final : public BoundCastData {
 bool CastSpelled(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 	auto &data = parameters.cast_data->Cast<MomentCast>();
 	Vector read(LogicalType::VARCHAR, count);
-	UnaryExecutor::Execute<string_t, string_t>(
-		source, read, count, [&](string_t value) { return StringVector::AddString(read, data.Plain(std::string_view(value.GetData(), value.GetSize()))); });
+	bool all_read = CastEach<string_t, string_t>(source, read, count, parameters, [&](string_t value) {
+		return StringVector::AddString(read, data.Plain(std::string_view(value.GetData(), value.GetSize())));
+	});
 	CastParameters second(parameters, data.inner.cast_data.get(), parameters.local_state);
-	return data.inner.function(read, result, count, second);
+	return data.inner.function(read, result, count, second) && all_read;
 }
 
-// The engine passes over a BC, AM or PM at the end.
-bool HasLastWord(Vector &source, idx_t count) {
+// The engine passes over a BC, AM or PM at the end, and knows no DateStyle.
+bool HasMisreadText(Vector &source, idx_t count, bool follows_date_style) {
 	UnifiedVectorFormat format;
 	source.ToUnifiedFormat(count, format);
 	for (idx_t row = 0; row < count; row++) {
 		auto place = format.sel->get_index(row);
 		auto &text = UnifiedVectorFormat::GetData<string_t>(format)[place];
-		if (format.validity.RowIsValid(place) && !text.Empty() && strchr("CcMm", text.GetData()[text.GetSize() - 1])) {
+		if (!format.validity.RowIsValid(place) || text.Empty()) {
+			continue;
+		}
+		std::string_view view(text.GetData(), text.GetSize());
+		if (strchr("CcMm", view.back()) || (follows_date_style && StartsWithShortField(view))) {
 			return true;
 		}
 	}
@@ -88,7 +117,7 @@ bool CastMoment(Vector &source, Vector &result, idx_t count, CastParameters &par
 	string error;
 	CastParameters first(parameters, data.inner.cast_data.get(), parameters.local_state);
 	first.error_message = &error;
-	if (!HasLastWord(source, count) && data.inner.function(source, result, count, first)) {
+	if (!HasMisreadText(source, count, data.follows_date_style) && data.inner.function(source, result, count, first)) {
 		return true;
 	}
 	result.SetVectorType(VectorType::FLAT_VECTOR);
@@ -100,7 +129,9 @@ BoundCastInfo BindMomentCast(BindCastInput &input, const LogicalType &source, co
 	auto kind = target.id() == LogicalTypeId::DATE ? MomentKind::DATE : target.id() == LogicalTypeId::TIME ? MomentKind::TIME : MomentKind::TIMESTAMP;
 	auto inner = DefaultCasts::GetDefaultCastFunction(input, source, target);
 	auto order = input.context ? DialectState::Of(*input.context)->order : LBX_MONTH_FIRST;
-	return BoundCastInfo(CastMoment, make_uniq<MomentCast>(std::move(inner), kind, order, input.context.get()));
+	auto data = make_uniq<MomentCast>(std::move(inner), kind, order, input.context.get());
+	data->follows_date_style = input.context && DialectState::Of(*input.context)->dialect != LBX_DIALECT_NONE;
+	return BoundCastInfo(CastMoment, std::move(data));
 }
 
 // The engine leaves the seconds of an offset out, so that the text of an early moment is another one. They are what its seconds differ by from UTC's.
@@ -131,6 +162,9 @@ public:
 
 	unique_ptr<Expression> VisitReplace(BoundCastExpression &cast, unique_ptr<Expression> *) override {
 		auto type = cast.return_type.id();
+		if (cast.bound_cast.function == CastMoment && !DialectState::Of(context)->IsPostgres(context)) {
+			cast.bound_cast.cast_data->Cast<MomentCast>().follows_date_style = false;
+		}
 		if (!cast.try_cast && NeedsZone(cast.child->return_type.id(), type)) {
 			VisitExpression(&cast.child);
 			return CastTo(context, CastTo(context, std::move(cast.child), LogicalType::TIMESTAMP), cast.return_type);
