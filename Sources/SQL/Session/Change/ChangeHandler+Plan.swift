@@ -71,7 +71,8 @@ extension ChangeHandler {
         }
         return ChangePlan(
             parsed: parsed, text: text, clientTypes: types, statement: change, table: table, version: version, steps: steps, conflict: conflict,
-            returningPlan: returningPlan, refits: refits, drawn: drawn, returned: returned)
+            returningPlan: returningPlan, refits: refits, drawn: drawn,
+            dependence: RowDependence(change, parsed.text, table, context.tableCatalog), returned: returned)
     }
 
     /// Of a change that could not be analyzed as a whole.

@@ -56,7 +56,8 @@ struct ChangeHandler: StatementWork {
         var found: [[Batch]] = []
         var values = parameters
         if let drawn = plan.drawn { values = drawn.appended(try await context.rows(of: drawn.plan, parameters, control), to: parameters) }
-        for step in plan.steps {
+        let dependence = plan.steps.first?.constants == nil ? plan.dependence : nil
+        for step in plan.steps where dependence == nil {
             if let constants = step.constants {
                 found.append(try constants.batches(tables))
             } else {
@@ -68,13 +69,26 @@ struct ChangeHandler: StatementWork {
         var result = ChangeResult()
         var skipped: [PlacedRow] = []
         let (firing, command) = (TriggerFiring(context), tables.command)
-        for (step, batches) in zip(plan.steps, found) {
+        func write(_ step: ChangeStep, _ batches: [Batch]) async throws(LeibrixError) -> WriteOutcome {
             for portion in firing.portions(step, batches, plan.table) {
                 let left = try await firing.firingBefore(step, portion, plan, parameters, tables, control)
                 tables.noteCalls(since: command)
                 let outcome = try await apply(left.step, left.batches, plan, run, &result, &skipped)
-                guard outcome == .done else { return Attempt(outcome, result) }
+                guard outcome == .done else { return outcome }
             }
+            return .done
+        }
+        if let dependence {
+            let writer = changeText(plan.table, plan.statement.target, plan.parsed)
+            let planner = ChangePlanner(context: context, parsed: plan.parsed, types: plan.clientTypes, writer: writer)
+            let rows = RowByRowChange(
+                planner: planner, plan: plan, dependence: dependence, parameters: values, control: control)
+            let outcome = try await rows.run(tables, write)
+            guard outcome == .done else { return Attempt(outcome, result) }
+        }
+        for (step, batches) in zip(plan.steps, found) {
+            let outcome = try await write(step, batches)
+            guard outcome == .done else { return Attempt(outcome, result) }
         }
         if let conflict = plan.conflict, conflict.update != nil, !skipped.isEmpty {
             let outcome = try await updateConflicting(skipped, conflict, plan, parameters, run, &result, control)

@@ -69,6 +69,8 @@ final class ChangePlan: Sendable {
     /// Where triggers may change rows.
     let refits: [ChangeStep.Kind: RefitPlan]
     let drawn: DrawnSource?
+    /// Where rows must be computed and written one at a time.
+    let dependence: RowDependence?
     /// All queries of it.
     let plans: [EnginePlan]
     let parameterTypes: [DataType]
@@ -78,7 +80,8 @@ final class ChangePlan: Sendable {
     init(
         parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], statement: ChangeStatement, table: TableDefinition,
         version: PlanVersion, steps: [ChangeStep], conflict: ConflictPlan? = nil, returningPlan: ReturningPlan? = nil,
-        refits: [ChangeStep.Kind: RefitPlan] = [:], drawn: DrawnSource? = nil, returned: [ResultColumn]?
+        refits: [ChangeStep.Kind: RefitPlan] = [:], drawn: DrawnSource? = nil, dependence: RowDependence? = nil,
+        returned: [ResultColumn]?
     ) {
         self.parsed = parsed
         self.text = text
@@ -91,6 +94,7 @@ final class ChangePlan: Sendable {
         self.returningPlan = returningPlan
         self.refits = refits
         self.drawn = drawn
+        self.dependence = dependence
         self.returned = returned
         plans = steps.map(\.plan) + [conflict?.update?.plan, returningPlan?.plan, drawn?.plan].compactMap { $0 } + refits.values.map(\.step.plan)
         let own = [conflict?.existingParameter, conflict?.excludedParameter, returningPlan?.parameter, drawn?.parameter]

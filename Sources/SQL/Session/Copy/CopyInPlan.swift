@@ -217,6 +217,11 @@ final class CopyIn: @unchecked Sendable {
     /// Defaults, generated columns and checks are the engine's: the rows go to it as one parameter. Says how many triggers have left.
     private func storeComputed(_ values: [[Value]]) async throws(LeibrixError) -> Int {
         let (table, fields, change) = (plan.table, fields, try await computing())
+        if change.dependence != nil, values.count > 1 {
+            var count = 0
+            for row in values { count += try await storeComputed([row]) }
+            return count
+        }
         let fitted = try values.map { (row) throws(LeibrixError) in
             try zip(plan.places, row).map { (place, value) throws(LeibrixError) in try table.columns[place].fitted(value) }
         }
@@ -254,13 +259,18 @@ final class CopyIn: @unchecked Sendable {
             source = [.text("SELECT * FROM (SELECT \(list) FROM (")] + source + [.text(")) AS \(writer.quoted(table.name)) WHERE "), .source(condition)]
         }
         let parts = try writer.withChecks(writer.withGenerated(writer.select(from: source, plan.places, nil), hasRowID: false))
-        let engine = try await session.context.planner.enginePlan(parsed, [type], composed: try parsed.text.forEngine(parts), tag: "COPY")
+        let defaulted = table.columns.indices.filter { !plan.places.contains($0) }.map { table.columns[$0] }
+        let dependence = RowDependence(defaulted: defaulted, table, session.tableCatalog)
+        var composed = try parsed.text.forEngine(parts)
+        if let dependence { composed = dependence.callingSession(composed, of: parsed.text) }
+        let engine = try await session.context.planner.enginePlan(parsed, [type], composed: composed, tag: "COPY")
         let step = ChangeStep(kind: .insert, plan: engine, columns: Array(table.storedTypes.indices), checks: table.checks, returning: 0)
         let refit = try await ChangePlanner(context: session.context, parsed: parsed, types: [], writer: writer).refit(.insert, returning: nil)
         let made = ChangePlan(
             parsed: parsed, text: StatementText(sql: parsed.sql), clientTypes: [], statement: .insert(InsertStatement(target: writer.target, source: .defaults)),
             table: table,
-            version: session.planVersion, steps: [step], refits: refit.map { [.insert: $0] } ?? [:], returned: nil)
+            version: session.planVersion, steps: [step], refits: refit.map { [.insert: $0] } ?? [:],
+            dependence: dependence, returned: nil)
         change = made
         try await TriggerFiring(session.context).fireStatement("BEFORE", made.cause, control)
         return made

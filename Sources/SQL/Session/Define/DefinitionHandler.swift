@@ -86,6 +86,7 @@ struct DefinitionHandler: StatementWork {
     private func perform(
         _ statement: TableStatement, _ parsed: ParsedQuery, _ control: StatementControl
     ) async throws(LeibrixError) -> Defined {
+        try context.privileges.requireUsage(ofRoutinesIn: parsed.text)
         switch statement {
         case .createTable(let create): return try await CreateTableHandler(context).createTable(create, parsed, control)
         case .createPartition(let create): return try await PartitionHandler(context).createPartition(create, parsed, control)

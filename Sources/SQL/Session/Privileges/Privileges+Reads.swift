@@ -15,6 +15,7 @@ extension Privileges {
 
     /// SELECT on all that a query names, itself or in the functions that it calls. `exempt` are relations that the server has put into it.
     func requireReadable(_ plan: EnginePlan, except exempt: [TableID] = []) throws(LeibrixError) {
+        try requireUsage(ofRoutinesIn: plan.parsed.text)
         if !context.user.isAdministrator { try requireReadable(plan.description.named, exempt) }
     }
 

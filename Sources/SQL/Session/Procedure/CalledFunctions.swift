@@ -139,6 +139,7 @@ extension SQLSession {
         guard let function = tableCatalog.function(call.function) else {
             throw LeibrixError(.undefinedFunction, "a function was dropped while it was called", hint: "Run the statement again.")
         }
+        try context.privileges.requireUsage(toCall: function)
         let arguments = function.arguments
         if function.isStrict, call.arguments.prefix(arguments.count).contains(nil) { return function.returnsSet ? [] : [[.null]] }
         let result = try await run(function, control) { (run) async throws(LeibrixError) in
@@ -170,13 +171,18 @@ extension SQLSession {
         return owner
     }
 
+    func requireCallDepth() throws(LeibrixError) {
+        guard nesting.depth >= Self.depthMax else { return }
+        throw LeibrixError(
+            .limitExceeded, "functions call each other more than \(Self.depthMax) levels deep", hint: "Use a loop.",
+            sqlState: "54001")
+    }
+
     /// Runs a function's block; `prepare` declares what it is given.
     func run(
         _ function: FunctionDefinition, _ control: StatementControl, _ prepare: (ProcedureRun) async throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> ProcedureResult {
-        guard nesting.depth < Self.depthMax else {
-            throw LeibrixError(.limitExceeded, "functions call each other more than \(Self.depthMax) levels deep", hint: "Use a loop.", sqlState: "54001")
-        }
+        try requireCallDepth()
         let (outer, layers, caller) = (nesting, settings.layers, user)
         if let grants = function.privileges, !function.returnsTrigger, !context.privileges.mayUse(.execute, grants, owner: function.owner) {
             throw context.privileges.denied(function.isProcedure ? "procedure" : "function", function.name, .execute, function.owner)
@@ -222,16 +228,20 @@ enum FunctionCalls {
             guard case .integer(let number) = values[0], let session = find(Int32(truncatingIfNeeded: number)) else { return }
             if session.calls.withLock({ $0.isWaiting }) { throw LeibrixError(.internal, "functions are to be called") }
         }
-        var called = ScalarFunction("lbx_called", arguments, returns: .varchar, isVolatile: true) { (values) throws(LeibrixError) in
-            try rows(values)?.first?.first ?? .null
+        // The names tell the planner which calls have side effects (CDuckDB/postgres/passes/kept_calls.cpp).
+        for name in ["lbx_called", "lbx_called_stable", "lbx_called_setter"] {
+            var called = ScalarFunction(name, arguments, returns: .varchar, isVolatile: true) {
+                (values) throws(LeibrixError) in try rows(values)?.first?.first ?? .null
+            }
+            called.endsRows = end
+            try connection.register(called)
         }
-        called.endsRows = end
         var set = ScalarFunction("lbx_called_rows", arguments, returns: .list(.list(.varchar)), isVolatile: true) { (values) throws(LeibrixError) in
             .list((try rows(values) ?? []).map { .list($0) })
         }
         set.endsRows = end
-        try connection.register(called)
         try connection.register(set)
+        try RowByRowChange.install(into: connection, find)
         for macro in SessionReference.macros { try connection.makeDialectMacro(macro) }
     }
 }

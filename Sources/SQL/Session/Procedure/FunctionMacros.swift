@@ -9,6 +9,8 @@ internal import SQLSyntax
 struct FunctionMacros {
     /// Before the name of a procedure, which only CALL finds.
     static let procedurePrefix = "lbx_procedure_"
+    /// After the name of an inlined function: the same function, run by the session (`RowByRowChange`).
+    static let calledSuffix = "_lbx_called"
 
     private let name: String
     private let functions: [FunctionDefinition]
@@ -29,10 +31,19 @@ struct FunctionMacros {
             }
         }
         own.formUnion(groups.keys)
-        return functions.map(\.bodyMacro)
+        return functions.map(\.bodyMacro) + groups.flatMap(calledStatements)
             + groups.flatMap { name, functions in
                 statements(name, functions.filter { !$0.isProcedure }) + statements(Self.procedurePrefix + name, functions.filter(\.isProcedure))
             }
+    }
+
+    private func calledStatements(_ name: String, _ functions: [FunctionDefinition]) -> [String] {
+        let inlined = functions.filter(\.isInlinedVolatile)
+        guard !inlined.isEmpty else { return [] }
+        let callers = statements(name + Self.calledSuffix, functions.filter { !$0.isProcedure })
+        return (inlined.map { $0.macroHead + $0.callingBody } + callers).map { statement in
+            inlined.reduce(statement) { $0.replacing($1.bodyName + "(", with: $1.bodyName + Self.calledSuffix + "(") }
+        }
     }
 
     private func statements(_ name: String, _ functions: [FunctionDefinition]) -> [String] {
@@ -84,6 +95,7 @@ extension FunctionDefinition {
     var bodyName: String { "lbx_function_\(id.rawValue)" }
     /// Whether its body is a relation.
     var givesRows: Bool { returnsSet || !columns.isEmpty }
+    var isInlinedVolatile: Bool { volatility == "VOLATILE" && !runsStatements && !givesRows }
     var isPolymorphic: Bool { arguments.contains { PolymorphicTypes.has($0.engineType) } }
     var outputs: [Parameter] { columns.isEmpty ? [Parameter(name: name, type: result.engineType)] : columns }
     var macroHead: String { "\(Self.bodyPrefix)\(id.rawValue)(\(arguments.indices.map { "lbx_\($0 + 1)" }.joined(separator: ", "))) AS " }
@@ -92,6 +104,7 @@ extension FunctionDefinition {
     fileprivate var hasEarlierMacro: Bool { !macro.hasPrefix(Self.bodyPrefix) }
 
     fileprivate var bodyMacro: String {
+        let macro = volatility == "VOLATILE" ? macro : macro.replacing("lbx_called(", with: "lbx_called_stable(")
         guard hasEarlierMacro, let parameters = macro.firstRange(of: "\"(") else { return macro }
         return "\(Self.bodyPrefix)\(id.rawValue)(" + macro[parameters.upperBound...]
     }

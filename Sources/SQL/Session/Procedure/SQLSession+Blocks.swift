@@ -35,6 +35,9 @@ struct ProcedureAnswer {
 
 extension SQLSession {
     func run(_ statement: DoStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        try requireCallDepth()
+        nesting.depth += 1
+        defer { nesting.depth -= 1 }
         let record = begin(parsed)
         record.update { $0.route = "control" }
         do throws(LeibrixError) {

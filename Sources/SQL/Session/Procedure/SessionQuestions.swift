@@ -24,7 +24,10 @@ extension SessionReference {
         return "(SELECT \(Self.asking(words.map(sqlString))))"
     }
 
-    private static func asking(_ words: [String]) -> String { "lbx_called(lbx_session(), \(questions.rawValue), [\(words.joined(separator: ", "))])" }
+    private static func asking(_ words: [String]) -> String {
+        let function = words.first == "'set'" ? "lbx_called_setter" : "lbx_called"
+        return "\(function)(lbx_session(), \(questions.rawValue), [\(words.joined(separator: ", "))])"
+    }
 
     /// What the rewriter calls for computed arguments.
     static var macros: [String] {

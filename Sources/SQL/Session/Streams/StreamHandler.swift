@@ -13,6 +13,7 @@ struct StreamHandler: StatementWork {
     let context: StatementContext
 
     func performStream(_ statement: StreamStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        try context.privileges.requireUsage(ofRoutinesIn: parsed.text)
         try context.refuseReadOnly(statement.tag)
         if let notices = try await ComputedViewHandler(context).performComputed(statement, parsed) { return SQLExecution(tag: .fixed(statement.tag), notices: notices) }
         guard !context.transaction.isBlock || statement.mayBeInBlock else {

@@ -1,4 +1,5 @@
 internal import Catalog
+internal import Columnar
 internal import ControlStore
 internal import DuckDBKit
 
@@ -14,6 +15,8 @@ final class TransactionWork: @unchecked Sendable {
     var drafts: Drafts?
     /// While rows go into or out of a partition as a whole.
     var movesRows = false
+    /// What the current row of a `RowByRowChange` is computed from.
+    var rowInput = Value.null
     /// Once the session has made a temporary relation.
     var hasTemporary = false
     /// What a commit does to temporary tables.

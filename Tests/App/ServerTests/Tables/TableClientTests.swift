@@ -13,6 +13,9 @@ import Testing
         ("venv-clients", "tables/tables_psycopg3.py"), ("venv-clients", "tables/tables_asyncpg.py"), ("venv-clients", "tables/tables_pg8000.py"),
         ("venv-clients", "tables/tables_sqlalchemy.py"), ("venv-sa14", "tables/tables_sqlalchemy.py"), ("venv-clients", "tables/tables_sessions.py"), ("venv-clients", "tables/tables_values.py"),
         ("venv-clients", "tables/tables_definitions.py"),
+        ("venv-clients", "tables/tables_isolation.py"), ("venv-clients", "tables/tables_concurrent_ddl.py"),
+        ("venv-clients", "tables/tables_effects.py"), ("venv-clients", "tables/tables_inputs.py"),
+        ("venv-clients", "tables/tables_rights.py"),
         ("venv-clients", "tables/tables_databases.py"), ("venv-clients", "tables/tables_pgdump.py"),
     ])
     func python(environment: String, script: String) throws {

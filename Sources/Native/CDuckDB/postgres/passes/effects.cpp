@@ -1,8 +1,11 @@
-// Calls that draw or do something (random(), nextval(), a function that runs statements) happen as often as in PostgreSQL. The engine has its own ideas:
-//   1. macros, NULLIF and CASE x copy an argument for each use. The copies of one place in the text are computed once, by lbx_let;
+// Calls that draw or do something (random(), nextval(), a function that runs statements) happen as often as in
+// PostgreSQL. The engine has its own ideas:
+//   1. macros, NULLIF and CASE x copy an argument for each use. The copies of one place in the text are computed once,
+//   by lbx_let;
 //   2. it computes a select list before it sorts. What no key needs is computed for the sorted rows that LIMIT leaves;
-//   3. it drops columns that nobody reads, so count(*) over a query of calls would make none.
-#include "../functions/binding.hpp"
+//   3. it drops columns that nobody reads (kept_calls.cpp);
+//   4. it computes one expression for many rows before the next (row_order.cpp, row_inputs.cpp).
+#include "effects.hpp"
 #include "../dialect.hpp"
 #include "../rewrites/shapes.hpp"
 #include "../../replay.hpp"
@@ -86,7 +89,7 @@ void ShapeDrawnBounds(FunctionExpression &series, ClientContext &context) {
 	}
 }
 
-static bool HasCall(const Expression &expression, bool (*is_wanted)(const ScalarFunction &)) {
+bool HasCall(const Expression &expression, bool (*is_wanted)(const ScalarFunction &)) {
 	bool is_found = expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION && is_wanted(expression.Cast<BoundFunctionExpression>().function);
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { is_found = is_found || HasCall(child, is_wanted); });
 	return is_found;
@@ -100,7 +103,6 @@ static bool Draws(const ScalarFunction &function) {
 
 namespace {
 
-// lbx_let(value, columns…): the body reads its arguments by their numbers.
 struct LetBody final : public FunctionData {
 	explicit LetBody(Bound body) : body(std::move(body)) {}
 	unique_ptr<FunctionData> Copy() const override { return make_uniq<LetBody>(body->Copy()); }
@@ -109,18 +111,15 @@ struct LetBody final : public FunctionData {
 	Bound body;
 };
 
-struct LetState final : public FunctionLocalState {
-	LetState(ClientContext &context, const Expression &body) : executor(context, body) {}
-
-	ExpressionExecutor executor;
-};
-
 } // namespace
 
-static Bound Let(vector<Bound> arguments, Bound body) {
+Bound Let(vector<Bound> arguments, Bound body, scalar_function_t run) {
 	ScalarFunction let("lbx_let", {}, body->return_type, [](DataChunk &input, ExpressionState &state, Vector &result) {
 		ExecuteFunctionState::GetFunctionState(state)->Cast<LetState>().executor.ExecuteExpression(input, result);
 	});
+	if (run) {
+		let.SetFunctionCallback(std::move(run));
+	}
 	for (auto &argument : arguments) {
 		let.arguments.push_back(argument->return_type);
 	}
@@ -174,7 +173,7 @@ static void Capture(Bound &expression, vector<Bound> &arguments) {
 	}
 }
 
-static void DrawOnce(Bound &expression) {
+void DrawOnce(Bound &expression) {
 	if (!HasCall(*expression, Draws)) {
 		return;
 	}
@@ -197,7 +196,7 @@ static void DrawOnce(Bound &expression) {
 
 // 2. Behind the sort
 
-static void VisitColumns(Bound &expression, const std::function<void(Bound &)> &visit) {
+void VisitColumns(Bound &expression, const std::function<void(Bound &)> &visit) {
 	if (expression->GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF) {
 		return visit(expression);
 	}
@@ -245,27 +244,43 @@ static void CallLate(unique_ptr<LogicalOperator> &plan, Binder &binder) {
 	plan->ResolveOperatorTypes();
 }
 
-// 3. Although nobody reads them
+// 3. What the other steps share
 
-static void KeepCalls(LogicalOperator &plan) {
-	if (plan.type != LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY || !plan.Cast<LogicalAggregate>().groups.empty()) {
-		return;
+void PutAbove(OwnedPlan &plan, OwnedPlan parent) {
+	parent->children.push_back(std::move(plan));
+	plan = std::move(parent);
+}
+
+Bound AddColumn(LogicalProjection &projection, Bound value) {
+	ColumnBinding binding(projection.table_index, projection.expressions.size());
+	projection.expressions.push_back(std::move(value));
+	return make_uniq<BoundColumnRefExpression>(projection.expressions.back()->return_type, binding);
+}
+
+OwnedPlan Renumber(LogicalProjection &projection, Binder &binder) {
+	auto number = std::exchange(projection.table_index, binder.GenerateTableIndex());
+	vector<Bound> list;
+	for (auto &value : std::exchange(projection.expressions, {})) {
+		list.push_back(AddColumn(projection, std::move(value)));
 	}
-	auto source = plan.children[0].get();
-	while (source->type == LogicalOperatorType::LOGICAL_LIMIT) {
-		source = source->children[0].get();
+	return make_uniq<LogicalProjection>(number, std::move(list));
+}
+
+OwnedPlan FilterBarrier() {
+	return make_uniq<LogicalLimit>(BoundLimitNode(), BoundLimitNode::ConstantValue(0));
+}
+
+bool IsFixedLimit(LogicalOperator &plan) {
+	if (plan.type != LogicalOperatorType::LOGICAL_LIMIT) {
+		return false;
 	}
-	auto filter = make_uniq<LogicalFilter>();
-	for (idx_t i = 0; source->type == LogicalOperatorType::LOGICAL_PROJECTION && i < source->expressions.size(); i++) {
-		if (HasCall(*source->expressions[i], IsOfSession)) {
-			Bound column = make_uniq<BoundColumnRefExpression>(source->expressions[i]->return_type, ColumnBinding(source->Cast<LogicalProjection>().table_index, i));
-			filter->expressions.push_back(Let(Arguments(std::move(column)), make_uniq<BoundConstantExpression>(Value::BOOLEAN(true))));
-		}
-	}
-	if (!filter->expressions.empty()) {
-		filter->children.push_back(std::move(plan.children[0]));
-		plan.children[0] = std::move(filter);
-	}
+	auto kind = plan.Cast<LogicalLimit>().limit_val.Type();
+	bool is_fixed = kind == LimitNodeType::CONSTANT_VALUE || kind == LimitNodeType::EXPRESSION_VALUE;
+	LogicalOperatorVisitor::EnumerateExpressions(plan, [&](Bound *bound) {
+		is_fixed = is_fixed && !(*bound)->IsVolatile();
+		VisitColumns(*bound, [&](Bound &) { is_fixed = false; });
+	});
+	return is_fixed;
 }
 
 static bool HasCall(LogicalOperator &plan, bool (*is_wanted)(const ScalarFunction &)) {
@@ -274,13 +289,11 @@ static bool HasCall(LogicalOperator &plan, bool (*is_wanted)(const ScalarFunctio
 	return is_found || std::any_of(plan.children.begin(), plan.children.end(), [&](auto &child) { return HasCall(*child, is_wanted); });
 }
 
-static void OrderEffects(unique_ptr<LogicalOperator> &plan, Binder &binder) {
-	CallLate(plan, binder);
+static void VisitTopDown(OwnedPlan &plan, const std::function<void(OwnedPlan &)> &visit) {
+	visit(plan);
 	for (auto &child : plan->children) {
-		OrderEffects(child, binder);
+		VisitTopDown(child, visit);
 	}
-	KeepCalls(*plan);
-	LogicalOperatorVisitor::EnumerateExpressions(*plan, [](Bound *expression) { DrawOnce(*expression); });
 }
 
 void OrderSideEffects(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
@@ -289,9 +302,23 @@ void OrderSideEffects(OptimizerExtensionInput &input, unique_ptr<LogicalOperator
 	}
 	auto state = DialectState::Of(input.context);
 	state->calls_session = state->calls_session || HasCall(*plan, CallsSession);
-	if (state->IsPostgres(input.context)) {
-		OrderEffects(plan, input.optimizer.binder);
+	auto &binder = input.optimizer.binder;
+	bool is_postgres = state->IsPostgres(input.context);
+	if (is_postgres) {
+		VisitTopDown(plan, [&](OwnedPlan &part) { CallLate(part, binder); });
 	}
+	VisitTopDown(plan, [&](OwnedPlan &part) { StopFiltersAtLimit(*part, binder); });
+	SinkLimits(plan);
+	SplitAtRowInputs(*plan, binder);
+	KeepCalls(*plan, binder);
+	// These hide calls in lbx_let.
+	VisitTopDown(plan, [&](OwnedPlan &part) {
+		CallSequencesByRow(*part, binder);
+		if (is_postgres) {
+			LogicalOperatorVisitor::EnumerateExpressions(*part, [](Bound *expression) { DrawOnce(*expression); });
+		}
+	});
+	plan->ResolveOperatorTypes();
 }
 
 } // namespace lbx

@@ -27,6 +27,7 @@ const Pass PASSES[] = {
 	{"numbered_rows", nullptr, KeepRowOrder, nullptr},
 	{"far_places", nullptr, LimitTopNHeaps, nullptr},
 	{"kept_domains", nullptr, KeepSubqueryDomains, nullptr},
+	{"long_disjunctions", nullptr, BalanceDisjunctions, nullptr},
 	// Last: it hides expressions from the other passes.
 	{"effects", nullptr, OrderSideEffects, nullptr},
 };

@@ -22,6 +22,7 @@ PlanPass KeepGuardOrder;
 PlanPass KeepRowOrder;
 PlanPass LimitTopNHeaps;
 PlanPass KeepSubqueryDomains;
+PlanPass BalanceDisjunctions;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;
 
