@@ -1,4 +1,5 @@
 // Texts that become dates and times while a statement runs: what the engine does not read, PostgreSQL may.
+#include "../../../facts/facts.hpp"
 #include "../binding.hpp"
 #include "../rows.hpp"
 #include "../../dialect.hpp"
@@ -25,6 +26,7 @@ string Now(ClientContext &context) {
 	if (!context.transaction.HasActiveTransaction()) {
 		return string();
 	}
+	NoteClockRead(context);
 	auto now = Value::TIMESTAMPTZ(timestamp_tz_t(context.ActiveTransaction().start_timestamp));
 	Value local;
 	string error;
