@@ -11,6 +11,7 @@ extension DatasetEngine {
         verifyAfterDamage()
         updateAccelerator()
         releaseEarlierShards()
+        renewBudget(onlyIfDue: true)
         let now = steadyMS
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
             let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)
