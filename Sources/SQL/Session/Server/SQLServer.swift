@@ -9,7 +9,7 @@ public import StreamHost
 public import TableEngine
 internal import Catalog
 internal import Columnar
-internal import Platform
+package import Platform
 internal import Synchronization
 
 public final class SQLServer: DoorService {
@@ -21,6 +21,7 @@ public final class SQLServer: DoorService {
     let datasets: (any DatasetAdministration)?
     let tables: TableEngine?
     let streams: StreamHost?
+    package let mirrors = Lock<(any MirrorAdministration)?>(nil)
     let parsed: ParsedQueries
     let descriptions = DescriptionCache()
     let analyses = AnalysisCache()
@@ -143,6 +144,8 @@ public final class SQLServer: DoorService {
     public var ownSessionCount: Int { own.count }
     /// Tells each of them to go.
     public func terminateOwnSessions() { for session in own { session.terminate() } }
+    /// Ends a user's sessions in every database and process.
+    public func terminateSessions(of user: String) { registry.terminateSessions(of: user) }
 
     /// Tells those between two transactions to go. Nothing that runs is cancelled.
     public func dismissIdleSessions() {

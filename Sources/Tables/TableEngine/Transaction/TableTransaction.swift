@@ -20,6 +20,10 @@ public final class TableTransaction: @unchecked Sendable {
     var sights: [(view: ReadView, isScanned: Bool)] = []
     /// The statements of the functions that were called last.
     var calledCommands: Range<UInt64> = 0..<0
+    /// While `readingLatest` runs: the transaction's own snapshot.
+    var suspendedSnapshot: UInt64?
+    /// Tables that were rewritten after the snapshot, where the transaction has adopted their newer definitions.
+    var rewrittenTables: Set<TableID> = []
     var version: CatalogVersion
     /// The version of one that has ended, for as long as others keep it.
     private weak var lastVersion: CatalogVersion?
@@ -51,6 +55,8 @@ public final class TableTransaction: @unchecked Sendable {
     var sinkEdits: [SinkEpochs.Edit] = []
     /// Its writes give rows other places and change nothing: who follows changes is told of none.
     var onlyMoves = false
+    /// Set by the mirror engine and by recovery; mirrors are read-only to all others.
+    package var writesMirrors = false
     private var token: UInt64 = 0
     /// Whether DuckDB's catalog shows this transaction's own definitions.
     var hasOverlay = false
