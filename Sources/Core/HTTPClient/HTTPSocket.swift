@@ -105,6 +105,7 @@ public final class HTTPSocket: @unchecked Sendable {
         /// nil: in chunks.
         public var length: Int?
         public var closes = false
+        public var retryAfterSeconds: Int?
     }
 
     public func head() throws(HTTPFailure) -> Head {
@@ -119,6 +120,7 @@ public final class HTTPSocket: @unchecked Sendable {
             let value = parts[1].drop { $0 == " " }
             switch parts[0].lowercased() {
             case "content-length": head.length = Int(value) ?? 0
+            case "retry-after": head.retryAfterSeconds = Int(value)
             case "transfer-encoding" where value.lowercased() == "chunked": head.length = nil
             case "connection" where value.lowercased() == "close": head.closes = true
             default: break

@@ -127,10 +127,13 @@ final class CatalogDescription: Sendable {
         guard let engine else { return [] }
         return engine.datasets(tenant: tenant).filter { $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil }.map { dataset in
             let ready = ((try? engine.epochs(tenant: tenant, dataset: dataset.spec.name)) ?? []).filter { $0.state == .ready }
-            return CatalogSnapshot.Relation(
-                schema: "public", name: dataset.spec.name, columns: dataset.columns.map { .init($0.name, $0.type) },
-                comment: "dataset of \(dataset.spec.source.joined(separator: "."))",
+            let name = dataset.spec.qualifiedName
+            var relation = CatalogSnapshot.Relation(
+                schema: name.schema, name: name.name, columns: dataset.columns.map { .init($0.name, $0.type) },
+                comment: dataset.spec.comments[""] ?? "dataset of \(dataset.spec.source.joined(separator: "."))",
                 rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
+            relation.comment(columns: dataset.spec.comments)
+            return relation
         }
     }
 

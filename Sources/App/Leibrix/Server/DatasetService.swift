@@ -9,7 +9,7 @@ internal import DuckDBKit
 internal import Session
 internal import Shards
 
-final class DatasetService: DatasetAdministration {
+final class DatasetService: DatasetDefinitions {
     private let engine: DatasetEngine
     private let relations: RelationCatalog
     private let principals: PrincipalDirectory
@@ -30,14 +30,58 @@ final class DatasetService: DatasetAdministration {
         try await engine.createCatalog(tenant: tenant, name: name, options: options)
     }
 
+    func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError) {
+        try await engine.alterCatalog(tenant: tenant, name: name, options: options, replacesAll: replacesAll)
+    }
+
+    func catalog(_ name: String) -> CatalogSpec? { engine.catalogs(tenant: tenant).first { $0.name == name } }
+
+    func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]] {
+        try await engine.tables(tenant: tenant, catalog: catalog, in: namespace)
+    }
+
     func dropCatalog(_ name: String) async throws(LeibrixError) { try await engine.dropCatalog(tenant: tenant, name: name) }
 
     func createDataset(_ name: String, source: [String], options: [SpecOption], tenant _: String) async throws(LeibrixError) {
+        try checkCount()
+        try await engine.createDataset(tenant: tenant, name: name, source: source, options: completed(options))
+    }
+
+    func importDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
+        try checkCount()
+        try await engine.createDataset(
+            tenant: tenant, name: name, source: source, options: completed(options), picksEpochs: true)
+    }
+
+    func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
+        var options = options
+        // Queries keep their meaning unless the statement says otherwise.
+        if let old = definition(of: name), !options.contains(where: { $0.name.lowercased() == "dialect" }) {
+            options.append(SpecOption("dialect", .string((old.dialect ?? .duckDB).rawValue)))
+        }
+        try await engine.replaceDataset(tenant: tenant, name: name, source: source, options: completed(options))
+    }
+
+    func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
+        try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil)
+    }
+
+    func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {
+        try await engine.comment(on: TenantName(tenant, name), column: column, text: text)
+    }
+
+    func definition(of name: String) -> DatasetSpec? { engine.record(TenantName(tenant, name))?.spec }
+
+    private func checkCount() throws(LeibrixError) {
         if let most = principals.tenant(tenant)?.maxDatasets, engine.datasets(tenant: tenant).count >= most {
             throw LeibrixError(
                 .limitExceeded, "tenant \"\(tenant)\" has \(most) datasets already, its max_datasets",
                 hint: "Drop one, or ask an administrator to raise the bound.")
         }
+    }
+
+    /// The options of a definition, with this server's defaults.
+    private func completed(_ options: [SpecOption]) throws(LeibrixError) -> [SpecOption] {
         try checkReplicas(options)
         if shards == nil, options.contains(where: { $0.name == "shards" || $0.name == "shard_by" }) {
             throw LeibrixError(.notSupported, "shards need workers, and one process serves this server's datasets", hint: "Leave shard_by and shards out.")
@@ -46,7 +90,7 @@ final class DatasetService: DatasetAdministration {
         if let cluster, !options.contains(where: { $0.name == "replicas" }) {
             options.append(SpecOption("replicas", .integer(Int64(min(cluster.view.replicas, CatalogLimits.replicasMax)))))
         }
-        try await engine.createDataset(tenant: tenant, name: name, source: source, options: options)
+        return options
     }
 
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {

@@ -37,7 +37,9 @@ final class PlaceRules: Sendable {
         guard let places = places(of: tenant) else { return isShared ? SourceAccess(directories: nil, check: check) : nil }
         // As written and as it is now, whichever the engine compares with.
         let folders = places.folders.flatMap { folder in [folder, Self.resolved(folder) ?? folder].filter { !isOwn($0, isTree: true) } }
-        return SourceAccess(directories: folders + places.buckets, check: check)
+        var access = SourceAccess(directories: folders + places.buckets, check: check)
+        access.mayUseAWSCredentials = places.credentials.contains("aws")
+        return access
     }
 
     /// Throws `permissionDenied` for a place that the tenant may not name. `isTree`: what lies below a folder is read, too.

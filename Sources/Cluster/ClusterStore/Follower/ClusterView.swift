@@ -103,7 +103,10 @@ public struct ClusterView: Sendable {
         case .user(let user): users[user.name] = user
         case .tenant(let tenant): tenants[tenant.name] = tenant
         case .dataset(let dataset):
-            if !dataset.spec.isShard { names[dataset.spec.tenant, default: [:]][LeaderRecords.name(dataset.spec.key)] = dataset.spec.name.lowercased() }
+            if !dataset.spec.isShard {
+                names[dataset.spec.tenant, default: [:]][LeaderRecords.name(dataset.spec.key)] = dataset.spec
+                    .qualifiedName.name.lowercased()
+            }
             if datasets[dataset.spec.key] == nil { datasets[dataset.spec.key] = ReadySummary() }
         default: break
         }

@@ -10,12 +10,11 @@ struct DeltaAdapter: SourceAdapter {
     let catalog: CatalogSpec
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
-    var extensions: [String] { ObjectStore.extensions(root) + ["delta"] }
+    var extensions: [String] { ["delta"] }
     var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
 
-    func setup(table: [String]) -> [String] { ObjectStore.setup(catalog) }
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         guard SourceAdapters.isLocal(root) else {
@@ -86,8 +85,15 @@ struct DeltaAdapter: SourceAdapter {
         try log.replay(to: version, connection)
         let scan = "delta_scan(\(sqlString(poll.location)), version := \(version)"
         let reader = DeltaReader(folder: poll.location, log, connection)
-        let hasVoid = log.schema.type?.hasVoid == true
-        let relation = (hasVoid ? reader?.empty : nil) ?? scan + ")"
+        // At Azure delta_scan ignores the catalog's endpoint.
+        let isAzure = ObjectStore.Kind(uri: root) == .azure
+        guard !isAzure || reader != nil && !log.schema.isMappedByID else {
+            throw LeibrixError(
+                .notSupported, "the Delta table \(poll.location) has features that are not read at Azure",
+                hint: "Among them are variant columns and column mapping by id.")
+        }
+        let avoidsScan = isAzure || log.schema.type?.hasVoid == true
+        let relation = (avoidsScan ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
             columns: try SourceAdapters.columns(of: relation, connection), rowsTotalOrigin: "the table's log", origins: log.schema.origins)
@@ -96,16 +102,17 @@ struct DeltaAdapter: SourceAdapter {
         if catalog.tenant != TenantRecord.defaultName { try Self.requireOwn(table.files, below: poll.location) }
         table.rowsTotal = table.files.reduce(Int64?.some(0)) { sum, file in sum.flatMap { sum in file.rows.map { sum + $0 } } }
         table.hasDeletions = live.contains { $0.0.vector != nil }
+        table.partitionColumns = Set(log.schema.partitionColumns.map(ColumnDefinition.folded))
         table.ranges = DeltaRanges(columns: table.columns, schema: log.schema).ranges(live)
         let partitions = DeltaPartitions(folder: poll.location, columns: table.columns, schema: log.schema, files: live)
         if !partitions.isEmpty {
             table.partitions = try partitions.counted(connection)
             // delta_scan looks partition values up by names that the log does not have them under.
-            if log.schema.isMapped, !hasVoid { table.relation = partitions.relation(scan) }
+            if log.schema.isMapped, !avoidsScan { table.relation = partitions.relation(scan) }
         }
         guard let reader else { return table }
         let files = Dictionary(zip(table.files.map(\.mark), live.map(\.0)), uniquingKeysWith: { first, _ in first })
-        let (whole, isByID) = (hasVoid ? nil : table.relation, log.schema.isMappedByID)
+        let (whole, isByID) = (avoidsScan ? nil : table.relation, log.schema.isMappedByID)
         table.isReadByParts = true
         table.hasExactParts = !isByID
         table.part = { part throws(LeibrixError) in

@@ -74,19 +74,25 @@ struct DeltaStatistics {
 
     /// What the members of `minValues`, `maxValues` and `nullCount` say of some columns, in the columns' order. By the names in `places`.
     func parts(_ places: [String: Int], _ types: [DataType]) -> [SourceRange.Part] {
-        var parts = types.map { type in SourceRange.Part(rows: rowsInFile ?? 0, isExact: !Self.isCut(type)) }
+        // Texts are cut to a length of the writer's choice.
+        let isTight = document?["tightBounds"]?.bool != false
+        var parts = types.map {
+            SourceRange.Part(rows: rowsInFile ?? 0, isExact: isTight && !Self.isCut($0) && $0.base != .varchar)
+        }
         for member in document?["nullCount"]?.members ?? [] {
-            if let place = places[member.name] { parts[place].nulls = member.value.integer }
+            // Beside wide bounds, only the counts "none" and "all" mean something.
+            let nulls = member.value.integer
+            if let place = places[member.name], isTight || nulls == 0 || nulls == rowsInFile {
+                parts[place].nulls = nulls
+            }
         }
         for member in document?["minValues"]?.members ?? [] {
             guard let place = places[member.name], let bound = Self.bound(member.value, types[place]) else { continue }
             parts[place].min = bound
-            if Self.mayBeCut(bound) { parts[place].isExact = false }
         }
         for member in document?["maxValues"]?.members ?? [] {
             guard let place = places[member.name], let bound = Self.bound(member.value, types[place]) else { continue }
             parts[place].max = Self.isCut(types[place]) ? Self.roundedUp(bound) : bound
-            if Self.mayBeCut(bound) { parts[place].isExact = false }
         }
         return parts
     }
@@ -97,12 +103,6 @@ struct DeltaStatistics {
     private static func roundedUp(_ bound: ColumnBound) -> ColumnBound {
         if case .integer(let micros) = bound { return .integer(micros + 999) }
         return bound
-    }
-
-    /// Texts are written with 32 characters at most.
-    private static func mayBeCut(_ bound: ColumnBound) -> Bool {
-        if case .string(let bytes) = bound { return bytes.count >= 32 }
-        return false
     }
 
     private static func bound(_ value: JSON, _ type: DataType) -> ColumnBound? {

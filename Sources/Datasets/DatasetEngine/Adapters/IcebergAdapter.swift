@@ -10,12 +10,11 @@ internal import Platform
 struct IcebergAdapter: SourceAdapter {
     let catalog: CatalogSpec
 
-    var extensions: [String] { ["avro"] + ObjectStore.extensions(catalog["uri"] ?? "") + ["iceberg"] }
+    var extensions: [String] { ["avro", "iceberg"] }
     var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
 
-    func setup(table: [String]) -> [String] { ObjectStore.setup(catalog) }
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         try IcebergWarehouse(catalog: catalog).tables(connection)
@@ -49,13 +48,16 @@ struct IcebergAdapter: SourceAdapter {
             throw LeibrixError(
                 .undefinedSourceTable, "the table has no snapshot \(pinned)", hint: "Its current snapshot is \(current ?? "none").")
         }
-        try IcebergManifestGuard.check(metadata, snapshot: snapshot, connection)
+        let entry = snapshots.first { $0["snapshot-id"]?.integer.map(String.init) == snapshot } ?? .null
+        let list = try IcebergManifestList(of: entry, connection)
+        try IcebergManifestGuard.check(entry, list, connection)
         let isPinned = poll.snapshotID != nil
         var manifests = IcebergManifests(location: poll.location, snapshot: snapshot, isPinned: isPinned)
-        let extract = IcebergExtract(metadata, snapshot: snapshot, isPinned: isPinned, connection)
+        let extract = IcebergExtract(metadata, snapshot: entry, list, isPinned: isPinned, connection)
         if let extract { manifests.footprints = try IcebergFootprints(extract, schema: IcebergSchema.number(metadata, snapshot: poll.snapshotID), connection) }
         var table = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)
         table.origins = IcebergSchema.origins(metadata, snapshot: poll.snapshotID)
+        table.partitionColumns = IcebergSchema.partitionColumns(metadata)
         if table.hasDeletions, let extract, let relation = try IcebergEqualityDeletes.relation(metadata, extract, isPinned ? snapshot : nil, table.columns, connection) {
             table.relation = relation
             table.part = nil
@@ -66,7 +68,7 @@ struct IcebergAdapter: SourceAdapter {
 
 /// What the manifests of one snapshot say.
 struct IcebergManifests {
-    /// A metadata.json, or a table of an attached REST catalog.
+    /// A metadata.json.
     let location: String
     let snapshot: String?
     let isPinned: Bool
@@ -105,13 +107,14 @@ struct IcebergManifests {
         return table
     }
 
-    /// Texts are cut to 16 characters. A field inside a structure goes by its own name: where that is not the only one, nothing is known.
+    /// Texts are cut to a length of the writer's choice.
+    /// A field inside a structure goes by its own name: where that is not the only one, nothing is known.
     private func ranges(
         _ columns: [ColumnDefinition], _ rows: Int64, _ connection: Connection
     ) throws(LeibrixError) -> [String: SourceRange] {
         let statistics = """
             SELECT column_name AS "column", value_count AS "rows", null_value_count AS nulls, nullif(lower_bound, 'NULL') AS low,
-              nullif(upper_bound, 'NULL') AS high, strlen(lower_bound) >= 16 OR strlen(upper_bound) >= 16 AS is_cut, column_size AS size
+              nullif(upper_bound, 'NULL') AS high, true AS is_cut, column_size AS size
             FROM \(self.statistics) WHERE status <> 'DELETED' QUALIFY count(*) OVER (PARTITION BY file_path, column_name) = 1
             """
         return try StatedRanges(statistics: statistics, rowsTotal: rows, absentIsNull: false).read(columns, connection)

@@ -8,22 +8,24 @@ internal import Platform
 struct IcebergExtract: Sendable {
     private let metadata: JSON
     private let snapshot: JSON
+    private let manifests: IcebergManifestList
     private let isPinned: Bool
     private let connection: Connection
 
     /// nil for a snapshot without a list of manifests. If `isPinned`, the snapshot is read with its own schema, not with the table's newest.
-    init?(_ metadata: JSON, snapshot: String?, isPinned: Bool, _ connection: Connection) {
-        let found = metadata["snapshots"]?.array?.first { $0["snapshot-id"]?.integer.map(String.init) == snapshot }
-        guard let version = metadata["format-version"]?.integer, version >= 2, let found, found["manifest-list"]?.string != nil else { return nil }
+    init?(_ metadata: JSON, snapshot: JSON, _ list: IcebergManifestList?, isPinned: Bool, _ connection: Connection) {
+        guard let version = metadata["format-version"]?.integer, version >= 2, let list, list.hasAllFields else {
+            return nil
+        }
         self.metadata = metadata
-        self.snapshot = found
+        self.snapshot = snapshot
+        manifests = list
         self.isPinned = isPinned
         self.connection = connection
     }
 
-    private var listPath: String { SourceAdapters.path(snapshot["manifest-list"]?.string ?? "") }
     /// The snapshot's own list, as a FROM item.
-    var list: String { "read_avro(\(SQLText.files([listPath])))" }
+    var list: String { manifests.relation }
 
     /// What stands behind a metadata file's path in a call of the extension's functions.
     var arguments: String { isPinned ? ", snapshot_from_id = \(snapshot["snapshot-id"]?.integer ?? 0)" : "" }
@@ -37,13 +39,8 @@ struct IcebergExtract: Sendable {
     /// Returns the metadata file's path.
     private func write(where condition: String) throws(LeibrixError) -> String {
         let folder = try LoaderDatabase.notes(of: connection)
-        let path = "\(folder)/\(MarkHash.of([listPath, condition]))"
-        // Field ids as the specification numbers them.
-        let fields: KeyValuePairs = [
-            "manifest_path": 500, "manifest_length": 501, "partition_spec_id": 502, "content": 517, "sequence_number": 515, "min_sequence_number": 516,
-            "added_snapshot_id": 503, "added_files_count": 504, "existing_files_count": 505, "deleted_files_count": 506, "added_rows_count": 512,
-            "existing_rows_count": 513, "deleted_rows_count": 514,
-        ]
+        let path = "\(folder)/\(MarkHash.of([manifests.path, condition]))"
+        let fields = IcebergManifestList.fields
         try connection.execute(
             """
             COPY (SELECT \(fields.map { $0.key }.joined(separator: ", ")) FROM \(list) WHERE \(condition)) TO \(sqlString(path + ".avro"))

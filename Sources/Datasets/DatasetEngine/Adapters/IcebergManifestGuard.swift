@@ -14,15 +14,10 @@ enum IcebergManifestGuard {
     private static let sound = Lock<Set<String>>([])
 
     /// Looks at the manifests of a snapshot that were not looked at before. Throws `notSupported`.
-    static func check(_ metadata: JSON, snapshot: String?, _ connection: Connection) throws(LeibrixError) {
-        let found = metadata["snapshots"]?.array?.first { $0["snapshot-id"]?.integer.map(String.init) == snapshot }
-        guard let found else { return }
-        var paths = (found["manifests"]?.array ?? []).compactMap(\.string)
-        if let list = found["manifest-list"]?.string {
-            // A list that cannot be read is for the extension to complain of.
-            let relation = "read_avro(\(sqlString(SQLText.pattern(SourceAdapters.path(list)))))"
-            guard let rows = try? connection.rows("SELECT manifest_path FROM \(relation)") else { return }
-            paths = rows.compactMap { $0[0].text }
+    static func check(_ snapshot: JSON, _ list: IcebergManifestList?, _ connection: Connection) throws(LeibrixError) {
+        var paths = (snapshot["manifests"]?.array ?? []).compactMap(\.string)
+        if let list {
+            paths = try connection.rows("SELECT manifest_path FROM \(list.relation)").compactMap { $0[0].text }
         }
         let new = sound.withLock { sound in paths.filter { !sound.contains($0) } }
         for path in new {
@@ -38,7 +33,7 @@ enum IcebergManifestGuard {
         }
     }
 
-    private static func header(_ path: String, _ connection: Connection) throws(LeibrixError) -> [UInt8]? {
+    static func header(_ path: String, _ connection: Connection) throws(LeibrixError) -> [UInt8]? {
         // By DuckDB, which may be held to a tenant's places: the path is the source's word.
         let rows = try connection.rows("SELECT content[1:\(headerBytes)] FROM read_blob(\(SQLText.files([path])))")
         guard case .blob(let bytes)? = rows.first?.first else { return nil }

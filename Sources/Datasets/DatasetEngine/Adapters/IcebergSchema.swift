@@ -28,6 +28,13 @@ enum IcebergSchema {
         return paths
     }
 
+    /// Folded names of the columns that partition values are computed from.
+    static func partitionColumns(_ metadata: JSON) -> Set<String> {
+        let paths = paths(metadata, snapshot: nil)
+        let fields = (metadata["partition-specs"]?.array ?? []).flatMap { $0["fields"]?.array ?? [] }
+        return Set(fields.compactMap { paths[$0["source-id"]?.integer ?? -1]?.first }.map(ColumnDefinition.folded))
+    }
+
     /// Of the schema that columns are called by.
     static func number(_ metadata: JSON, snapshot: String?) -> Int64? {
         let written = (metadata["snapshots"]?.array ?? []).first { $0["snapshot-id"]?.integer.map(String.init) == snapshot }

@@ -33,7 +33,8 @@ struct IcebergWarehouse {
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
 
-    func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
+    /// The tables of the warehouse's SQL catalogs.
+    func registeredTables() throws(LeibrixError) -> Set<[String]> {
         var names: Set<[String]> = []
         for path in try databases() {
             let sql = "SELECT table_namespace, table_name FROM iceberg_tables WHERE ?1 IS NULL OR catalog_name = ?1"
@@ -42,9 +43,21 @@ struct IcebergWarehouse {
                 names.insert(namespace.split(separator: ".").map(String.init) + [name])
             }
         }
+        return names
+    }
+
+    /// Beside a SQL catalog, a folder that it does not know is a dropped table's, unless it has a pointer of its own.
+    static func isDropped(_ folder: String, besides registered: Set<[String]>) -> Bool {
+        !registered.isEmpty && !Files.exists(folder + "/metadata/version-hint.text")
+    }
+
+    func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
+        let registered = try registeredTables()
+        var names = registered
         if SourceAdapters.isLocal(root) {
             guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
-            names.formUnion(try Self.tableFolders(root, [], depth: 0))
+            let found = try Self.tableFolders(root, [], depth: 0)
+            names.formUnion(found.filter { !folders(of: $0).allSatisfy { Self.isDropped($0, besides: registered) } })
         } else {
             let found = try connection.rows("SELECT file FROM glob(\(sqlString(root + "/**/metadata/*.metadata.json")))")
             for row in found {
@@ -55,7 +68,7 @@ struct IcebergWarehouse {
         return names.sorted { $0.joined(separator: ".") < $1.joined(separator: ".") }
     }
 
-    private static func namespace(_ folder: String) -> String { folder.hasSuffix(".db") ? String(folder.dropLast(3)) : folder }
+    static func namespace(_ folder: String) -> String { folder.hasSuffix(".db") ? String(folder.dropLast(3)) : folder }
 
     private static func tableFolders(_ folder: String, _ path: [String], depth: Int) throws(LeibrixError) -> [[String]] {
         guard depth < 8 else { return [] }
@@ -112,9 +125,10 @@ struct IcebergWarehouse {
 
     /// By version-hint.text and the versions after it, since the hint is written last; else the metadata file of the highest version, of
     /// equal versions the last by name.
-    private func locationByFolder(_ folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
-        let names = try SourceFiles.names(in: folder, suffix: ".metadata.json", connection)
-            + SourceFiles.names(in: folder, suffix: ".metadata.json.gz", connection)
+    func locationByFolder(_ folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
+        let files = try SourceFiles.list(in: folder, containing: ".metadata.json", connection)
+            .filter { $0.uri.hasSuffix(".metadata.json") || $0.uri.hasSuffix(".metadata.json.gz") }
+        let names = files.map(\.name)
         guard !names.isEmpty else { return nil }
         let hint = folder + "/version-hint.text"
         if try SourceFiles.exists(hint, connection) {
@@ -128,8 +142,29 @@ struct IcebergWarehouse {
                 return folder + "/" + named
             }
         }
-        let newest = names.max { (Self.version($0), $0) < (Self.version($1), $1) }
-        return newest.map { folder + "/" + $0 }
+        let ordered = files.sorted { (Self.version($0.name), $0.name) < (Self.version($1.name), $1.name) }
+        try Self.refuseSeveralTables(ordered, in: folder, connection)
+        return ordered.last?.uri
+    }
+
+    /// A table that was dropped and created again leaves both histories in one folder, and only its catalog knows which
+    /// is current. The signs are a version that is there twice, or a lower one written last; then the UUIDs decide.
+    private static func refuseSeveralTables(
+        _ ordered: [SourceFile], in folder: String, _ connection: Connection
+    ) throws(LeibrixError) {
+        guard let highest = ordered.last else { return }
+        let twins = zip(ordered, ordered.dropFirst()).first { version($0.name) == version($1.name) }
+        let later = ordered.filter { $0.age > highest.age }.max { $0.age < $1.age }
+        let suspects = [twins?.0, twins?.1, later].compactMap { $0 }
+        guard !suspects.isEmpty else { return }
+        let tables = try (suspects + [highest]).map { file throws(LeibrixError) -> String? in
+            let text = try SourceFiles.read(file.uri, connection)
+            return (try? JSON.parse(text))?["table-uuid"]?.string
+        }
+        guard Set(tables.compactMap { $0 }).count > 1 else { return }
+        throw LeibrixError(
+            .validationFailed, "\(folder) has the metadata of several tables (their table-uuid differs)",
+            hint: "Read it through its catalog (REST, Glue or SQL), or delete the dropped table's metadata files.")
     }
 
     private static func name(of version: String, _ names: [String]) -> String? {

@@ -12,81 +12,50 @@ struct ParquetAdapter: SourceAdapter {
     let catalog: CatalogSpec
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
-    var extensions: [String] { ObjectStore.extensions(root) }
+    var extensions: [String] { [] }
     var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { true }
     var marksAreExact: Bool { true }
 
-    func setup(table: [String]) -> [String] { ObjectStore.setup(catalog) }
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
-        guard SourceAdapters.isLocal(root) else { return try remoteTables(connection) }
-        guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
-        var names: [[String]] = []
-        for entry in try Files.list(root) where !entry.name.hasPrefix(".") {
-            if entry.isDirectory {
-                let hasFiles = try SourceFiles.walk(root + "/" + entry.name).contains { $0.path.hasSuffix(".parquet") }
-                if hasFiles { names.append([entry.name]) }
-            } else if entry.name.hasSuffix(".parquet") {
-                names.append([String(entry.name.dropLast(8))])
-            }
-        }
-        return names
-    }
-
-    private func remoteTables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
-        let rows = try connection.rows("SELECT file FROM glob(\(sqlString(root + "/**/*.parquet"))) ORDER BY file")
+        try SourceAdapters.requireFolder(root, catalog)
+        let all = try SourceFiles.list(below: root, connection)
         var names: Set<String> = []
-        for row in rows {
-            guard let path = row[0].text?.dropFirst(root.count + 1) else { continue }
-            let parts = path.split(separator: "/")
-            guard !parts.contains(where: SourceFiles.isHidden) else { continue }
-            names.insert(parts.count == 1 ? String(parts[0].dropLast(8)) : String(parts[0]))
+        for (name, files) in Dictionary(grouping: all, by: { SourceFiles.steps(to: $0.uri, from: root)[0] }) {
+            if try !parquet(files, connection).isEmpty { names.insert(Self.tableName(name)) }
         }
         return names.sorted().map { [$0] }
     }
 
+    /// Of a file, or of a folder, which Spark's users like to call x.parquet.
+    private static func tableName(_ name: String) -> String {
+        DataFileName(name).format == "parquet" ? DataFileName(name).stem : name
+    }
+
+    private func parquet(_ files: [SourceFile], _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
+        try DataFileName.dataFiles(files, connection).filter { $0.format == "parquet" }
+    }
+
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
-        let files = SourceAdapters.isLocal(root) ? try localFiles(table) : try remoteFiles(table, connection)
+        let files = try files(of: table, connection)
         guard !files.isEmpty else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         let mark = MarkHash.of(files.map(\.mark))
         return SourcePoll(mark: mark, snapshotID: mark, files: files)
     }
 
-    private func localFiles(_ table: [String]) throws(LeibrixError) -> [SourceFile] {
-        guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
+    private func files(of table: [String], _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
+        try SourceAdapters.requireFolder(root, catalog)
         let base = ([root] + table).joined(separator: "/")
-        var found: [(path: String, status: Files.Status)] = []
-        if let status = Files.status(base + ".parquet"), !status.isDirectory { found.append((base + ".parquet", status)) }
-        if found.isEmpty, Files.status(base)?.isDirectory == true {
-            found = try SourceFiles.walk(base).filter { $0.path.hasSuffix(".parquet") }
+        if let file = try SourceFiles.file(base + ".parquet", connection) { return [file] }
+        for folder in [base, base + ".parquet"] {
+            let files = try parquet(SourceFiles.list(below: folder, connection), connection)
+            if !files.isEmpty { return files }
         }
-        return found.map { path, status in
-            SourceFile(
-                uri: path, bytes: Int64(status.size), mark: "\(path)|\(status.size)|\(status.modifiedNanos)|\(status.inode)", age: status.modifiedNanos)
-        }
-    }
-
-    private func remoteFiles(_ table: [String], _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
-        let base = ([root] + table).joined(separator: "/")
-        // A set of one character makes DuckDB list; a plain path it takes for there.
-        for pattern in [SQLText.pattern(base) + ".parque[t]", SQLText.pattern(base) + "/**/*.parquet"] {
-            let listed = try connection.rows("SELECT file FROM glob(\(sqlString(pattern))) ORDER BY file").compactMap { $0[0].text }
-            // NAME.parquet itself goes on after the name with a dot, the files of a folder with a slash.
-            let found = listed.filter { path in
-                let rest = path.dropFirst(base.count)
-                return rest.first != "/" || !rest.split(separator: "/").contains(where: SourceFiles.isHidden)
-            }
-            if found.isEmpty { continue }
-            let rows = try connection.rows(
-                "SELECT filename, size, epoch_us(last_modified) FROM read_blob(\(SQLText.files(found))) ORDER BY filename")
-            return rows.compactMap { row in
-                guard let uri = row[0].text, let size = row[1].int64 else { return nil }
-                return SourceFile(uri: uri, bytes: size, mark: "\(uri)|\(size)|\(row[2].int64 ?? 0)", age: row[2].int64 ?? 0)
-            }
-        }
-        return []
+        let parent = ([root] + table.dropLast()).joined(separator: "/")
+        let similar = try SourceFiles.list(in: parent, prefix: base.fileName, connection)
+        return try parquet(similar.filter { Self.tableName($0.name) == base.fileName }, connection)
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
@@ -119,11 +88,12 @@ struct ParquetAdapter: SourceAdapter {
             snapshotID: poll.snapshotID, mark: poll.mark, relation: reader.empty, columns: columns, files: files,
             part: { files throws(LeibrixError) in try reader.relation(files.map(\.uri)) }, isReadByParts: true, rowsTotal: rows, rowsTotalOrigin: "the files' footers",
             // Of a column that a folder names, the files do not know the values.
-            ranges: try footers.ranges(columns.filter { !folders.contains($0.foldedName) }, rowsTotal: rows))
+            ranges: try footers.ranges(columns.filter { !folders.contains($0.foldedName) }, rowsTotal: rows),
+            partitionColumns: folders)
     }
 
     /// Columns that the folders of a path name.
-    private static func partitions(_ path: Substring) -> [String] {
+    static func partitions(_ path: Substring) -> [String] {
         path.split(separator: "/").dropLast().compactMap { folder in
             folder.firstIndex(of: "=").map { ColumnDefinition.folded(String(folder[..<$0])) }
         }

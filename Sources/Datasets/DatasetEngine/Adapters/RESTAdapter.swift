@@ -1,4 +1,5 @@
-// Iceberg tables of a REST catalog, through the extension's own attachment.
+// Iceberg tables of a REST catalog. The extension's attachment speaks the protocol, in an instance of its own.
+// A table is then read by its metadata like any other, so a tenant's buckets and the catalog's endpoint hold for it.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -6,34 +7,47 @@ internal import DuckDBKit
 
 struct RESTAdapter: SourceAdapter {
     let catalog: CatalogSpec
+    let lakes: LakeContext
 
-    var extensions: [String] { ["avro", "httpfs", "iceberg"] }
-    var readsInTransaction: Bool { true }
+    var extensions: [String] { ["avro", "iceberg"] }
+    var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
-
     private var attached: String { "lbx_src_\(catalog.name)" }
 
-    func setup(table: [String]) -> [String] {
-        var options = ["TYPE iceberg", "ENDPOINT \(sqlString(catalog["uri"] ?? ""))", "READ_ONLY"]
-        var statements = ObjectStore.setup(catalog)
-        if let id = catalog["client_id"], let secret = catalog["client_secret"] {
-            let server = catalog["oauth2_server_uri"].map { ", OAUTH2_SERVER_URI \(sqlString($0))" } ?? ""
-            let name = sqlIdentifier(attached)
-            statements.append(
-                "CREATE OR REPLACE TEMPORARY SECRET \(name) (TYPE iceberg, CLIENT_ID \(sqlString(id)), CLIENT_SECRET \(sqlString(secret))\(server))")
-            options.append("SECRET \(name)")
-        } else if let token = catalog["token"] {
-            options.append("TOKEN \(sqlString(token))")
+    private var attachment: String {
+        let uri = SourceAdapters.path(catalog["uri"] ?? "")
+        var options: [(String, String?)] = [
+            ("ENDPOINT", uri), ("ACCESS_DELEGATION_MODE", catalog["access_delegation"]),
+            ("SUPPORT_NESTED_NAMESPACES", catalog["nested_namespaces"]),
+        ]
+        if let service = catalog["sigv4_service"] {
+            options += [("AUTHORIZATION_TYPE", "sigv4"), ("SECRET", "signer")]
+            options += [("SIGV4_SERVICE", service), ("SIGV4_REGION", catalog["region"])]
+        } else if let id = catalog["client_id"], let secret = catalog["client_secret"] {
+            options += [("CLIENT_ID", id), ("CLIENT_SECRET", secret), ("OAUTH2_SCOPE", catalog["oauth2_scope"])]
+            options.append(("OAUTH2_SERVER_URI", catalog["oauth2_server_uri"] ?? uri + "/v1/oauth/tokens"))
         } else {
-            options.append("AUTHORIZATION_TYPE 'none'")
+            options.append(catalog["token"].map { ("TOKEN", $0) } ?? ("AUTHORIZATION_TYPE", "none"))
         }
+        let list = options.compactMap { name, value in value.map { ", \(name) \(sqlString($0))" } }.joined()
         let warehouse = sqlString(catalog["warehouse"] ?? "")
-        return statements + ["ATTACH IF NOT EXISTS \(warehouse) AS \(sqlIdentifier(attached)) (\(options.joined(separator: ", ")))"]
+        return "ATTACH IF NOT EXISTS \(warehouse) AS \(sqlIdentifier(attached)) (TYPE iceberg, READ_ONLY\(list))"
+    }
+
+    private func ask(_ sql: String) throws(LeibrixError) -> [[Value]] {
+        let session = try lakes.session(catalog)
+        if catalog["sigv4_service"] != nil {
+            try session.execute("CREATE OR REPLACE SECRET signer (\(ObjectStore(catalog, lakes).parameters(.s3)))")
+        }
+        do throws(LeibrixError) {
+            try session.execute(attachment)
+            return try session.rows(sql)
+        } catch { throw SourceAdapters.unavailable(catalog, error.message) }
     }
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
-        let rows = try connection.rows(
+        let rows = try ask(
             "SELECT schema_name, table_name FROM duckdb_tables() WHERE database_name = \(sqlString(attached)) ORDER BY 1, 2")
         return rows.compactMap { row in
             guard let schema = row[0].text, let name = row[1].text else { return nil }
@@ -46,13 +60,12 @@ struct RESTAdapter: SourceAdapter {
     }
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
-        let metadata: JSON
-        do throws(LeibrixError) {
-            metadata = try self.metadata(qualified(table), connection)
-        } catch {
+        let response: JSON
+        do throws(LeibrixError) { response = try loadTable(qualified(table)) } catch {
             let known = try tables(connection)
-            throw known.contains(table) ? SourceAdapters.unavailable(catalog, error.message) : SourceAdapters.noTable(table, catalog, known)
+            throw known.contains(table) ? error : SourceAdapters.noTable(table, catalog, known)
         }
+        let metadata = response["metadata"] ?? .null
         // The newest snapshot may be a branch's, or have been rolled back.
         let current = metadata["current-snapshot-id"]?.integer.flatMap { $0 < 0 ? nil : String($0) }
         let ids = (metadata["snapshots"]?.array ?? []).compactMap { $0["snapshot-id"]?.integer.map(String.init) }
@@ -67,13 +80,17 @@ struct RESTAdapter: SourceAdapter {
         let hasNewer = pinned == nil && written != nil && written != newest
         let schema = (hasNewer ? newest : written ?? newest) ?? 0
         return SourcePoll(
-            mark: "snapshot \(snapshot ?? "none")/schema \(schema)", snapshotID: snapshot, location: qualified(table), hasNewerSchema: hasNewer)
+            mark: "snapshot \(snapshot ?? "none")/schema \(schema)", snapshotID: snapshot, location: qualified(table),
+            hasNewerSchema: hasNewer, response: response)
     }
 
     /// The table's metadata as the catalog's server gives it now.
-    private func metadata(_ location: String, _ connection: Connection) throws(LeibrixError) -> JSON {
-        let rows = try connection.rows(
-            "SELECT metadata::JSON::VARCHAR FROM iceberg_load_table_response(\(sqlString(location)))")
+    private func loadTable(_ location: String) throws(LeibrixError) -> JSON {
+        let rows = try ask(
+            """
+            SELECT json_object('metadata', metadata::JSON, 'config', config, 'credentials', storage_credentials)::TEXT
+            FROM iceberg_load_table_response(\(sqlString(location)))
+            """)
         guard let text = rows.first?.first?.text else { throw SourceAdapters.unavailable(catalog, "it has no metadata for \(location)") }
         return try JSON.parse(text)
     }
@@ -83,21 +100,23 @@ struct RESTAdapter: SourceAdapter {
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        let metadata = try metadata(poll.location, connection)
-        try IcebergManifestGuard.check(metadata, snapshot: poll.snapshotID, connection)
-        let manifests = IcebergManifests(location: poll.location, snapshot: poll.snapshotID, isPinned: poll.snapshotID != nil)
-        var found = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)
-        // A version is read with its own schema. Without one, the transaction keeps what it reads first.
-        let version = poll.hasNewerSchema ? "" : poll.snapshotID.map { " AT (VERSION => \($0))" } ?? ""
-        found.relation = qualified(table) + version
-        found.columns = try SourceAdapters.columns(of: found.relation, connection)
-        found.origins = IcebergSchema.origins(metadata, snapshot: poll.hasNewerSchema ? nil : poll.snapshotID)
-        let own = poll.hasNewerSchema ? nil : poll.snapshotID
-        if found.hasDeletions, let extract = IcebergExtract(metadata, snapshot: poll.snapshotID, isPinned: own != nil, connection),
-            let relation = try IcebergEqualityDeletes.relation(metadata, extract, own, found.columns, connection)
-        {
-            found.relation = relation
-        }
-        return found
+        let metadata = poll.response?["metadata"] ?? .null
+        let location = metadata["location"]?.string ?? ""
+        let vended = catalog["access_delegation"] == "none" ? nil : poll.response
+        let store = try ObjectStore(catalog, lakes).applying(vended?["config"])
+        // Of several prefixes that a file has, the longest counts.
+        let credentials = (vended?["credentials"]?.array ?? [])
+            .map { (prefix: $0["prefix"]?.string ?? "", store: store.applying($0["config"])) }
+            .sorted { $0.prefix.count < $1.prefix.count }
+        let own = credentials.last { (location + "/").hasPrefix($0.prefix) }?.store ?? store
+        try own.install(at: location, connection)
+        for (prefix, store) in credentials { try store.install(at: prefix, isDefault: false, connection) }
+
+        let text = metadata.text()
+        let path = "\(try LoaderDatabase.notes(of: connection))/\(MarkHash.of([text])).metadata.json"
+        try SourceFiles.write(Array(text.utf8), to: path)
+        // A snapshot that is named is read with its own schema.
+        let copy = SourcePoll(mark: poll.mark, snapshotID: poll.hasNewerSchema ? nil : poll.snapshotID, location: path)
+        return try IcebergAdapter(catalog: catalog).describe(table, copy, for: use, connection)
     }
 }

@@ -14,7 +14,9 @@ extension ServerAdapter {
     }
 
     func fetched(_ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        guard let flightDriverDirectory, let port = flightPort, Int(port) != 0 else { return table }
+        guard let flightDriverDirectory, let port = flightPort, Int(port) != 0 else {
+            return try readOnce(table, path, connection)
+        }
         // As MySQL's clients do: encrypted where the server can, and otherwise not unless that was asked for.
         let mode = serverOption(["sslmode", "ssl_mode", "ssl-mode"])?.lowercased() ?? "preferred"
         var reasons: [String] = []
@@ -33,6 +35,17 @@ extension ServerAdapter {
         }
         // A port that is offered need not be within reach, nor the back ends that it sends readers to.
         Log.warning("source.flight", .text("catalog", catalog.name), .text("error", reason))
+        return try readOnce(table, path, connection)
+    }
+
+    /// Without a transaction only one statement sees one snapshot: the load copies its answer, and counts that.
+    private func readOnce(_ table: SourceTable, _ path: [String], _ connection: Connection) throws(LeibrixError)
+        -> SourceTable
+    {
+        guard catalog.type == .starrocks else { return table }
+        var table = table
+        table.remote = try remoteTable(parts(path).schema, parts(path).name, table.columns, connection)
+        table.rowsTotal = nil
         return table
     }
 

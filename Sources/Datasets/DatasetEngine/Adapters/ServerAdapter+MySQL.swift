@@ -63,7 +63,19 @@ extension ServerAdapter {
         return names.lazy.compactMap { found[$0] }.first
     }
 
+    /// The scanner's defaults make every tinyint(1) a BOOLEAN, and leave timestamps in the server's zone. StarRocks and
+    /// Doris have no read-only transactions and none of MySQL's hints, and they prepare nothing but queries.
+    var mysqlSettings: [String] {
+        let isMySQL = catalog.type == .mysql
+        let settings = ["enable_transactions", "sql_buffer_result", "query_timeout_enabled"].map {
+            "\($0) = \(isMySQL)"
+        }
+        return (settings + ["tinyint1_as_boolean = false", "session_time_zone = '\(isMySQL ? "+00:00" : "")'"])
+            .map { "SET GLOBAL mysql_\($0)" }
+    }
+
     private func serverSettings(_ connection: Connection) throws(LeibrixError) -> [String: String] {
+        guard catalog.type == .mysql else { return [:] }
         let names = ["tx_isolation", "transaction_isolation", "information_schema_stats_expiry"]
         let sql = "SHOW VARIABLES WHERE Variable_name IN (\(names.map(sqlString).joined(separator: ", ")))"
         let rows = try remote(sql, connection).compactMap { row in row[0].text.flatMap { name in row[1].text.map { (name, $0) } } }

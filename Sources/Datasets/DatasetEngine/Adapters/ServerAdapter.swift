@@ -25,14 +25,13 @@ struct ServerAdapter: SourceAdapter {
     /// server that has stopped keeps all others of its instance waiting.
     var needsOwnInstance: Bool { true }
 
-    /// The attachment's name in the loader's instance.
-    var attached: String { "lbx_src_\(catalog.name)" }
+    /// The attachment's name in the loader's instance. It changes with the password, which an attachment keeps.
+    var attached: String { "lbx_src_\(catalog.name)_\(connectionText.hashValue.magnitude)" }
     private var defaultSchema: String { dialect == .postgres ? "public" : serverOption(["database", "db"]) ?? "" }
 
     func setup(table: [String]) -> [String] {
         let type = dialect == .postgres ? "postgres" : "mysql"
-        // DuckDB's defaults: tinyint(1) is a BOOLEAN whatever it holds, and timestamps are in the server's zone.
-        let settings = dialect == .postgres ? [] : ["SET GLOBAL mysql_tinyint1_as_boolean = false", "SET GLOBAL mysql_session_time_zone = '+00:00'"]
+        let settings = dialect == .postgres ? [] : mysqlSettings
         return settings + [
             "ATTACH IF NOT EXISTS \(sqlString(connectionText)) AS \(sqlIdentifier(attached)) (TYPE \(type), READ_ONLY)",
             // Columns that were added at the server are seen only after this.
@@ -78,6 +77,12 @@ struct ServerAdapter: SourceAdapter {
             guard let schema = row[0].text, let name = row[1].text else { return nil }
             return schema == defaultSchema ? [name] : [schema, name]
         }
+    }
+
+    func tables(in namespace: [String], _ connection: Connection) throws(LeibrixError) -> [[String]] {
+        let all = try tables(connection)
+        return namespace.isEmpty
+            ? all : all.map(parts).filter { [$0.schema] == namespace }.map { [$0.schema, $0.name] }
     }
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {

@@ -14,6 +14,8 @@ protocol SourceAdapter: Sendable {
     func setup(table: [String]) -> [String]
     /// Tables by their path below the catalog.
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]]
+    /// Those in one namespace, each with a path that begins with it.
+    func tables(in namespace: [String], _ connection: Connection) throws(LeibrixError) -> [[String]]
     /// What the source says now, as cheaply as it can. Throws `undefinedSourceTable`, `sourceUnavailable`.
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll
     /// What an earlier poll with this mark said, if the source can still be read so. `newest` is what it says now.
@@ -47,6 +49,11 @@ extension SourceAdapter {
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? { nil }
+    func tables(in namespace: [String], _ connection: Connection) throws(LeibrixError) -> [[String]] {
+        try tables(connection).filter { $0.dropLast().starts(with: namespace) }
+    }
+
+    func setup(table: [String]) -> [String] { [] }
     var needsOwnInstance: Bool { false }
     func negotiated(_ connection: Connection) -> any SourceAdapter { self }
     func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?] { tables.map { try? poll($0, pinned: nil, connection) } }
@@ -57,6 +64,7 @@ extension SourceAdapter {
 /// What a dataset asks of its source's table.
 struct SourceUse: Sendable {
     var timeColumn: String?
+    var files = FileOptions()
     /// What it serves already: a column keeps its type where the source leaves a choice. Empty for a new dataset.
     var columns: [ColumnDefinition] = []
     /// For a query that the source's engine should run if it can.
@@ -69,6 +77,7 @@ struct SourceUse: Sendable {
 
     init(_ record: DatasetRecord, delegates: Bool = false) {
         self.init(timeColumn: record.spec.timeColumn, columns: record.columns)
+        files = record.spec.selection.files
         self.delegates = delegates
     }
 }
@@ -87,6 +96,10 @@ struct SourcePoll: Sendable, Equatable {
     var hasNewerSchema = false
     /// False while another change may leave the same mark.
     var isSettled = true
+    /// What a REST catalog answered: the metadata, and how to reach the files.
+    var response: JSON?
+    /// The format of a table that a catalog of files has found.
+    var format: CatalogType?
 
     /// Of a source that tells nothing of its changes.
     static func uncertain(location: String) -> SourcePoll {
@@ -143,6 +156,8 @@ struct SourceTable: Sendable {
     var hasDeletions = false
     /// Columns whose values stand in the source's metadata, not in its files.
     var partitions: SourcePartitions?
+    /// Folded names of the columns that the source is partitioned by.
+    var partitionColumns: Set<String> = []
     /// The server's isolation level, where it does not keep one snapshot for a whole transaction.
     var looseIsolation: String?
     /// Where rows are read by sending queries to the source's engine, and not through `relation`.

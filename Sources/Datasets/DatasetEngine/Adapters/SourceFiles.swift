@@ -70,21 +70,6 @@ enum SourceFiles {
 
     /// Names of what writers have not finished, or keep for themselves; a partition's folder (`_day=2024-02-29`) is none.
     static func isHidden(_ name: some StringProtocol) -> Bool { name.hasPrefix(".") || (name.hasPrefix("_") && !name.contains("=")) }
-
-    /// Every file below a local folder, in order of path.
-    static func walk(_ folder: String, depth: Int = 0) throws(LeibrixError) -> [(path: String, status: Files.Status)] {
-        guard depth < 32 else { return [] }
-        var found: [(path: String, status: Files.Status)] = []
-        for entry in try Files.list(folder) where !isHidden(entry.name) {
-            let path = folder + "/" + entry.name
-            if entry.isDirectory {
-                found += try walk(path, depth: depth + 1)
-            } else if let status = Files.status(path) {
-                found.append((path, status))
-            }
-        }
-        return found
-    }
 }
 
 extension File {

@@ -35,6 +35,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var clock: Clock
     /// The process is killed when a load reaches this point. For crash tests alone; debug builds only.
     public var faultPoint: String?
+    /// Set inside a loader.
+    var lakes: LakeContext?
 
     public init(
         dataDirectory: String, extensionDirectory: String, loaderThreads: Int = 2, loaderMemoryBytes: Int = 1 << 30,

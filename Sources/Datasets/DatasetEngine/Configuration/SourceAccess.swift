@@ -6,6 +6,8 @@ public struct SourceAccess: Sendable {
     public var directories: [String]?
     /// Asked for each place that a catalog's options name, whenever its source is about to be read.
     public var check: PlaceCheck
+    /// Whether its catalogs may ask for the server's own AWS credentials.
+    public var mayUseAWSCredentials = false
 
     public init(directories: [String]?, check: @escaping PlaceCheck) {
         self.directories = directories

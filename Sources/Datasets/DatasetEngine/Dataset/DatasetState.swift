@@ -22,6 +22,8 @@ struct DatasetState: Sendable {
     var rereadDueMS: Int64 = 0
     /// A READY set whose files were damaged or missing: nothing is served until a load has made it whole.
     var needsReload = false
+    /// The definition that CREATE OR REPLACE is loading. It is stored by the flip that makes its epochs READY.
+    var replacement: DatasetSpec?
     /// Of a shard: states that were replaced here while stages may still ask for them, the oldest first.
     var earlier: [(mark: String, snapshot: RelationSnapshot, untilMS: Int64)] = []
     /// Of a sharded dataset: the epochs that its shards have together.

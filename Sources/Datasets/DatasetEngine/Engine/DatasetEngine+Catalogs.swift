@@ -22,13 +22,49 @@ extension DatasetEngine {
         }
     }
 
+    /// Changes options, or with `replacesAll` has these alone, once the source has answered with them. Datasets keep
+    /// their epochs. Throws `undefinedCatalog`, `invalidOption`, `sourceUnavailable`.
+    public func alterCatalog(tenant: String, name: String, options: [SpecOption], replacesAll: Bool)
+        async throws(LeibrixError)
+    {
+        let old = try requireCatalog(TenantName(tenant, name))
+        let spec =
+            try replacesAll ? CatalogSpec.make(tenant: tenant, name: name, options: options) : old.altered(by: options)
+        guard spec.type == old.type else {
+            throw LeibrixError(
+                .invalidOption, "the type of catalog \"\(name)\" cannot be changed",
+                hint: "Create another catalog, and move datasets to it with CREATE OR REPLACE DATASET.")
+        }
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            // Loaders keep connections and tokens: none may answer with the old ones, or keep rejected ones.
+            loader.forget(tenant: tenant)
+            defer { loader.forget(tenant: tenant) }
+            _ = try loader.tables(spec)
+            try committing { () throws(LeibrixError) in
+                guard catalog(spec.key) == old else {
+                    throw LeibrixError(
+                        .serializationFailure, "catalog \"\(name)\" was changed meanwhile",
+                        hint: "Run the statement again.")
+                }
+                try store.commit([.put(.catalog(spec))])
+                state.withLock { $0.catalogs[spec.key] = spec }
+            }
+        }
+        let failed = state.withLock {
+            $0.datasets.filter { $1.spec.catalog == spec.key && $1.failure != nil }.map(\.key)
+        }
+        for key in failed { request(key, isForced: false, waiter: nil) }
+    }
+
     /// Throws `undefinedCatalog`, and `objectInUse` while datasets come from it.
     public func dropCatalog(tenant: String, name: String) async throws(LeibrixError) {
         let spec = try requireCatalog(TenantName(tenant, name))
         try await ddlPool.run { [self] () throws(LeibrixError) in
             // Out of sight first, so that no dataset is made from it meanwhile.
             let user = state.withLock { state -> String? in
-                let user = state.datasets.values.first { $0.spec.catalog == spec.key }?.spec.name
+                let user = state.datasets.values.first {
+                    [$0.spec.catalog, $0.replacement?.catalog].contains(spec.key)
+                }?.spec.name
                 if user == nil { state.catalogs[spec.key] = nil }
                 return user
             }
@@ -55,9 +91,11 @@ extension DatasetEngine {
     }
 
     /// Tables that a catalog's source has, by their path below the catalog.
-    public func tables(tenant: String, catalog name: String) async throws(LeibrixError) -> [[String]] {
+    public func tables(tenant: String, catalog name: String, in namespace: [String] = []) async throws(LeibrixError)
+        -> [[String]]
+    {
         let spec = try requireCatalog(TenantName(tenant, name))
-        return try await ddlPool.run { [self] () throws(LeibrixError) in try loader.tables(spec) }
+        return try await ddlPool.run { [self] () throws(LeibrixError) in try loader.tables(spec, in: namespace) }
     }
 
     func catalog(_ key: TenantName) -> CatalogSpec? { state.withLock { $0.catalogs[key] } }

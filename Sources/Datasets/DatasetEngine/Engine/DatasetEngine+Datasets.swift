@@ -12,7 +12,8 @@ extension DatasetEngine {
     /// Throws `duplicateRelation`, `undefinedCatalog`, `undefinedSourceTable`, `undefinedColumn`, `invalidOption`,
     /// `sourceUnavailable`; with `wait` also what failed the load (the dataset then exists, and is tried again).
     public func createDataset(
-        tenant: String, name: String, source: [String], options: [SpecOption], wait: Bool = false
+        tenant: String, name: String, source: [String], options: [SpecOption], wait: Bool = false,
+        picksEpochs: Bool = false
     ) async throws(LeibrixError) {
         let spec = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
         guard readiness(tenant: tenant, name: name) == .unknown else {
@@ -25,19 +26,21 @@ extension DatasetEngine {
                 hint: "Shard tables of iceberg, delta and parquet catalogs.")
         }
         try await ddlPool.run { [self] () throws(LeibrixError) in
-            try loader.check(spec, catalog)
-            try admit(spec)
+            let picked = try loader.check(spec, catalog, suggestsEpochs: picksEpochs && spec.timeColumn == nil)
+            let complete = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options + picked)
+            try committing { () throws(LeibrixError) in try admit(complete) }
         }
         guard wait else { return request(spec.key, isForced: false, waiter: nil) }
         try await refreshDataset(tenant: tenant, name: name)
     }
 
-    private static func duplicate(_ name: String) -> LeibrixError {
+    static func duplicate(_ name: String) -> LeibrixError {
         LeibrixError(
-            .duplicateRelation, "dataset \"\(name)\" already exists", hint: "DROP DATASET takes it away, ALTER DATASET changes it.")
+            .duplicateRelation, "dataset \"\(name)\" already exists",
+            hint: "DROP DATASET takes it away, CREATE OR REPLACE DATASET redefines it.")
     }
 
-    private func admit(_ spec: DatasetSpec) throws(LeibrixError) {
+    func admit(_ spec: DatasetSpec) throws(LeibrixError) {
         let now = nowMicros
         let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: now) }
         let refused = state.withLock { state -> String? in
@@ -60,25 +63,8 @@ extension DatasetEngine {
     /// Throws `undefinedDataset`, `invalidOption`.
     public func alterDataset(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
-        let spec = try requireWhole(key).altered(by: options)
-        try await ddlPool.run { [self] () throws(LeibrixError) in
-            try committing { () throws(LeibrixError) in
-                var writes: [ControlWrite] = []
-                for spec in [spec] + spec.shards {
-                    var record = try requireDataset(spec.key).record
-                    record.spec = spec
-                    writes.append(.put(.dataset(record)))
-                }
-                try store.commit(writes)
-            }
-            state.withLock { state in
-                for spec in [spec] + spec.shards {
-                    state.datasets[spec.key]?.record.spec = spec
-                    state.datasets[spec.key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
-                }
-            }
-        }
-        if spec.retain != nil { request(key, isForced: false, waiter: nil) }
+        try await update(key) { spec throws(LeibrixError) in try spec.altered(by: options) }
+        if record(key)?.spec.retain != nil { request(key, isForced: false, waiter: nil) }
     }
 
     /// Takes the dataset away at once; its memory and files go when the last statement that reads it ends.
@@ -134,7 +120,8 @@ extension DatasetEngine {
             let progress = load.map { "\($0.phase.rawValue), \(Int($0.progress * 100)) % of \($0.rowsTotal) rows" } ?? "waiting for a load"
             let error = LeibrixError(
                 .notReady, "dataset \"\(name)\" is not READY yet: \(dataset.failure.map { "its load failed: \($0.message)" } ?? progress)",
-                detail: dataset.failure?.detail, hint: "SHOW EPOCHS FROM \(name) and leibrix.loads tell how far it is.")
+                detail: dataset.failure?.detail,
+                hint: "SHOW EPOCHS FROM \(dataset.spec.qualifiedName) and leibrix.loads tell how far it is.")
             return .notReady(error, fallback: dataset.spec.fallback)
         }
     }
@@ -147,7 +134,7 @@ extension DatasetEngine {
 
     func requireDataset(_ key: TenantName) throws(LeibrixError) -> DatasetState {
         if let dataset = state.withLock({ $0.datasets[key] }) { return dataset }
-        let known = datasets(tenant: key.tenant).map(\.spec.name)
+        let known = datasets(tenant: key.tenant).map(\.spec.qualifiedName.description)
         throw LeibrixError(
             .undefinedDataset, "dataset \"\(key.name)\" does not exist",
             hint: known.isEmpty ? "Make one with CREATE DATASET." : "Datasets are: \(known.prefix(20).joined(separator: ", ")).")

@@ -53,7 +53,7 @@ extension DatasetEngine {
             }
             for executor in executors {
                 _ = Self.caught { () throws(LeibrixError) in
-                    _ = try executor.catalog.publish([.drop(schema: Self.schema, name: key.name)])
+                    _ = try executor.catalog.publish([.drop(dataset: key.name)])
                 }
             }
         }

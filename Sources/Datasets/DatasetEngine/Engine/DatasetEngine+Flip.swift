@@ -46,7 +46,8 @@ extension DatasetEngine {
         let writes: [ControlWrite] = [.put(.dataset(record))] + Self.failures(dataset).map { .delete($0) }
         try commitUnlessDropped(plan.dataset, dataset, writes)
         let kept = plan.kept.compactMap { dataset.epochs[$0] }
-        let snapshot = record.columns == dataset.record.columns && dataset.published != nil
+        let snapshot =
+            record.columns == dataset.record.columns && dataset.published != nil && plan.replacement == nil
             ? nil : try makeSnapshot(plan.dataset, record.columns, kept)
         _ = show(plan, record, snapshot, [])
     }
@@ -54,6 +55,7 @@ extension DatasetEngine {
     private func flipped(_ record: DatasetRecord, _ plan: LoadOutline) -> DatasetRecord {
         var record = record
         record.spec = state.withLock { $0.datasets[plan.dataset]?.spec } ?? record.spec
+        if let next = plan.replacement { record.spec = record.spec.replaced(by: next, revision: next.revision) }
         record.columns = plan.columns
         record.snapshotID = plan.snapshotID
         record.sourceMark = plan.mark
@@ -113,7 +115,7 @@ extension DatasetEngine {
                 return snapshot == nil || record.spec.isShard ? [] : state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
             guard let snapshot, isThere else { return }
-            for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }
+            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
         }
         withExtendedLifetime(old) {}
         startDeleting(unpinned)

@@ -36,9 +36,12 @@ extension DatasetEngine {
         state.withLock { state in
             guard let known = state.datasets[key], known.record.createdMicros == record.createdMicros else { return state.add(record, nowMS: steadyMS) }
             guard known.spec != record.spec else { return }
+            // What failed was the old definition.
+            if known.spec.revision != record.spec.revision { state.datasets[key]?.failure = nil }
             state.datasets[key]?.record.spec = record.spec
             state.datasets[key]?.schedule = PollSchedule(periodMS: record.spec.refreshMS, nowMS: steadyMS)
         }
+        if !record.spec.comments.isEmpty { announceDescriptions(of: key.tenant) }
         catchUp(key)
     }
 
@@ -70,7 +73,9 @@ extension DatasetEngine {
                 return old == nil ? [] : state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
             for executor in executors {
-                _ = Self.caught { () throws(LeibrixError) in _ = try executor.catalog.publish([.drop(schema: Self.schema, name: key.name)]) }
+                _ = Self.caught { () throws(LeibrixError) in
+                    _ = try executor.catalog.publish([.drop(dataset: key.name)])
+                }
             }
         }
         guard !retired.isEmpty else { return }

@@ -30,6 +30,7 @@ extension DatasetEngine {
     private func released(_ key: TenantName, _ versions: [EpochVersion]) {
         let done = state.withLock { state in
             versions.filter { version in
+                let key = state.dataset(holding: version, formerly: key)
                 if state.datasets[key]?.epochs[version] != nil {
                     state.datasets[key]?.epochs[version]?.pins -= 1
                     return false

@@ -136,7 +136,7 @@ extension DatasetEngine {
                 return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
             guard let snapshot, !record.spec.isShard else { return }
-            for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }
+            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
         }
         if isWhole { Log.info("dataset.mapped", .text("tenant", key.tenant), .text("dataset", key.name), .number("epochs", ready.count)) }
     }

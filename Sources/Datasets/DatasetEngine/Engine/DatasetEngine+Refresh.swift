@@ -72,9 +72,15 @@ extension DatasetEngine {
         // Who waits for a dataset that was dropped was told by DROP.
         guard let dataset = try? requireDataset(key, generation: generation) else { return }
         if poll == nil { configuration.willRefresh(key) }
+        let replacement = dataset.replacement?.revision == dataset.spec.revision ? nil : dataset.replacement
+        let source = (replacement ?? dataset.spec).catalog
         let catalog: CatalogSpec
-        do throws(LeibrixError) { catalog = try requireCatalog(dataset.spec.catalog) } catch { return ended(key, generation, .failure(error)) }
-        let run = RefreshRun(engine: self, key: key, generation: generation, catalog: catalog, isForced: isForced)
+        do throws(LeibrixError) { catalog = try requireCatalog(source) } catch {
+            return ended(key, generation, .failure(error))
+        }
+        let run = RefreshRun(
+            engine: self, key: key, generation: generation, catalog: catalog, isForced: isForced,
+            replacement: replacement)
         switch Self.caught({ () throws(LeibrixError) in try run.needsLoad(poll) }) {
         case .success(false): ended(key, generation, .success(()))
         case .success(true):

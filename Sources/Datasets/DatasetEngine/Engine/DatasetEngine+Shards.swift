@@ -42,7 +42,7 @@ extension DatasetEngine {
                 old = state.datasets.updateValue(dataset, forKey: key)
                 return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
-            for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }
+            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
         }
         withExtendedLifetime(old) {}
     }

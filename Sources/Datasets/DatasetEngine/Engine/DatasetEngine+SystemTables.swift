@@ -46,7 +46,8 @@ extension DatasetEngine {
         let spec = dataset.spec
         let state: EpochState = dataset.published != nil ? .ready : dataset.failure != nil ? .failed : .loading
         return [
-            .string(spec.tenant), .string(spec.name), .string(spec.sourceName), .string(state.rawValue),
+            .string(spec.tenant), .string(spec.qualifiedName.description), .string(spec.sourceName),
+            .string(state.rawValue),
             .optional(spec.timeColumn), .optional(spec.granularity?.description), .optional(spec.refreshMS),
             .optional(spec.retain?.description), .integer(Int64(spec.replicas)), .boolean(spec.fallback),
             .integer(Int64(ready.count)), .integer(ready.reduce(0) { $0 + $1.rows }), .integer(ready.reduce(0) { $0 + $1.bytes }),
@@ -72,7 +73,8 @@ extension DatasetEngine {
     private static func row(_ epoch: EpochRecord) -> [Value] {
         let values = epoch.dimensionValues.map { JSON.Member($0.column, .string($0.value)) }
         return [
-            .string(epoch.tenant), .string(epoch.dataset), .string(epoch.epochID), .string(epoch.state.rawValue),
+            .string(epoch.tenant), .string(DatasetName(key: epoch.dataset).description), .string(epoch.epochID),
+            .string(epoch.state.rawValue),
             .integer(epoch.rows), .integer(epoch.bytes), .optional(epoch.snapshotID), .optional(epoch.reason),
             .integer(epoch.version), moment(epoch.range?.startMS), moment(epoch.range?.endMS), moment(epoch.timeBounds?.minMS), moment(epoch.timeBounds?.maxMS),
             values.isEmpty ? .null : .string(JSON.object(values).text()), .timestampTZ(epoch.createdMicros),
@@ -96,7 +98,8 @@ extension DatasetEngine {
             let found = state.withLock { $0.loads.filter { tenant == nil || $0.dataset.tenant == tenant } }
             return found.map { load in
                 [
-                    .integer(load.loadID), .string(load.dataset.tenant), .string(load.dataset.name), .string(load.phase.rawValue),
+                    .integer(load.loadID), .string(load.dataset.tenant),
+                    .string(DatasetName(key: load.dataset.name).description), .string(load.phase.rawValue),
                     .optional(load.snapshotID), .integer(Int64(load.epochsTotal)), .integer(Int64(load.epochsDone)),
                     .integer(load.rowsTotal), .integer(load.rowsDone), .integer(load.bytesDone), .double(load.progress),
                     .timestampTZ(load.startedMicros), .optional(micros: load.finishedMicros), .optional(load.error),

@@ -67,7 +67,7 @@ extension DatasetEngine {
                 state.datasets[key] = dataset
                 return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
-            for executor in executors { publish(.drop(schema: Self.schema, name: key.name), to: executor) }
+            for executor in executors { publish(.drop(dataset: key.name), to: executor) }
         }
         withExtendedLifetime(old) {}
     }

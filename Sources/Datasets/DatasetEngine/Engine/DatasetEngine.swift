@@ -22,6 +22,8 @@ public final class DatasetEngine: Sendable {
     let publishing = Lock(())
     /// Orders changes of datasets' records; held over the store alone.
     let recordChanges = Lock(())
+    /// Held from reading a record to showing its next version, so that a flip does not undo an ALTER, nor the reverse.
+    let recordVersions = Lock(())
     /// Asks sources whether they changed.
     let pollPool = BlockingPool(name: "dataset-poll", threads: 8)
     /// Answers DDL, whatever polls wait for.
@@ -84,7 +86,7 @@ public final class DatasetEngine: Sendable {
                 state.executors.append(EngineState.Executor(catalog: catalog, tenant: tenant))
                 return state.datasets.values.compactMap { dataset -> RelationChange? in
                     guard let snapshot = dataset.published, !dataset.spec.isShard, tenant == nil || tenant == dataset.spec.tenant else { return nil }
-                    return .put(schema: Self.schema, name: dataset.spec.name, snapshot)
+                    return .put(dataset: dataset.spec.name, snapshot)
                 }
             }
             return Self.caught { () throws(LeibrixError) in _ = try catalog.publish(changes) }
@@ -97,8 +99,6 @@ public final class DatasetEngine: Sendable {
         state.withLock { $0.executors.removeAll { $0.catalog === catalog } }
         loader.forget(tenant: tenant)
     }
-
-    static let schema = "public"
 
     static func caught<T>(_ body: () throws(LeibrixError) -> T) -> Result<T, LeibrixError> {
         do throws(LeibrixError) { return .success(try body()) } catch { return .failure(error) }

@@ -14,15 +14,18 @@ struct RefreshRun: Sendable {
     let generation: Int64
     let catalog: CatalogSpec
     let isForced: Bool
+    /// The definition to load in place of the dataset's.
+    var replacement: DatasetSpec?
 
     /// Whether there is something to load. `known`: what the source has said since this refresh began.
     func needsLoad(_ known: Loader.Poll?) throws(LeibrixError) -> Bool {
         // Kept epochs are sound, and damaged ones are loaded again.
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
+        if replacement != nil || dataset.record.isOutdated { return true }
         let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog, wanted: wantedMark(dataset)) }
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
-        let isSame = poll.mark == dataset.record.sourceMark && dataset.published != nil
+        let isSame = dataset.spec.recordedMark(poll.mark) == dataset.record.sourceMark && dataset.published != nil
         guard isSame, SourceAdapters.make(catalog, engine.configuration).marksAreExact || !isForced, !isPastWindow(dataset) else {
             // Another mark without a proof: reading takes a bounded share of the time.
             let isResting = !poll.isCertain && !isForced && dataset.published != nil && engine.steadyMS < dataset.rereadDueMS
@@ -51,7 +54,13 @@ struct RefreshRun: Sendable {
     }
 
     func load() throws(LeibrixError) {
-        let dataset = try engine.requireDataset(key, generation: generation)
+        var dataset = try engine.requireDataset(key, generation: generation)
+        // A new definition keeps neither the columns nor the epochs of the old one.
+        let isRedefined = replacement != nil || dataset.record.isOutdated
+        if isRedefined {
+            dataset.record = DatasetRecord(
+                spec: replacement ?? dataset.spec, createdMicros: dataset.record.createdMicros)
+        }
         let loadID = engine.beginLoad(key)
         let begun = engine.steadyMS
         defer {
@@ -61,7 +70,7 @@ struct RefreshRun: Sendable {
         var planned: [PlannedEpoch] = []
         do throws(LeibrixError) {
             let reloadsAll = isForced && !SourceAdapters.make(catalog, engine.configuration).marksAreExact
-            if try load(dataset, loadID, reloadsAll: reloadsAll, &planned) { return }
+            if try load(dataset, loadID, reloadsAll: reloadsAll || isRedefined, &planned) { return }
             // An epoch that was kept may hold what an older version misread.
             _ = try load(dataset, loadID, reloadsAll: true, &planned)
         } catch {
@@ -86,6 +95,7 @@ struct RefreshRun: Sendable {
                 throw LeibrixError(.internal, "the loader told of its plan in a way that is not understood")
             }
             plan.generation = generation
+            (plan.replacement, plan.mark) = (replacement, dataset.spec.recordedMark(plan.mark))
             planned = plan.loads
             try checkEpochs(plan)
             return try perform(plan, loadID, loader)
@@ -118,7 +128,7 @@ struct RefreshRun: Sendable {
     private func perform(_ plan: LoadOutline, _ loadID: Int64, _ loader: LoaderWorker) throws(LeibrixError) -> Bool {
         if plan.isEmpty {
             _ = try loader.ask(["do": "end"])
-            try engine.keep(plan)
+            try engine.revising { () throws(LeibrixError) in try engine.keep(plan) }
             engine.endLoad(loadID, phase: nil)
             return true
         }
@@ -131,7 +141,7 @@ struct RefreshRun: Sendable {
                 try load.forget()
                 return false
             }
-            try engine.flip(load)
+            try engine.revising { () throws(LeibrixError) in try engine.flip(load) }
         } catch {
             // Nothing may write there any more.
             loader.interrupt()

@@ -2,6 +2,7 @@
 // request at a time; idle ones are kept for the next.
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import Platform
 
 final class Loader: Sendable {
@@ -115,15 +116,30 @@ final class Loader: Sendable {
 }
 
 extension Loader {
-    func tables(_ catalog: CatalogSpec) throws(LeibrixError) -> [[String]] {
-        let answer = try ask(catalog, ["do": "tables", "catalog": catalog.json])
+    func tables(_ catalog: CatalogSpec, in namespace: [String] = []) throws(LeibrixError) -> [[String]] {
+        let answer = try ask(
+            catalog, ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })])
         return answer["tables"]?.all { $0.all(\.string) } ?? []
     }
 
-    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) {
+    /// With `suggestsEpochs`, returns the options that cut a large table into epochs.
+    @discardableResult
+    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec, suggestsEpochs: Bool = false) throws(LeibrixError)
+        -> [SpecOption]
+    {
         try configuration.check(catalog)
-        _ = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
-            try worker.ask(["do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json])
+        if let name = spec.selection.files.values.keys.min(), catalog.type != .files {
+            throw LeibrixError(
+                .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
+        }
+        let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
+            try worker.ask([
+                "do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json,
+                "suggests": .bool(suggestsEpochs),
+            ])
+        }
+        return ["time_column", "granularity"].compactMap { name in
+            answer[name]?.string.map { SpecOption(name, .string($0)) }
         }
     }
 

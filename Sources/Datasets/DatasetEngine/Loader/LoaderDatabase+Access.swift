@@ -1,5 +1,6 @@
 // An instance for a tenant that may not read everything. What metadata and links name is known to DuckDB alone, so DuckDB is made to refuse it: an
-// instance for files reads the tenant's folders and buckets and nothing else, which also ends ATTACH; one for servers and REST catalogs reads no local file.
+// instance for files reads the tenant's folders and buckets and nothing else, which also ends ATTACH;
+// one for servers reads no local file, and no format whose metadata names other files.
 // Neither can be taken back, nor loads extensions afterwards.
 internal import Base
 internal import Catalog
@@ -8,22 +9,31 @@ internal import Platform
 
 extension LoaderDatabase {
     static let forFiles = ["httpfs", "avro", "iceberg", "delta", "sqlite_scanner"]
-    static let forServers = ["httpfs", "avro", "iceberg", "postgres_scanner", "mysql_scanner"]
+    static let forServers = ["httpfs", "postgres_scanner", "mysql_scanner"]
 
     /// Loads the extensions that are installed, then shuts the instance in.
     static func confine(
         _ database: Database, to directories: [String], isForServers: Bool, extensions folder: String
     ) throws(LeibrixError) {
         let connection = try database.connect()
-        for name in isForServers ? forServers : forFiles where Files.exists("\(folder)/\(name).duckdb_extension") {
+        let azure = directories.contains { ObjectStore.Kind(uri: $0) == .azure } ? ["azure"] : []
+        for name in (isForServers ? forServers : forFiles) + azure
+        where Files.exists("\(folder)/\(name).duckdb_extension") {
             try connection.loadExtension(path(name, folder))
         }
         // Keys are the catalogs' own; those in the home directory of who runs the server are not the tenant's.
         try connection.execute("SET allow_persistent_secrets = false")
+        // Nor are those that httpfs has copied from the environment.
+        if Files.exists("\(folder)/httpfs.duckdb_extension") {
+            for name in ["access_key_id", "secret_access_key", "session_token"] {
+                try connection.execute("SET GLOBAL s3_\(name) = ''")
+            }
+        }
         if isForServers {
             try connection.execute("SET disabled_filesystems = 'LocalFileSystem'")
         } else {
-            let list = directories.map { sqlString($0.hasSuffix("/") ? $0 : $0 + "/") }.joined(separator: ", ")
+            let list = directories.flatMap(ObjectStore.spellings).map { sqlString($0.hasSuffix("/") ? $0 : $0 + "/") }
+                .joined(separator: ", ")
             try connection.execute("SET allowed_directories = [\(list)]; SET enable_external_access = false")
         }
     }
@@ -35,6 +45,7 @@ extension LoaderDatabase {
 extension DatasetEngineConfiguration {
     /// Throws for a catalog that names what its tenant may not.
     func check(_ catalog: CatalogSpec) throws(LeibrixError) {
+        try checkCredentials(catalog)
         let access = access(catalog.tenant)
         let namesPort = catalog["flight_port"].map { Int($0) != 0 } ?? false
         if catalog.type == .flightsql && access != nil || namesPort && catalog.tenant != TenantRecord.defaultName {

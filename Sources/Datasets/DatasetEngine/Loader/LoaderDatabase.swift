@@ -2,6 +2,7 @@ internal import Base
 internal import Catalog
 internal import DuckDBKit
 internal import Platform
+internal import Synchronization
 
 /// The DuckDB instances that read sources: bounded threads and memory, extensions from files alone. One is opened when a source is
 /// first asked, so that a restart serves without it.
@@ -21,10 +22,12 @@ final class LoaderDatabase: Sendable {
     /// Where each has its temporary files.
     private let folders = Lock<[String]>([])
     private let extensionDirectory: String
+    let lakes: LakeContext
     let access: @Sendable (_ tenant: String) -> SourceAccess?
 
     init(_ configuration: DatasetEngineConfiguration) {
         access = configuration.access
+        lakes = LakeContext(configuration)
         extensionDirectory = configuration.extensionDirectory
         scratch = Self.scratch(in: configuration.dataDirectory)
         self.configuration = DatabaseConfiguration(
@@ -112,6 +115,7 @@ final class LoaderDatabase: Sendable {
     func connect(tenant: String, isOwn: Bool) throws(LeibrixError) -> Connection {
         let connection = try isOwn ? ownConnection(of: tenant) : sharedDatabase(of: tenant).connect()
         try connection.execute("SET TimeZone = 'UTC'")
+        if !isOwn, lakes.hasSecrets.exchange(false, ordering: .relaxed) { try ObjectStore.dropSecrets(connection) }
         return connection
     }
 
@@ -121,10 +125,8 @@ final class LoaderDatabase: Sendable {
     }
 
     func prepare(_ connection: Connection, for adapter: any SourceAdapter, table: [String]) throws(LeibrixError) {
-        // A confined instance has its extensions, and can load no more.
-        if access(adapter.catalog.tenant)?.directories == nil {
-            for name in adapter.extensions { try connection.loadExtension(Self.path(name, extensionDirectory)) }
-        }
+        try lakes.load(adapter.extensions, for: adapter.catalog, connection)
+        if adapter.catalog.isLake { try ObjectStore(adapter.catalog, lakes).install(connection) }
         do throws(LeibrixError) {
             for statement in adapter.setup(table: table) { try connection.execute(statement) }
         } catch {

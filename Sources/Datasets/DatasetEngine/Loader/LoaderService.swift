@@ -7,7 +7,7 @@
 //   tables   catalog                                  tables
 //   poll     catalog, table, snapshot                 mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
-//   check    catalog, spec                            {}
+//   check    catalog, spec, suggests                  time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
 //                                                     rows and reserve while it writes; written, and disagreement
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
@@ -28,8 +28,10 @@ final class LoaderService: Sendable {
 
     init(_ link: MessageLink, _ configuration: DatasetEngineConfiguration) {
         self.link = link
-        self.configuration = configuration
         database = LoaderDatabase(configuration)
+        var configuration = configuration
+        configuration.lakes = database.lakes
+        self.configuration = configuration
     }
 
     /// Answers until the link ends.
@@ -66,7 +68,10 @@ final class LoaderService: Sendable {
         begin(connection)
         do throws(LeibrixError) {
             switch request["do"]?.string {
-            case "tables": return ["tables": .array(try adapter.tables(connection).map { .array($0.map { .string($0) }) })]
+            case "tables":
+                return [
+                    "tables": .array(try adapter.tables(in: table, connection).map { .array($0.map { .string($0) }) })
+                ]
             case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string, connection))
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "check": return try check(request, adapter, table, connection)
@@ -88,9 +93,16 @@ final class LoaderService: Sendable {
     ) throws(LeibrixError) -> JSON {
         guard let spec = request["spec"].flatMap({ DatasetSpec(json: $0) }) else { throw Self.unknown(request) }
         let poll = try adapter.poll(table, pinned: spec.snapshot, connection)
-        let found = try adapter.describe(table, poll, for: SourceUse(timeColumn: spec.timeColumn), connection)
+        let record = DatasetRecord(spec: spec, createdMicros: 0)
+        let found = try adapter.describe(table, poll, for: SourceUse(record), connection)
+        let columns = try found.columns(selectedBy: spec)
+        if let filter = spec.selection.filter { try RowFilter(columns: found.columns).check(filter, connection) }
         let keys = try EpochKeys(spec: spec, filter: spec.filter, columns: found.columns)
         if let start = spec.filter.startMS, let end = spec.filter.endMS { _ = try keys.keys(from: start, to: end) }
-        return [:]
+        try keys.encodedTime?.check(found, connection)
+        guard request["suggests"]?.bool == true, let advice = try EpochAdvice(found, columns, connection) else {
+            return [:]
+        }
+        return ["time_column": .string(advice.column), "granularity": .string(advice.granularity)]
     }
 }

@@ -24,7 +24,7 @@ final class LoaderWorker: Sendable {
         self.tenant = tenant
         self.generation = generation
         if let program = configuration.loaderProgram {
-            let child = try ChildProcess(program, ["loader"])
+            let child = try ChildProcess(program, ["loader"], environment: configuration.loaderEnvironment(of: tenant))
             place = .process(child)
             link = child.link
             try link.send(LoaderMain.opening(configuration, tenant: tenant))

@@ -102,9 +102,13 @@ struct SourceAnswer {
             if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
                 "SELECT \(LoadPlan.selection(try planner.columns(found).columns, of: found)) FROM \(rows)"
             } else { try planner.plan(read.adapter.fetched(found, read.table, poll, connection), connection).wholeQuery() }
-        let name = sqlIdentifier(read.record.spec.name)
-        try connection.execute("CREATE VIEW \(database).public.\(name) AS \(query)")
-        try connection.execute("CREATE VIEW \(database).main.\(name) AS SELECT * FROM \(database).public.\(name)")
+        let name = read.record.spec.qualifiedName
+        try connection.execute("CREATE SCHEMA IF NOT EXISTS \(database).\(sqlIdentifier(name.schema))")
+        try connection.execute("CREATE VIEW \(database).\(name.sql) AS \(query)")
+        if name.isPublic {
+            try connection.execute(
+                "CREATE VIEW \(database).main.\(sqlIdentifier(name.name)) AS FROM \(database).\(name.sql)")
+        }
         return (poll.mark, found.remote)
     }
 

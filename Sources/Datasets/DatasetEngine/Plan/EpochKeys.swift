@@ -39,6 +39,10 @@ struct EpochKeys: Sendable {
 
     let timeColumn: String?
     let kind: TimeKind?
+    /// Set where the time column holds numbers or text.
+    let encodedTime: EncodedTime?
+    /// The dataset's WHERE, in brackets.
+    let rowFilter: String?
     let granularity: Granularity?
     let dimensions: [DatasetSpec.Dimension]
     /// Rows outside are left out.
@@ -51,8 +55,11 @@ struct EpochKeys: Sendable {
     init(spec: DatasetSpec, filter: DatasetSpec.TimeFilter, columns: [ColumnDefinition]) throws(LeibrixError) {
         self.filter = filter
         granularity = spec.granularity
-        timeColumn = try spec.timeColumn.map { name throws(LeibrixError) in try Self.column(name, columns).name }
-        kind = try spec.timeColumn.map { name throws(LeibrixError) in try Self.timeKind(Self.column(name, columns)) }
+        let time = try spec.timeColumn.map { name throws(LeibrixError) in try Self.column(name, columns) }
+        timeColumn = time?.name
+        encodedTime = try time.flatMap { column throws(LeibrixError) in try EncodedTime(column, spec.selection) }
+        kind = encodedTime == nil ? try time.map(Self.timeKind) : .timestamp
+        rowFilter = spec.selection.filter.map { "(\($0)\n)" }
         var found: [DatasetSpec.Dimension] = []
         for dimension in spec.dimensions {
             found.append(.init(column: try Self.column(dimension.column, columns).name, values: dimension.values))
@@ -65,7 +72,7 @@ struct EpochKeys: Sendable {
         }
     }
 
-    private static func column(_ name: String, _ columns: [ColumnDefinition]) throws(LeibrixError) -> ColumnDefinition {
+    static func column(_ name: String, _ columns: [ColumnDefinition]) throws(LeibrixError) -> ColumnDefinition {
         if let exact = columns.first(where: { $0.name == name }) { return exact }
         if let folded = columns.first(where: { $0.foldedName == ColumnDefinition.folded(name) }) { return folded }
         throw LeibrixError(
@@ -83,17 +90,22 @@ struct EpochKeys: Sendable {
 
     /// Whether there is one epoch and no row is left out.
     var isWhole: Bool { timeColumn == nil && keepsAllRows }
-    var keepsAllRows: Bool { dimensions.isEmpty && filter.isOpen && shardPredicate == nil }
+    var keepsAllRows: Bool { dimensions.isEmpty && filter.isOpen && shardPredicate == nil && rowFilter == nil }
+
+    /// The time column as a value of its `kind`.
+    var timeValue: String? { encodedTime.map { "(\($0.sql))" } ?? timeColumn.map(sqlIdentifier) }
 
     /// The time as a timestamp without zone in UTC; NULL when it is not finite.
     var time: String? {
-        timeColumn.map { column in
-            let cast = "TRY_CAST(\(sqlIdentifier(column)) AS TIMESTAMP)"
+        timeValue.map { value in
+            let cast = "TRY_CAST(\(value) AS TIMESTAMP)"
             return "CASE WHEN isfinite(\(cast)) THEN \(cast) END"
         }
     }
 
-    var expression: String { shardPredicate.map { "CASE WHEN \($0) THEN \(epochExpression) END" } ?? epochExpression }
+    var expression: String {
+        [shardPredicate, rowFilter].compactMap { $0 }.reduce(epochExpression) { "CASE WHEN \($1) THEN \($0) END" }
+    }
 
     private var epochExpression: String {
         let count = combinations.count
@@ -133,10 +145,10 @@ struct EpochKeys: Sendable {
 
     /// A range on the time column itself, so that sources can skip files and row groups by it.
     func predicate(from startMS: Int64?, to endMS: Int64?) -> String {
-        guard let timeColumn, let kind else { return "true" }
+        guard let timeValue, let kind else { return "true" }
         var parts: [String] = []
-        if let startMS { parts.append("\(sqlIdentifier(timeColumn)) >= \(kind.literal(startMS))") }
-        if let endMS { parts.append("\(sqlIdentifier(timeColumn)) < \(kind.literal(endMS))") }
+        if let startMS { parts.append("\(timeValue) >= \(kind.literal(startMS))") }
+        if let endMS { parts.append("\(timeValue) < \(kind.literal(endMS))") }
         return parts.isEmpty ? "true" : parts.joined(separator: " AND ")
     }
 

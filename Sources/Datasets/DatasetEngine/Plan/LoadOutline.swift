@@ -7,6 +7,8 @@ struct LoadOutline: Sendable {
     var dataset: TenantName
     /// Of the dataset that the plan is for.
     var generation: Int64 = 0
+    /// The definition that the dataset has once the plan is done, where that is a new one.
+    var replacement: DatasetSpec?
     var snapshotID: String?
     var mark: String
     var timeColumn: String?

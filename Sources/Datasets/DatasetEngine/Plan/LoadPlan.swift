@@ -99,6 +99,7 @@ extension LoadPlan {
         let names = Dictionary(table.columns.map { ($0.foldedName, $0) }, uniquingKeysWith: { first, _ in first })
         let picked = columns.map { column in
             guard let source = names[column.foldedName] else { return "NULL::\(column.type) AS \(sqlIdentifier(column.name))" }
+            if let form = source.storedForm { return "\(form.sql) AS \(sqlIdentifier(column.name))" }
             let name = sqlIdentifier(source.name)
             return source.type == column.type ? name : "CAST(\(name) AS \(column.type)) AS \(sqlIdentifier(column.name))"
         }
@@ -112,7 +113,8 @@ extension LoadPlan {
 
     /// The statement that reads a group: the dataset's columns, then the key.
     func query(_ group: [PlannedEpoch]) throws(LeibrixError) -> String {
-        "SELECT \(selection), \(keys.expression) AS __lbx_key FROM \(try relation(of: group)) WHERE \(predicate(group))"
+        let condition = "(\(predicate(group))) AND \(keys.rowFilter ?? "true")"
+        return "SELECT \(selection), \(keys.expression) AS __lbx_key FROM \(try relation(of: group)) WHERE \(condition)"
     }
 
     /// The rows of one epoch and no others, without their key.

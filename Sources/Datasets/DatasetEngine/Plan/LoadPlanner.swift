@@ -15,9 +15,10 @@ struct LoadPlanner {
 
     private var spec: DatasetSpec { record.spec }
 
-    func plan(_ table: SourceTable, _ connection: Connection) throws(LeibrixError) -> LoadPlan {
-        let (columns, widened) = try columns(table)
-        var keys = try EpochKeys(spec: spec, filter: spec.filter, columns: table.columns)
+    func plan(_ source: SourceTable, _ connection: Connection) throws(LeibrixError) -> LoadPlan {
+        let (columns, widened) = try columns(source)
+        var keys = try EpochKeys(spec: spec, filter: spec.filter, columns: source.columns)
+        let table = keys.encodedTime == nil ? source : source.withoutTimeBounds
         let append = reloadsAll || widened ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
         let survey =
             if let append { try append.survey(keys, connection) } else { try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection) }
@@ -46,6 +47,8 @@ struct LoadPlanner {
 
     /// The columns to serve, and whether old epochs hold narrower types. Throws `incompatibleSchema`.
     func columns(_ table: SourceTable) throws(LeibrixError) -> (columns: [ColumnDefinition], widened: Bool) {
+        var table = table
+        table.columns = try table.columns(selectedBy: spec)
         guard !record.columns.isEmpty else { return (table.columns, false) }
         switch SchemaChange.between(dataset: record.columns, source: table.columns) {
         // All shards must have the same columns, whichever earlier schemas each has seen.
@@ -54,7 +57,7 @@ struct LoadPlanner {
         case .incompatible(let reason):
             throw LeibrixError(
                 .incompatibleSchema, "the schema of \(spec.sourceName) changed incompatibly: \(reason)",
-                hint: "The epochs that are READY keep serving. Create a new dataset for the new schema, and drop this one when its readers have moved.")
+                hint: "The epochs that are READY keep serving. CREATE OR REPLACE DATASET loads the new schema.")
         }
     }
 

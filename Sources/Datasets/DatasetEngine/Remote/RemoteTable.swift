@@ -38,10 +38,13 @@ struct RemoteTable: Sendable {
     /// A FROM item with the rows that a dataset has of it: by its filter, dimensions and retention.
     func rows(of spec: DatasetSpec, nowMS: Int64, _ connection: Connection) throws(LeibrixError) -> String {
         let keys = try EpochKeys(spec: spec, filter: spec.filter, columns: columns)
-        let chosen = keys.dimensions.map { " AND CAST(\(sqlIdentifier($0.column)) AS VARCHAR) IN (\($0.values.map(sqlString).joined(separator: ", ")))" }
+        var chosen = keys.dimensions.map {
+            " AND CAST(\(sqlIdentifier($0.column)) AS VARCHAR) IN (\($0.values.map(sqlString).joined(separator: ", ")))"
+        }
+        if let filter = keys.rowFilter { chosen.append(" AND " + filter) }
         let from = "FROM \(relation) WHERE \(keys.predicate(from: spec.filter.startMS, to: spec.filter.endMS))\(chosen.joined())"
-        guard let retain = spec.retain, let granularity = spec.granularity, let time = keys.timeColumn,
-            let newest = try number("SELECT epoch_us(max(\(sqlIdentifier(time)))) \(from)", connection)
+        guard let retain = spec.retain, let granularity = spec.granularity, let time = keys.timeValue,
+            let newest = try number("SELECT epoch_us(max(\(time))) \(from)", connection)
         else { return "(\(from))" }
         let endMS = granularity.range(ofPeriod: granularity.period(holding: newest.flooredDivision(by: 1_000).quotient)).endMS
         return "(\(from) AND \(keys.predicate(from: LoadPlanner.cutoff(retain, granularity: granularity, newestEndMS: endMS, nowMS: nowMS), to: nil)))"

@@ -55,7 +55,7 @@ struct TrinoAdapter: SourceAdapter {
         case "timestamp" where digits <= 9 && !isZoned: return (name, "TIMESTAMP_NS")
         case "time" where digits <= 6 && !isZoned: return (name, "TIME")
         case "array" where same.contains(inside.prefix(while: \.isLetter)): return (name, inside.prefix(while: \.isLetter) + "[]")
-        case "array", "map", "row": return ("json_format(CAST(\(name) AS JSON))", "JSON")
+        case "array", "map", "row": return ("json_format(\(TrinoJSON.sql(name, type: type[...])))", "JSON")
         default: return same.contains(base) ? (name, String(base)) : ("CAST(\(name) AS VARCHAR)", "VARCHAR")
         }
     }

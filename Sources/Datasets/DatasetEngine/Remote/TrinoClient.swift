@@ -10,6 +10,9 @@ struct TrinoClient: Sendable {
     /// A coordinator answers each request within seconds, also while it has no rows.
     private static let silenceMS = 120_000
     private static let busyTriesMax = 50
+    private static let lostTriesMax = 3
+    /// All the waiting that Retry-After may ask for, for one request.
+    private static let busyWaitMaxMS = 300_000
 
     let catalog: CatalogSpec
 
@@ -31,12 +34,14 @@ struct TrinoClient: Sendable {
             if let message = page["error"]?["message"]?.string ?? page["error"]?["errorName"]?.string { throw SourceAdapters.unavailable(catalog, message) }
             // The path alone: no other host is asked than the catalog's, which its tenant may reach.
             let next = page["nextUri"]?.string.map { "/" + ($0.split(separator: "/", maxSplits: 2).last ?? "") }
-            do throws(LeibrixError) { if let data = page["data"]?.array { try receive(data, bytes) } } catch {
+            do throws(LeibrixError) {
+                if let data = page["data"]?.array { try receive(data, bytes) }
+                guard let next else { return }
+                bytes = try ask("GET", next, "", &socket)
+            } catch {
                 if let next { _ = try? ask("DELETE", next, "", &socket) }
                 throw error
             }
-            guard let next else { return }
-            bytes = try ask("GET", next, "", &socket)
         }
     }
 
@@ -55,6 +60,7 @@ struct TrinoClient: Sendable {
             throw LeibrixError(.invalidOption, "option \"uri\" does not take '\(uri)'", hint: "It takes https://host:port.")
         }
         var answer: (status: Int, bytes: [UInt8]) = (0, [])
+        var (lostTries, waitedMS, pauseMS) = (0, 0, 100)
         for _ in 0..<Self.busyTriesMax {
             let tls = isEncrypted && kept == nil ? try TLSClientContext(roots: nil) : nil
             do throws(HTTPFailure) {
@@ -63,10 +69,22 @@ struct TrinoClient: Sendable {
                 let head = try socket.head()
                 answer = (head.status, try socket.body(head))
                 kept = head.closes ? nil : socket
-            } catch { throw SourceAdapters.unavailable(catalog, error.reason) }
+                pauseMS = head.retryAfterSeconds.map { min(max($0, 0), 3_600) * 1_000 } ?? 100
+            } catch {
+                // A page can be fetched again; a statement that is posted again would run twice.
+                (kept, lostTries) = (nil, lostTries + 1)
+                guard method == "GET", lostTries <= Self.lostTriesMax else {
+                    throw SourceAdapters.unavailable(catalog, error.reason)
+                }
+                Pause.milliseconds(100 * lostTries)
+                continue
+            }
             if answer.status / 100 == 2 { return answer.bytes }
-            guard [429, 502, 503, 504].contains(answer.status) else { break }
-            Pause.milliseconds(100)
+            waitedMS += pauseMS
+            guard [429, 502, 503, 504].contains(answer.status), waitedMS <= Self.busyWaitMaxMS else { break }
+            // The server may close an idle connection meanwhile.
+            kept = nil
+            Pause.milliseconds(pauseMS)
         }
         throw SourceAdapters.unavailable(catalog, "HTTP \(answer.status) \(String(decoding: answer.bytes.prefix(200), as: UTF8.self))")
     }

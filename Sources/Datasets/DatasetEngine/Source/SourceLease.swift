@@ -30,7 +30,7 @@ public final class SourceLease: Sendable {
         for shape in found["shapes"]?.array ?? [] {
             guard let name = shape["name"]?.string, let columns = shape["columns"]?.all({ ColumnDefinition(json: $0) }) else { continue }
             let empty = try RelationSnapshot(columns: columns.map { RelationColumn($0.name, $0.type) }, rowGroups: [])
-            changes.append(.put(schema: "public", name: name, empty))
+            changes.append(.put(dataset: name, empty))
         }
         try relations.publish(changes)
         try connection.execute("USE leibrix.public")

@@ -36,11 +36,16 @@ struct SourceRange: Sendable {
         sum.add(statistics, rows: Int(clamping: part.rows))
     }
 
-    /// Bytes that hold every value as its distance from the smallest; nil for what is no integer, or has no bounds.
-    var integerWidth: Int? {
+    /// From the smallest value to the largest; nil for what is no integer, or has no bounds.
+    var integerSpan: UInt128? {
         let found = sum.statistics(distinct: 0)
         guard case .integer(let low)? = found.min, case .integer(let high)? = found.max else { return nil }
-        let span = UInt128(bitPattern: high &- low)
+        return UInt128(bitPattern: high &- low)
+    }
+
+    /// Bytes that hold every value as its distance from the smallest.
+    var integerWidth: Int? {
+        guard let span = integerSpan else { return nil }
         return span <= 0xFF ? 1 : span <= 0xFFFF ? 2 : span <= 0xFFFF_FFFF ? 4 : span <= UInt128(UInt64.max) ? 8 : 16
     }
 

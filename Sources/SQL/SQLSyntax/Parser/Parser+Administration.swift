@@ -77,18 +77,11 @@ extension Parser {
 
     private mutating func createDataset() throws(LeibrixError) -> AdministrationStatement {
         let exists = try ifNotExists()
-        let name = try objectName("a dataset")
-        try expect("from")
-        let source = try objectName("a source table", partsMax: 8)
-        let options = try withOptions(required: false)
-        return .createDataset(CreateDataset(name: name, ifNotExists: exists, source: source, options: options))
+        return .createDataset(try datasetDefinition(ifNotExists: exists))
     }
 
     private mutating func alter() throws(LeibrixError) -> Statement {
-        if accept("dataset") {
-            let name = try objectName("a dataset")
-            return .administration(.alterDataset(name, options: try setOptions()))
-        }
+        if accept("dataset") { return .administration(try datasetAlteration()) }
         if accept("tenant") {
             let name = try identifier("a tenant")
             return .administration(.alterTenant(name, options: try setOptions()))
@@ -152,7 +145,7 @@ extension Parser {
     }
 
     /// [WITH (…)] to the end.
-    private mutating func withOptions(required: Bool) throws(LeibrixError) -> [StatementOption] {
+    mutating func withOptions(required: Bool) throws(LeibrixError) -> [StatementOption] {
         guard required || !isAtEnd else { return [] }
         try expect("with")
         let options = try options()
@@ -161,7 +154,7 @@ extension Parser {
     }
 
     /// SET (…) or WITH (…), with at least one option.
-    private mutating func setOptions() throws(LeibrixError) -> [StatementOption] {
+    mutating func setOptions() throws(LeibrixError) -> [StatementOption] {
         guard accept("set") || accept("with") else { throw unexpected(oneOf: ["set", "with"]) }
         let options = try options()
         guard !options.isEmpty else {

@@ -9,7 +9,8 @@ extension Parser {
         case "import", "export", "attach", "detach", "install", "load", "pragma", "force":
             return RefusedStatement(
                 reason: .permission, command: command,
-                hint: "Sources are reached through CREATE CATALOG and CREATE DATASET; settings through SET.", position: position)
+                hint: "Sources are reached through CREATE CATALOG and CREATE DATASET or IMPORT DATASETS; "
+                    + "settings through SET.", position: position)
         case "security", "reassign": return refusal(command, "Users and tenants are managed with CREATE USER and GRANT.")
         default: throw unknownStatement(word)
         }

@@ -214,7 +214,7 @@ extension Parser {
     }
 
     /// IS 'text' or IS NULL, to the end.
-    private mutating func commentText() throws(LeibrixError) -> String? {
+    mutating func commentText() throws(LeibrixError) -> String? {
         try expect("is")
         var comment: String?
         if !accept("null") {

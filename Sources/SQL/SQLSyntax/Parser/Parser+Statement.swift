@@ -17,6 +17,7 @@ extension Parser {
         default: throw unexpected(wanted: "a statement")
         }
         let word = text.lowered(token)
+        if let statement = try datasetStatement(word) { return .administration(.dataset(statement)) }
         switch word {
         case "select", "with", "values", "from", "table", "pivot", "unpivot", "summarize":
             return try query(word)

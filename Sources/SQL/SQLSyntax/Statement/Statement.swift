@@ -261,6 +261,7 @@ public enum AdministrationStatement: Sendable, Hashable {
     case alterDataset(ObjectName, options: [StatementOption])
     case dropDataset(ObjectName, ifExists: Bool)
     case refreshDataset(ObjectName)
+    case dataset(DatasetStatement)
 
     /// The command tag: "CREATE DATASET".
     public var tag: String {
@@ -282,6 +283,7 @@ public enum AdministrationStatement: Sendable, Hashable {
         case .alterDataset: "ALTER DATASET"
         case .dropDataset: "DROP DATASET"
         case .refreshDataset: "REFRESH DATASET"
+        case .dataset(let statement): statement.tag
         }
     }
 }

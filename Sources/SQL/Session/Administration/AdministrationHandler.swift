@@ -14,17 +14,24 @@ struct AdministrationHandler: StatementWork {
 
     /// Administrators only. No transaction takes back what the control store has, so only changes of users, which wait for the commit, stand in a block.
     func administer(_ statement: AdministrationStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        try authorize(statement)
+        return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
+            try await apply(statement).map { [$0] } ?? []
+        }
+    }
+
+    func authorize(_ statement: AdministrationStatement) throws(LeibrixError) {
         guard context.users.user(context.user.name)?.mayRun(statement) == true else {
             throw LeibrixError(
                 .permissionDenied, "permission denied for \(statement.tag)", hint: "Ask an administrator: SHOW USERS lists them.")
         }
+        if statement.tag == "SHOW" { return }
         guard !context.transaction.isBlock || statement.changesUsers else {
             throw LeibrixError(
                 .failedTransaction, "\(statement.tag) cannot run inside a transaction block",
                 hint: "It cannot be rolled back: COMMIT first, or connect with autocommit.", sqlState: "25001")
         }
         try context.refuseReadOnly(statement.tag)
-        return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in try await apply(statement).map { [$0] } ?? [] }
     }
 
     private func apply(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {
@@ -48,37 +55,24 @@ struct AdministrationHandler: StatementWork {
             if ifExists, !datasets.catalogNames.contains(name.name) { return missing("catalog", name) }
             try await located(name) { () async throws(LeibrixError) in try await datasets.dropCatalog(name.name) }
         case .createDataset(let create):
-            let name = try datasetName(create.name)
+            let name = Identifier(try context.names.createdDataset(create.name).key, position: create.name.position)
             if create.ifNotExists, datasets.datasetNames.contains(name.name) { return exists("dataset", name) }
             try await located(create.source.parts[0]) { () async throws(LeibrixError) in
                 try await datasets.createDataset(
                     name.name, source: create.source.parts.map(\.name), options: create.options.map(\.spec), tenant: context.user.tenant)
             }
         case .alterDataset(let name, let options):
-            try ShowHandler(context).checkDataset(name)
-            try await datasets.alterDataset(try datasetName(name).name, options: options.map(\.spec))
+            try await datasets.alterDataset(context.names.requireDataset(name).key, options: options.map(\.spec))
         case .dropDataset(let name, let ifExists):
-            if ifExists, !datasets.datasetNames.contains(name.last.name) { return missing("dataset", name.last) }
-            try ShowHandler(context).checkDataset(name)
-            try await datasets.dropDataset(try datasetName(name).name)
+            if ifExists, try context.names.dataset(name) == nil { return missing("dataset", name.last) }
+            let dataset = try context.names.requireDataset(name)
+            try await datasets.dropDataset(dataset.key)
+            return DatasetReaders(context: context, dataset: dataset).dropWarning
         case .refreshDataset(let name):
-            try ShowHandler(context).checkDataset(name)
-            try await datasets.refreshDataset(try datasetName(name).name)
+            try await datasets.refreshDataset(context.names.requireDataset(name).key)
         default: break
         }
         return nil
-    }
-
-    /// A dataset is named alone, or in the schema public.
-    private func datasetName(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> Identifier {
-        var parts = name.parts
-        if parts.count == 3, parts[0].name == context.server.configuration.database { parts.removeFirst() }
-        guard parts.count == 1 || (parts.count == 2 && ["public", "main"].contains(parts[0].name)) else {
-            throw LeibrixError(
-                .undefinedSchema, "datasets live in the schema public, not in \"\(parts.dropLast().map(\.name).joined(separator: "."))\"",
-                hint: "Leave the schema out.", position: name.position)
-        }
-        return parts[parts.count - 1]
     }
 
     /// An error without a position gets that of the name it is about.

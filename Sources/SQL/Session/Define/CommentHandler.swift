@@ -32,6 +32,13 @@ struct CommentHandler: StatementWork {
         if try context.names.lookup(name) == nil, let object = context.names.streamObject(name), object.kind != .sink {
             return try await self.comment(comment, on: object)
         }
+        if [.table, .column].contains(comment.kind), try context.names.lookup(name) == nil,
+            try context.names.dataset(name) != nil
+        {
+            let column = comment.kind == .column ? comment.name.last : nil
+            try await DatasetHandler(context).apply(.comment(name, column: column, text: comment.text))
+            return Defined()
+        }
         guard let relation = try context.names.lookup(name) else {
             throw try context.names.missing(name, wanted: comment.kind == .column ? "table" : comment.kind.rawValue.lowercased())
         }

@@ -48,6 +48,7 @@ struct SchemaHandler: StatementWork {
             }
         }
         let found = schemas
+        for schema in found { try await DatasetHandler(context).dropDatasets(in: schema.name, cascade: drop.cascade) }
         let catalog = context.tableCatalog
         for schema in found where drop.cascade {
             try await StreamHandler(context).dropStreams(on: catalog.tables.filter { $0.schema == schema.name }, cascade: true, nil)
@@ -116,6 +117,7 @@ struct SchemaHandler: StatementWork {
         objects += catalog.types.filter { $0.schema == old }.map { named("TYPE", $0.name) }
         objects += catalog.sequences.filter { $0.schema == old && $0.ownedBy == nil }.map { named("SEQUENCE", $0.name) }
         objects += TriggerOwner.all(catalog).filter { $0.table.schema == old }.map { named("TABLE", $0.table.name) }
+        objects += context.names.datasets.filter { $0.schema == old }.map { named("DATASET", $0.name) }
         return objects.map { "\($0) SET SCHEMA \(sqlIdentifier(new))" }
     }
 }

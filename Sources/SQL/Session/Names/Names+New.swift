@@ -21,7 +21,7 @@ extension Names {
             throw LeibrixError(.undefinedSchema, "schema \"\(schema)\" does not exist", hint: "CREATE SCHEMA makes one.", position: name.position)
         }
         try context.privileges.require(.create, onSchema: schema)
-        if schema == "public", context.server.datasets?.datasetNames.contains(last.name) == true {
+        if isDataset(schema: schema, name: last.name) {
             throw LeibrixError(
                 .duplicateRelation, "relation \"\(last.name)\" already exists", detail: "It is a dataset.", hint: "Choose another name.", position: name.position)
         }

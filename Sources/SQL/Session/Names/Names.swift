@@ -23,6 +23,7 @@ struct Names: StatementWork {
         var parts = name.parts
         if parts.count == 3 {
             guard parts[0].name == context.server.configuration.database else {
+                if let error = catalogIsNoSchema(parts[0].name, at: name.position) { throw error }
                 throw LeibrixError(
                     .notSupported, "cross-database references are not implemented: \"\(name.text)\"", hint: "A statement reads the database that it is connected to.",
                     position: name.position)
@@ -64,7 +65,7 @@ struct Names: StatementWork {
                 hint: "DROP \(kind) and CREATE \(kind) change it; it has no indexes.",
                 position: name.position)
         }
-        if schema == nil || schema == "public", context.server.datasets?.datasetNames.contains(last.name) == true {
+        if try dataset(name) != nil {
             return LeibrixError(
                 .notSupported, "\"\(last.name)\" is a dataset, not a \(wanted)",
                 hint: "Datasets are read-only: change the source table and REFRESH DATASET.", position: name.position)

@@ -71,7 +71,7 @@ extension QueryPlanner {
     /// Whether a dataset's name stands in the text, or in a view whose name does. If it is read the engine finds out.
     func mayBeDuckDB(_ text: SQLText) -> Bool {
         guard context.derived.profile.dialect == .automatic else { return context.derived.profile.dialect == .duckDB }
-        let datasets = Set((context.server.datasets?.datasetNames ?? []).map { $0.lowercased() })
+        let datasets = Set(context.names.datasets.map { $0.name.lowercased() })
         guard !datasets.isEmpty else { return false }
         var views = Dictionary(grouping: context.tableCatalog.views) { $0.name.lowercased() }
         var texts = [text]

@@ -34,7 +34,8 @@ extension QueryPlanner {
     /// The engine would find c26 for "C26".
     private func refuseOtherCase(_ text: SQLText) throws(LeibrixError) {
         for name in text.quotedRelations where name.parts.count <= 3 {
-            guard try context.names.lookup(name) == nil, context.names.streamObject(name) == nil, context.server.datasets?.datasetNames.contains(name.last.name) != true
+            guard try context.names.lookup(name) == nil, context.names.streamObject(name) == nil,
+                try context.names.dataset(name) == nil
             else { continue }
             if try context.names.lookup(name, isEngineName: true) != nil { throw try context.names.missing(name, wanted: "table") }
         }

@@ -9,6 +9,12 @@ extension QueryPlanner {
     func explained(_ error: LeibrixError) -> LeibrixError {
         var error = error.inAssignment()
         error.message = TwinNames.shown(error.message)
+        if let name = Self.quotedName(in: error.message), error.message.contains("does not exist"),
+            error.message.hasPrefix("Catalog \"") || error.code == .undefinedRelation && name.contains("."),
+            let better = context.names.catalogIsNoSchema(String(name.prefix { $0 != "." }), at: error.position)
+        {
+            return better
+        }
         switch error.code {
         case .undefinedRelation: explainRelation(&error)
         case .undefinedColumn: explainColumn(&error)
@@ -35,8 +41,8 @@ extension QueryPlanner {
     }
 
     private func explainRelation(_ error: inout LeibrixError) {
-        guard let name = Self.quotedName(in: error.message) else { return }
-        let names = (context.server.datasets?.datasetNames ?? []) + context.tableCatalog.tables.map(\.name)
+        guard let name = Self.quotedName(in: error.message), !error.message.hasPrefix("the tables of") else { return }
+        let names = context.names.datasets.map(\.description) + context.tableCatalog.tables.map(\.name)
         error.message = "relation \"\(name)\" does not exist"
         let last = name.split(separator: ".").last.map(String.init) ?? name
         if name == last, let object = context.server.streams?.object(last), let failure = StreamHost.failure(of: object) {
@@ -53,6 +59,12 @@ extension QueryPlanner {
                     ? "CREATE MATERIALIZED VIEW … AS SELECT … FROM \(last) keeps rows; CREATE STREAM and SUBSCRIBE show them as they come."
                     : "SUBSCRIBE \(last) shows rows as they come; CREATE MATERIALIZED VIEW … AS SELECT * FROM \(last) keeps them.",
                 position: error.position)
+            return
+        }
+        for dataset in context.names.datasets where !dataset.isPublic && [dataset.name, "\(dataset)"].contains(name) {
+            guard var notReady = context.server.datasets?.notReady(dataset.key) else { continue }
+            notReady.position = error.position
+            error = notReady
             return
         }
         if name == last, context.server.datasets?.datasetNames.contains(last) == true {

@@ -36,7 +36,7 @@ struct QueryPlanner: StatementWork {
     ) async throws(LeibrixError) -> EnginePlan {
         let rewritten = if let composed { composed } else { try engineText(parsed, range) }
         let session = context.describing()
-        let names = context.server.datasets?.datasetNames ?? []
+        let names = context.names.datasets.map(\.name)
         let describer = Describer(
             rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
             volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames,

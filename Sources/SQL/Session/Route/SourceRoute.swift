@@ -4,6 +4,7 @@
 // The instance that reads sources reaches files and networks. A client's text gets there only after its syntax tree was
 // walked: it reads common table expressions, datasets by their names, and functions that make rows of their arguments.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DatasetEngine
 internal import DuckDBKit
@@ -114,8 +115,11 @@ struct SourceReads: Sendable {
             let schema = node["schema_name"]?.string ?? ""
             let catalog = node["catalog_name"]?.string ?? ""
             if schema.isEmpty, catalog.isEmpty, common.contains(name.lowercased()) { return }
-            let isPlain = ["", "public", "main"].contains(schema) && ["", "leibrix"].contains(catalog)
-            let dataset = names.first { $0.lowercased() == name.lowercased() }
+            // The search path is not known here: a bare name is public's only if no other schema has it too.
+            let namesakes = names.map { DatasetName(key: $0) }.filter { $0.name.lowercased() == name.lowercased() }
+            let isPlain = ["", "leibrix"].contains(catalog) && (!schema.isEmpty || namesakes.count == 1)
+            let home = ["", "main"].contains(schema) ? "public" : schema.lowercased()
+            let dataset = namesakes.first { $0.schema.lowercased() == home }?.key
             if isPlain, let dataset { datasets.insert(dataset) } else { others.insert(name) }
         case "TABLE_FUNCTION":
             let name = node["function"]?["function_name"]?.string?.lowercased() ?? "a table function"

@@ -20,6 +20,7 @@ extension SQLSession {
         case .administration(.grant(let grant)) where !grant.isOfRole: return try await GrantHandler(context).changePrivileges(grant, revokes: false, parsed)
         case .administration(.revoke(let grant)) where !grant.isOfRole: return try await GrantHandler(context).changePrivileges(grant, revokes: true, parsed)
         case .stream(let statement): return try await StreamHandler(context).performStream(statement, parsed)
+        case .administration(.dataset(let dataset)): return try await DatasetHandler(context).perform(dataset, parsed)
         case .administration(let statement): return try await AdministrationHandler(context).administer(statement, parsed)
         case .table(let statement): return try await DefinitionHandler(context).define(statement, parsed)
         default: throw LeibrixError(.internal, "a statement of another kind was planned as the session's own")

@@ -73,6 +73,8 @@ extension SQLSession {
             return rows(text, plan, RouteReport.columns, .route(plan))
         case .copy(let copy): return try await CopyHandler(context).copyPlan(parsed, text, copy)
         case .show(let show): return try await ShowHandler(context).showPlan(parsed, text, show)
+        case .administration(.dataset(let dataset)) where !DatasetHandler.columns(of: dataset).isEmpty:
+            return DatasetHandler.plan(dataset, parsed, text)
         case .prepared(.execute(let name, let arguments, _)):
             return try await executePlan(parsed, text, name, arguments)
         case .cursor(.fetch(let name, _)):

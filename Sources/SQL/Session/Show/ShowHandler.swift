@@ -34,9 +34,10 @@ struct ShowHandler: StatementWork {
         case .create(let kind, let name): return try await objects(text, try showCreate(kind, name))
         case .createRelation(let name, let isView): return try await objects(text, try showCreateRelation(name, isView: isView))
         case .epochs(let name):
-            try checkDataset(name)
+            let dataset = try context.names.requireDataset(name).description
+            let mine = "tenant = \(sqlString(context.user.tenant)) AND dataset = \(sqlString(dataset))"
             return try await objects(
-                text, "SELECT * FROM leibrix.epochs WHERE tenant = \(sqlString(context.user.tenant)) AND dataset = \(sqlString(name.last.name)) ORDER BY epoch_id")
+                text, "SELECT * FROM leibrix.epochs WHERE \(mine) ORDER BY epoch_id")
         }
         return PreparedStatement(text: text, parameterTypes: [], outcome: .rows(columns), plan: StatementPlan.local(parsed))
     }
@@ -51,14 +52,6 @@ struct ShowHandler: StatementWork {
             throw error
         }
         return PreparedStatement(text: text, parameterTypes: [], outcome: .rows(plan.columns), plan: StatementPlan.engine(plan))
-    }
-
-    func checkDataset(_ name: SQLSyntax.ObjectName) throws(LeibrixError) {
-        let names = context.server.datasets?.datasetNames ?? []
-        guard !names.contains(name.last.name) else { return }
-        throw LeibrixError(
-            .undefinedDataset, "dataset \"\(name.text)\" does not exist",
-            hint: suggestion(for: name.last.name, among: names, what: "datasets") ?? "CREATE DATASET makes one.", position: name.position)
     }
 
     /// The rows of SHOW x and SHOW ALL.

@@ -44,7 +44,7 @@ final class ParsedQuery: Sendable {
     private static func shown(_ sql: String, _ parsed: ParsedStatement, _ fingerprint: Fingerprint) -> String {
         switch parsed.statement {
         case .administration(.createUser), .administration(.alterUser): fingerprint.text
-        case .administration(.createCatalog), .stream: shortened(parsed.text.withoutSecrets)
+        case .administration(.createCatalog), .administration(.dataset), .stream: shortened(parsed.text.withoutSecrets)
         default: shortened(sql)
         }
     }

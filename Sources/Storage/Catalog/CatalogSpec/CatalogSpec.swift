@@ -3,7 +3,7 @@ internal import Columnar
 
 /// Where a catalog's tables lie. MySQL and StarRocks speak one protocol and share an adapter.
 public enum CatalogType: String, Sendable, Hashable, CaseIterable {
-    case iceberg, delta, parquet, postgres, mysql, starrocks, flightsql, trino
+    case iceberg, delta, parquet, files, postgres, mysql, starrocks, flightsql, trino
 }
 
 /// A named source of tables, as CREATE CATALOG made it.
@@ -38,6 +38,8 @@ extension CatalogSpec {
         let objectStore: [KnownOption] = [
             ("endpoint", false, false), ("region", false, false), ("url_style", false, false), ("use_ssl", false, false),
             ("key", false, true), ("secret", false, true), ("session_token", false, true),
+            ("credential_chain", false, false), ("profile", false, false),
+            ("account", false, false), ("account_key", false, true), ("sas_token", false, true),
         ]
         let server: [KnownOption] = [
             ("uri", false, true), ("host", false, false), ("port", false, false), ("user", false, false),
@@ -46,10 +48,13 @@ extension CatalogSpec {
         let rest: [KnownOption] = [
             ("warehouse", false, false), ("token", false, true), ("client_id", false, false), ("client_secret", false, true),
             ("oauth2_server_uri", false, false),
+            ("oauth2_scope", false, false), ("sigv4_service", false, false), ("access_delegation", false, false),
+            ("nested_namespaces", false, false),
         ]
         switch type {
         case .iceberg: return [("uri", true, false), ("catalog_name", false, false)] + rest + objectStore
         case .delta, .parquet: return [("uri", true, false)] + objectStore
+        case .files: return [("uri", true, false)] + objectStore + FileOptions.names.map { ($0, false, false) }
         case .postgres, .mysql: return server
         case .starrocks: return server + [("flight_port", false, false)]
         case .trino: return [("uri", true, false), ("catalog_name", true, false), ("user", false, false), ("password", false, true), ("token", false, true)]
@@ -73,6 +78,12 @@ extension CatalogSpec {
             if option.secret { spec.secrets[option.name] = text } else { spec.options[option.name] = text }
         }
         try reader.finish(allowed: known(type).map(\.name) + ["type"])
+        // As SQLAlchemy, and so pyiceberg, names a SQLite file.
+        if type == .iceberg, let uri = spec.options["uri"], uri.hasPrefix("sqlite:///") {
+            spec.options["uri"] = "file:///" + uri.dropFirst("sqlite:".count).drop { $0 == "/" }
+        }
+        try spec.checkCloudOptions()
+        try FileOptions(spec.options).check()
         try spec.check()
         return spec
     }

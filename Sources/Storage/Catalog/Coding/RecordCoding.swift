@@ -40,11 +40,11 @@ extension CatalogSpec: ControlRecordCoding {
             tenant: tenant, name: name, type: type, options: Self.strings(json["options"]), secrets: Self.strings(json["secrets"]))
     }
 
-    private static func json(_ strings: [String: String]) -> JSON {
+    static func json(_ strings: [String: String]) -> JSON {
         .object(strings.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) })
     }
 
-    private static func strings(_ json: JSON?) -> [String: String] {
+    static func strings(_ json: JSON?) -> [String: String] {
         var strings: [String: String] = [:]
         for member in json?.members ?? [] { strings[member.name] = member.value.string }
         return strings
@@ -67,7 +67,8 @@ extension TenantRecord: ControlRecordCoding {
         var members = [JSON.Member("name", .string(name))] + bounds
         if let places {
             let lists = TenantPlaces.members.map { name, path in JSON.Member(name, .array(places[keyPath: path].map { .string($0) })) }
-            members.append(JSON.Member("places", .object(lists)))
+            let stored = lists.filter { $0.name != "credentials" || !places.credentials.isEmpty }
+            members.append(JSON.Member("places", .object(stored)))
         }
         if let isolation { members.append(JSON.Member("isolation", .string(isolation.rawValue))) }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
@@ -151,7 +152,7 @@ extension DatasetRecord: ControlRecordCoding {
 extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
-        var members = unshardedJSON.members ?? []
+        var members = (unshardedJSON.members ?? []) + optionalMembers
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         guard let sharding else { return .object(members) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
@@ -175,6 +176,7 @@ extension DatasetSpec: ControlRecordCoding {
             let source = json["source"]?.array?.compactMap(\.string), source.count >= 2
         else { return nil }
         self.init(tenant: tenant, name: name, source: source)
+        readOptionalMembers(json)
         timeColumn = json["time_column"]?.string
         granularity = json["granularity"]?.string.flatMap { Granularity($0) }
         guard (timeColumn == nil) == (granularity == nil) else { return nil }

@@ -13,7 +13,7 @@ extension DatasetSpec {
     public static func make(
         tenant: String, name: String, source: [String], options: [SpecOption]
     ) throws(LeibrixError) -> DatasetSpec {
-        try ObjectName.check(name, kind: "dataset")
+        try DatasetName(key: name).check()
         guard source.count >= 2, source.allSatisfy({ !$0.isEmpty }) else {
             throw LeibrixError(
                 .invalidName, "\"\(source.joined(separator: "."))\" names no table of a catalog",
@@ -25,7 +25,8 @@ extension DatasetSpec {
         try spec.takeSharding(&reader)
         spec.dialect = try reader.dialect()
         try spec.takeUpkeep(&reader)
-        try reader.finish(allowed: optionNames)
+        spec.selection = try SourceSelection(&reader, of: spec)
+        try reader.finish(allowed: optionNames + SourceSelection.optionNames)
         return spec
     }
 
@@ -34,7 +35,8 @@ extension DatasetSpec {
         if let fixed = options.first(where: { Self.optionNames.contains($0.name) && !Self.alterableNames.contains($0.name) }) {
             throw LeibrixError(
                 .invalidOption, "option \"\(fixed.name)\" of a dataset cannot be altered",
-                hint: "Its epochs depend on it: create another dataset. Alterable are: \(Self.alterableNames.joined(separator: ", ")).",
+                hint: "Its epochs depend on it: use CREATE OR REPLACE DATASET. "
+                    + "Alterable are: \(Self.alterableNames.joined(separator: ", ")).",
                 position: fixed.position)
         }
         var spec = self

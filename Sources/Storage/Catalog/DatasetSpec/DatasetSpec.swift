@@ -23,6 +23,11 @@ public struct DatasetSpec: Sendable, Hashable {
     public var snapshot: String?
     /// nil: every copy has all rows.
     public var sharding: Sharding?
+    public var selection = SourceSelection()
+    /// By column; the dataset's own is under the empty name.
+    public var comments: [String: String] = [:]
+    /// Changes with each CREATE OR REPLACE.
+    public var revision: Int64 = 0
 
     public struct Dimension: Sendable, Hashable {
         public var column: String

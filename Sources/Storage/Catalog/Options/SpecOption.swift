@@ -15,7 +15,9 @@ public struct SpecOption: Sendable, Hashable {
     }
 
     /// Whether an option of this name holds what nobody is shown.
-    public static func isSecret(_ name: String) -> Bool { ["password", "secret", "token", "uri", "connection"].contains { name.lowercased().hasSuffix($0) } }
+    public static func isSecret(_ name: String) -> Bool {
+        ["password", "secret", "token", "uri", "connection", "account_key"].contains { name.lowercased().hasSuffix($0) }
+    }
 }
 
 /// Reads a WITH list: each option once, known names only, each value of its type. Every complaint has one code (`invalidOption`, of

@@ -146,7 +146,7 @@ extension CatalogSpec {
     /// The places that a catalog's options name. Throws `invalidOption` for a server that is left to the machine's own settings.
     public func places() throws(LeibrixError) -> [Place] {
         switch type {
-        case .iceberg, .delta, .parquet:
+        case .iceberg, .delta, .parquet, .files:
             var found = ["uri", "oauth2_server_uri"].compactMap { self[$0].map { Place($0) } }
             // A REST catalog's warehouse is a name of its own.
             if let warehouse = self["warehouse"], Place.isWhole(warehouse) { found.append(Place(warehouse)) }

@@ -11,13 +11,18 @@ public struct TenantPlaces: Sendable, Hashable {
     public var hosts: [String] = []
     /// Names of the server's secrets (LEIBRIX_VAR_NAME).
     public var variables: [String] = []
+    /// Clouds whose identity the tenant's catalogs may borrow from the server, to read `buckets`.
+    public var credentials: [String] = []
 
     public init() {}
 
-    public static let optionNames = ["folders", "buckets", "hosts", "variables"]
+    public static let optionNames = ["folders", "buckets", "hosts", "variables", "credentials"]
 
     static var members: [(name: String, path: WritableKeyPath<TenantPlaces, [String]>)] {
-        [("folders", \.folders), ("buckets", \.buckets), ("hosts", \.hosts), ("variables", \.variables)]
+        [
+            ("folders", \.folders), ("buckets", \.buckets), ("hosts", \.hosts), ("variables", \.variables),
+            ("credentials", \.credentials),
+        ]
     }
 
     /// `path` has neither links nor `..`.
@@ -47,7 +52,7 @@ public struct TenantPlaces: Sendable, Hashable {
     }
 
     /// A list, or a text with commas.
-    private static func list(_ option: SpecOption) throws(LeibrixError) -> [String] {
+    static func list(_ option: SpecOption) throws(LeibrixError) -> [String] {
         switch option.value {
         case .null: return []
         case .string(let text):
@@ -73,6 +78,9 @@ public struct TenantPlaces: Sendable, Hashable {
         case "buckets":
             if case .bucket(let uri) = Place(text), !uri.hasSuffix("://"), !uri.parts(between: "/").contains("..") { return trimmed(uri) }
             throw OptionReader.invalid(option, takes: "buckets or folders in them, such as ['s3://acme-lake']")
+        case "credentials":
+            if text == "aws" { return text }
+            throw OptionReader.invalid(option, takes: "['aws']")
         case "hosts":
             if case .host(let host, let port) = Place.server(text), !host.isEmpty, !text.contains("/"), port.map({ UInt16($0) != nil }) ?? true {
                 return text.lowercased()

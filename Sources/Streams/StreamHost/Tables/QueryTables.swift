@@ -141,8 +141,9 @@ extension StreamHost {
         guard self.tables != nil else { return }
         let (tables, datasets) = try mentioned(parsed, object.searchPath)
         object.lookups = tables.filter(\.isAsked).map { Self.lookup($0.table) }
-        for name in datasets where name.schema == nil || ["public", "main"].contains(name.schema) {
-            if let input = dataset(name.name) { object.lookups.append(input) }
+        for name in datasets {
+            let schemas = name.schema.map { [$0 == "main" ? "public" : $0] } ?? object.searchPath + ["public"]
+            if let input = schemas.compactMap({ dataset(name.name, in: $0) }).first { object.lookups.append(input) }
         }
         if isUndecided, object.lookups.contains(where: { $0.table == nil }) {
             object.meaning?.dialect = .duckDB
@@ -163,9 +164,11 @@ extension StreamHost {
     }
 
     /// nil where there is none: the engine says so, with what there is.
-    private func dataset(_ name: String) -> LookupInput? {
-        guard let columns = parser.columns(of: "lbx.public.\(sqlIdentifier(name))") else { return nil }
-        return LookupInput(schema: "public", name: name, table: nil, columns: columns.filter { $0.type.canStream && !$0.type.isList })
+    private func dataset(_ name: String, in schema: String) -> LookupInput? {
+        guard !["leibrix", "pg_catalog", "information_schema"].contains(schema) else { return nil }
+        guard let columns = parser.columns(of: "lbx." + DatasetName(schema: schema, name: name).sql) else { return nil }
+        return LookupInput(
+            schema: schema, name: name, table: nil, columns: columns.filter { $0.type.canStream && !$0.type.isList })
     }
 
     private static func input(_ table: TableDefinition, _ mentioned: MentionedNames, isExact: Bool) throws(LeibrixError) -> TableInput {

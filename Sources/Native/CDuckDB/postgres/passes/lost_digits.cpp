@@ -79,7 +79,9 @@ void RejectLostDigits(OptimizerExtensionInput &input, unique_ptr<LogicalOperator
 	auto state = LosesDigits(*plan) ? DialectState::Of(input.context) : nullptr;
 	if (state && state->IsPostgres(input.context)) {
 		state->loses_digits = true;
-		Fail(failures::OUT_OF_RANGE, "22003", "numbers of different scales need more than 38 digits together\nCast them to one type, such as numeric(30, 6).");
+		Fail(failures::OUT_OF_RANGE, "22003",
+		     "numbers of different scales need more than 38 digits together\nCast them to one type, such as "
+		     "numeric(30, 6).");
 	}
 }
 

@@ -157,7 +157,7 @@ struct AlterTableHandler: StatementWork {
 
     func requireFree(_ name: Identifier, _ schema: String) throws(LeibrixError) {
         if let error = StreamHandler(context).streamInTheWay(schema, name) { throw error }
-        let isDataset = schema == "public" && context.server.datasets?.datasetNames.contains(name.name) == true
+        let isDataset = context.names.isDataset(schema: schema, name: name.name)
         guard isDataset || context.tableCatalog.lookup(schema: schema, exactly: name.name) != nil else { return }
         throw LeibrixError(.duplicateRelation, "relation \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position)
     }

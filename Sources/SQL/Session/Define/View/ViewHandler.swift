@@ -181,11 +181,11 @@ struct ViewHandler: StatementWork {
         // The engine looks there last, also under the empty search_path that a dump is restored with.
         let path = context.searchSchemas + ["public"]
         var reads: Set<TableID> = []
-        let known = Set(context.server.datasets?.datasetNames ?? [])
+        let known = Set(context.names.datasets.map { $0.key.lowercased() })
         let whole = try ViewText.qualified(text, references) { (reference) throws(LeibrixError) in
             for schema in path {
                 if context.tableCatalog.lookup(schema: schema, engineName: reference.name) != nil { return schema }
-                if schema == "public", known.contains(reference.name.lowercased()) { return schema }
+                if known.contains(DatasetName(schema: schema, name: reference.name).key.lowercased()) { return schema }
             }
             return nil
         }

@@ -1,0 +1,78 @@
+// What a loader keeps between requests to reach lakes: sessions with REST catalogs, and the server's AWS credentials.
+//
+// Both live in DuckDB instances of their own, which read no table and run no client's statement. So the instance that
+// does can be held to a tenant's buckets, and never finds credentials by itself.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+internal import Synchronization
+
+final class LakeContext: Sendable {
+    /// Temporary credentials are handed out with five minutes left at least.
+    private static let credentialsNanos: UInt64 = 60_000_000_000
+
+    /// Whether the instance for files has secrets of object stores.
+    let hasSecrets = Atomic(false)
+    let configuration: DatasetEngineConfiguration
+    private let sessions = Lock<[CatalogSpec: Database]>([:])
+    /// By profile.
+    private let credentials = Lock<[String?: (settings: [String: String], untilNanos: UInt64)]>([:])
+
+    init(_ configuration: DatasetEngineConfiguration) { self.configuration = configuration }
+
+    /// A confined instance has its extensions, and can load no more.
+    func load(_ extensions: [String], for catalog: CatalogSpec, _ connection: Connection) throws(LeibrixError) {
+        if configuration.access(catalog.tenant)?.directories == nil { try load(extensions, connection) }
+    }
+
+    private func load(_ extensions: [String], _ connection: Connection) throws(LeibrixError) {
+        for name in extensions {
+            try connection.loadExtension(LoaderDatabase.path(name, configuration.extensionDirectory))
+        }
+    }
+
+    private func makeInstance(_ extensions: [String]) throws(LeibrixError) -> Database {
+        let settings = ["allow_unredacted_secrets": "true"]
+        let database = try Database(DatabaseConfiguration(threads: 1, settings: settings))
+        let connection = try database.connect()
+        try connection.execute("SET allow_persistent_secrets = false")
+        try load(extensions, connection)
+        return database
+    }
+
+    /// A connection to the catalog's own instance, whose attachment keeps its OAuth token until that expires.
+    func session(_ catalog: CatalogSpec) throws(LeibrixError) -> Connection {
+        if let known = sessions.withLock({ $0[catalog] }) { return try known.connect() }
+        let database = try makeInstance(["avro", "httpfs", "iceberg"])
+        sessions.withLock { $0[catalog] = database }
+        return try database.connect()
+    }
+
+    /// What the AWS SDK's default chain finds, by the names of a catalog's options.
+    func serverCredentials(_ catalog: CatalogSpec) throws(LeibrixError) -> [String: String] {
+        let (profile, now) = (catalog["profile"], configuration.clock.monotonicNanos())
+        if let known = credentials.withLock({ $0[profile] }), now < known.untilNanos { return known.settings }
+        let connection = try makeInstance(["httpfs", "aws"]).connect()
+        let chosen = profile.map { ", CHAIN 'config;sso;process', PROFILE \(sqlString($0))" } ?? ""
+        do throws(LeibrixError) {
+            try connection.execute("CREATE SECRET (TYPE s3, PROVIDER credential_chain\(chosen))")
+        } catch {
+            throw LeibrixError(
+                .sourceUnavailable, "the server has no AWS credentials for catalog \"\(catalog.name)\"",
+                detail: error.message, hint: "Give it a role, a profile or AWS_ACCESS_KEY_ID, or give the catalog keys."
+            )
+        }
+        let secret = try connection.rows("SELECT secret_string FROM duckdb_secrets(redact = false)").first?.first?.text
+        let options: [Substring: String] = [
+            "key_id": "key", "secret": "secret", "session_token": "session_token", "region": "region",
+        ]
+        var settings: [String: String] = [:]
+        for pair in (secret ?? "").split(separator: ";").map({ $0.split(separator: "=", maxSplits: 1) }) {
+            if pair.count == 2, let option = options[pair[0]] { settings[option] = String(pair[1]) }
+        }
+        credentials.withLock { [settings] in $0[profile] = (settings, now + Self.credentialsNanos) }
+        return settings
+    }
+}

@@ -1,0 +1,159 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import DuckDBKit
+internal import Synchronization
+
+/// The address and the credentials of S3, Google Cloud Storage or Azure, as secrets of a loader's instance.
+struct ObjectStore {
+    enum Kind: String, CaseIterable {
+        case s3, gcs, azure
+
+        /// Hadoop's writers spell the same places s3a and s3n inside a table's metadata.
+        var schemes: [String] {
+            switch self {
+            case .s3: ["s3://", "s3a://", "s3n://"]
+            case .gcs: ["gs://", "gcs://"]
+            case .azure: ["az://", "azure://", "abfss://", "abfs://"]
+            }
+        }
+
+        init?(uri: String) {
+            guard let kind = Self.allCases.first(where: { $0.schemes.contains(where: uri.hasPrefix) }) else {
+                return nil
+            }
+            self = kind
+        }
+    }
+
+    static let keyOptions = ["key": "KEY_ID", "secret": "SECRET", "session_token": "SESSION_TOKEN"]
+    private static let secretPrefix = "lbx_store_"
+
+    private let catalog: CatalogSpec
+    private let context: LakeContext
+    /// By the names of a catalog's options.
+    private var settings: [String: String]
+
+    init(_ catalog: CatalogSpec, _ context: LakeContext) throws(LeibrixError) {
+        (self.catalog, self.context) = (catalog, context)
+        settings = catalog.options.merging(catalog.secrets) { $1 }
+        if catalog.usesCredentialChain { settings.merge(try context.serverCredentials(catalog)) { own, _ in own } }
+    }
+
+    /// With what a REST catalog says of a table's storage. Its keys win over the catalog's, its address never does.
+    func applying(_ vended: JSON?) -> ObjectStore {
+        var store = self
+        func value(_ name: String) -> String? { vended?[name]?.string }
+        if let key = value("s3.access-key-id") {
+            store.settings["key"] = key
+            store.settings["secret"] = value("s3.secret-access-key")
+            store.settings["session_token"] = value("s3.session-token")
+        }
+        var address = [
+            "region": value("s3.region") ?? value("client.region") ?? value("region"),
+            "url_style": value("s3.path-style-access").map { $0 == "true" ? "path" : "vhost" },
+        ]
+        // The server's own credentials go only to a host that the catalog names, and its tenant may use.
+        if !catalog.usesCredentialChain { address["endpoint"] = value("s3.endpoint") }
+        for case (let name, let text?) in address where catalog[name] == nil {
+            if name != "region" || CatalogSpec.isHostLabel(text) { store.settings[name] = text }
+        }
+        if let token = value("gcs.oauth2.token") { store.settings["bearer_token"] = token }
+        if let token = vended?.members?.first(where: { $0.name.hasPrefix("adls.sas-token.") }) {
+            store.settings["account"] = token.name.split(separator: ".").dropFirst(2).first.map(String.init)
+            (store.settings["sas_token"], store.settings["account_key"]) = (token.value.string, nil)
+        }
+        return store
+    }
+
+    /// Makes the places that the catalog names readable.
+    func install(_ connection: Connection) throws(LeibrixError) {
+        if let place = [catalog["uri"], catalog["warehouse"]].compactMap({ $0 }).first(where: { Kind(uri: $0) != nil })
+        {
+            // A REST catalog may vend what is missing.
+            if !catalog.isREST { try install(at: place, connection) }
+        } else if settings["account"] != nil {
+            try install(at: "az://", connection)
+        } else if settings["endpoint"] != nil || settings["key"] != nil || catalog["uri"]?.hasPrefix("http") == true {
+            try install(at: "s3://", connection)
+        }
+    }
+
+    /// The longest scope wins, so two catalogs in one statement each have their own keys below their own folders.
+    /// The widest scope keeps other buckets, which metadata may name, at the same endpoint.
+    func install(at place: String, isDefault: Bool = true, _ connection: Connection) throws(LeibrixError) {
+        guard let kind = Kind(uri: place) else { return }
+        try context.load([kind == .azure ? "azure" : "httpfs"], for: catalog, connection)
+        let parameters = try parameters(kind)
+        let path = Self.withoutScheme(place).prefix { !"*?[{".contains($0) }
+        context.hasSecrets.store(true, ordering: .relaxed)
+        for scope in Set(isDefault ? [path, path.prefix { $0 != "/" }, ""] : [path]) {
+            let scopes = kind.schemes.map { $0 + scope }
+            try connection.execute(
+                """
+                CREATE OR REPLACE TEMPORARY SECRET \(Self.secretPrefix)\(MarkHash.of(scopes))
+                (\(parameters), SCOPE \(SQLText.list(scopes)))
+                """)
+        }
+    }
+
+    /// No request is to be signed with what an earlier one left.
+    static func dropSecrets(_ connection: Connection) throws(LeibrixError) {
+        for row in try connection.rows("SELECT name FROM duckdb_secrets() WHERE name ^@ '\(secretPrefix)'") {
+            try connection.execute("DROP TEMPORARY SECRET \(row[0].text ?? "")")
+        }
+    }
+
+    /// A place under each scheme of its store.
+    static func spellings(of place: String) -> [String] {
+        Kind(uri: place)?.schemes.map { $0 + withoutScheme(place) } ?? [place]
+    }
+
+    private static func withoutScheme(_ uri: String) -> String {
+        uri.firstRange(of: "://").map { String(uri[$0.upperBound...]) } ?? uri
+    }
+
+    private var isEncrypted: Bool {
+        settings["use_ssl"].map { $0 == "true" } ?? (settings["endpoint"]?.hasPrefix("http://") != true)
+    }
+
+    /// Of CREATE SECRET.
+    func parameters(_ kind: Kind) throws(LeibrixError) -> String {
+        if kind == .azure { return "TYPE azure, CONNECTION_STRING \(sqlString(try azureConnection()))" }
+        var values = ["REGION": settings["region"], "URL_STYLE": settings["url_style"]]
+        // DuckDB takes from the environment whatever a secret leaves out: the server's session token, for one.
+        if settings["key"] != nil || kind == .gcs || catalog.tenant != TenantRecord.defaultName {
+            for (option, name) in Self.keyOptions { values[name] = settings[option] ?? "" }
+        }
+        if kind == .gcs { values["BEARER_TOKEN"] = settings["bearer_token"] }
+        if let endpoint = settings["endpoint"].map({ SourceAdapters.path(Self.withoutScheme($0)) }) {
+            values["ENDPOINT"] = endpoint
+            // Such a host has no subdomain for each bucket.
+            let host = endpoint.prefix { $0 != ":" && $0 != "/" }
+            if host == "localhost" || !host.contains(where: \.isLetter) {
+                values["URL_STYLE"] = settings["url_style"] ?? "path"
+            }
+        }
+        var parts = values.compactMap { name, value in value.map { "\(name) \(sqlString($0))" } }
+        if settings["use_ssl"] != nil || !isEncrypted { parts.append("USE_SSL \(isEncrypted)") }
+        return (["TYPE \(kind.rawValue)"] + parts).joined(separator: ", ")
+    }
+
+    private func azureConnection() throws(LeibrixError) -> String {
+        let endpoint = settings["endpoint"].map { (isEncrypted ? "https://" : "http://") + Self.withoutScheme($0) }
+        let values = [
+            "AccountName": settings["account"], "AccountKey": settings["account_key"],
+            "SharedAccessSignature": settings["sas_token"].map { String($0.drop { $0 == "?" }) },
+            "BlobEndpoint": endpoint, "DfsEndpoint": endpoint,
+        ].compactMapValues { $0 }
+        // A semicolon would begin another setting, such as an endpoint that nobody has checked.
+        guard values["AccountName"].map(CatalogSpec.isHostLabel) == true,
+            !values.values.contains(where: { $0.unicodeScalars.contains(";") })
+        else {
+            throw LeibrixError(
+                .invalidOption, "catalog \"\(catalog.name)\" has no valid credentials for Azure",
+                hint: "Give account, and account_key or sas_token, without semicolons.")
+        }
+        return values.map { "\($0)=\($1);" }.sorted().joined()
+    }
+}

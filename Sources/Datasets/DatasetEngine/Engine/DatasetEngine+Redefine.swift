@@ -1,0 +1,181 @@
+// Changes to a dataset that keep it serving: options, comments, a new name, a new definition.
+public import Base
+public import Catalog
+internal import ControlStore
+internal import DuckDBKit
+internal import Platform
+
+extension DatasetEngine {
+    /// Changes what the epochs do not depend on.
+    func update(
+        _ key: TenantName, _ change: @escaping @Sendable (DatasetSpec) throws(LeibrixError) -> DatasetSpec
+    ) async throws(LeibrixError) {
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            try revising { () throws(LeibrixError) in
+                try committing { () throws(LeibrixError) in try save(change(requireWhole(key))) }
+            }
+        }
+    }
+
+    func revising(_ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
+        try recordVersions.withLock { _ in Self.caught(body) }.get()
+    }
+
+    private func save(_ spec: DatasetSpec) throws(LeibrixError) {
+        guard try requireDataset(spec.key).replacement == nil else { throw Self.beingReplaced(spec.key) }
+        var writes: [ControlWrite] = []
+        for spec in [spec] + spec.shards {
+            var record = try requireDataset(spec.key).record
+            record.spec = spec
+            writes.append(.put(.dataset(record)))
+        }
+        try store.commit(writes)
+        state.withLock { state in
+            for spec in [spec] + spec.shards {
+                state.datasets[spec.key]?.record.spec = spec
+                // A new schedule forgets that a failed load is to be tried again.
+                guard state.datasets[spec.key]?.schedule.periodMS != spec.refreshMS else { continue }
+                state.datasets[spec.key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
+            }
+        }
+    }
+
+    /// Without a column, on the dataset itself. A nil text removes the comment.
+    public func comment(on key: TenantName, column: String?, text: String?) async throws(LeibrixError) {
+        // Columns are known once the first load is over.
+        if column != nil, record(key)?.columns.isEmpty == true {
+            try await waitForRefresh(tenant: key.tenant, name: key.name)
+        }
+        let columns = try requireDataset(key).record.columns
+        let name = try column.map { name throws(LeibrixError) in try EpochKeys.column(name, columns).name }
+        try await update(key) { spec in
+            var spec = spec
+            spec.comments[name ?? ""] = text
+            return spec
+        }
+        try await ddlPool.run { [self] () throws(LeibrixError) in announceDescriptions(of: key.tenant) }
+    }
+
+    /// pg_catalog is cached until the next publication.
+    func announceDescriptions(of tenant: String) {
+        for executor in state.withLock({ $0.executors(of: tenant) }) { _ = try? executor.catalog.publish([]) }
+    }
+
+    /// Loads a new definition beside the old one, and returns when one flip has put it in its place. After an error or
+    /// a crash the dataset is what it was.
+    public func replaceDataset(tenant: String, name: String, source: [String], options: [SpecOption])
+        async throws(LeibrixError)
+    {
+        let definition = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
+        let (key, old) = (definition.key, try requireWhole(definition.key))
+        guard old.sharding == nil, definition.sharding == nil else {
+            throw LeibrixError(
+                .notSupported, "a sharded dataset cannot be replaced in place",
+                hint: "Create another one, and point a view at it when it is READY.")
+        }
+        let spec = old.replaced(by: definition, revision: max(nowMicros, old.revision + 1))
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            try loader.check(spec, requireCatalog(spec.catalog))
+            try committing { () throws(LeibrixError) in
+                guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
+                state.withLock { $0.datasets[key]?.replacement = spec }
+            }
+        }
+        let result: Result<Void, LeibrixError> = await withCheckedContinuation { continuation in
+            request(key, isForced: false) { [self] result in
+                let isReplaced = state.withLock { state in
+                    state.datasets[key]?.replacement = nil
+                    guard state.datasets[key]?.spec.revision == spec.revision else { return false }
+                    state.datasets[key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
+                    return true
+                }
+                continuation.resume(returning: isReplaced ? .success(()) : result)
+            }
+        }
+        try result.get()
+    }
+
+    private static func beingReplaced(_ key: TenantName) -> LeibrixError {
+        LeibrixError(.objectInUse, "dataset \"\(key.name)\" is being replaced", hint: "Wait for that statement to end.")
+    }
+
+    /// Waits for a refresh that runs. In a cluster, placement goes by name, so the dataset is loaded again.
+    public func renameDataset(_ key: TenantName, to name: String, keepsEpochs: Bool) async throws(LeibrixError) {
+        let target = TenantName(key.tenant, name)
+        guard keepsEpochs else {
+            try await ddlPool.run { [self] () throws(LeibrixError) in
+                var spec = try requireWhole(key)
+                spec.name = name
+                try admit(spec)
+                try drop(key)
+            }
+            return request(target, isForced: false, waiter: nil)
+        }
+        while try !holdLane(key) { try? await waitForRefresh(tenant: key.tenant, name: key.name) }
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            var holder = key
+            defer {
+                let waiters = state.withLock { $0.datasets[holder]?.lane.abandoned() } ?? []
+                for waiter in waiters { request(holder, isForced: false, waiter: waiter) }
+            }
+            try committing { () throws(LeibrixError) in try move(key, to: target) }
+            holder = target
+        }
+    }
+
+    /// Keeps refreshes from starting; false while one runs.
+    private func holdLane(_ key: TenantName) throws(LeibrixError) -> Bool {
+        _ = try requireWhole(key)
+        return state.withLock { state in
+            state.datasets[key]?.lane.isRunning == false
+                && state.datasets[key]?.lane.request(isForced: false, waiter: nil) == true
+        }
+    }
+
+    private func move(_ key: TenantName, to target: TenantName) throws(LeibrixError) {
+        let old = try requireDataset(key)
+        guard old.replacement == nil else { throw Self.beingReplaced(key) }
+        guard record(target) == nil else { throw Self.duplicate(target.name) }
+        let new = old.renamed(target.name)
+        var writes: [ControlWrite] = old.epochs.keys.map {
+            .delete(.epoch(key, epochID: $0.epochID, version: $0.version))
+        }
+        writes +=
+            [.delete(.dataset(key)), .put(.dataset(new.record))] + new.epochs.values.map { .put(.epoch($0.record)) }
+        try store.commit(writes)
+        let result = publishing.withLock { _ in
+            let (snapshot, executors) = state.withLock { state in
+                // Not `new`: pins and waiters have changed since.
+                let moved = state.datasets.removeValue(forKey: key)?.renamed(target.name)
+                state.datasets[target] = moved
+                return (moved?.published, state.executors(of: key.tenant))
+            }
+            return Self.caught { () throws(LeibrixError) in
+                guard let snapshot else { return }
+                for executor in executors {
+                    try executor.catalog.publish([.drop(dataset: key.name), .put(dataset: target.name, snapshot)])
+                }
+            }
+        }
+        if case .failure(let error) = result { Log.error("dataset.publish", .text("error", error.description)) }
+    }
+}
+
+extension DatasetState {
+    fileprivate func renamed(_ name: String) -> DatasetState {
+        var dataset = self
+        dataset.record.spec.name = name
+        for version in epochs.keys { dataset.epochs[version]?.record.dataset = name }
+        return dataset
+    }
+}
+
+extension EngineState {
+    fileprivate func executors(of tenant: String) -> [Executor] { executors.filter { $0.tenant ?? tenant == tenant } }
+
+    /// A snapshot knows the name that its dataset had when it was made.
+    func dataset(holding version: EpochVersion, formerly key: TenantName) -> TenantName {
+        guard datasets[key]?.epochs[version] == nil, retiring[version] == nil else { return key }
+        return datasets.first { $0.value.epochs[version] != nil }?.key ?? key
+    }
+}

@@ -1,0 +1,71 @@
+internal import Base
+internal import DuckDBKit
+internal import Platform
+
+/// What a file's name says about it: `orders.csv.gz` is the table `orders`, as CSV.
+struct DataFileName {
+    private static let formats = [
+        "parquet": "parquet", "parq": "parquet", "pq": "parquet", "pqt": "parquet",
+        "csv": "csv", "tsv": "csv", "psv": "csv", "json": "json", "jsonl": "json", "ndjson": "json",
+    ]
+    private static let codecs: Set = ["gz", "gzip", "zst", "zstd", "snappy", "lz4", "br", "bz2", "xz", "zip"]
+    /// Unfinished files and copies, which may well be Parquet inside, and documents.
+    private static let ignored: Set = [
+        "tmp", "temp", "part", "partial", "inprogress", "pending", "_copying_", "crc", "bak", "old", "md", "txt",
+        "avro",
+    ]
+
+    let stem: String
+    /// nil where the name does not tell.
+    let format: String?
+    let codec: String?
+    private let isIgnored: Bool
+
+    init(_ name: String) {
+        var parts = name.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+        func suffix() -> String { parts.count > 1 ? parts[parts.count - 1].lowercased() : "" }
+        codec = Self.codecs.contains(suffix()) ? parts.removeLast() : nil
+        format = Self.formats[suffix()]
+        // Writers append all kinds of things to "x.parquet" until it is complete.
+        isIgnored = Self.ignored.contains(suffix()) || parts.dropFirst().contains { $0.hasPrefix("parquet") }
+        stem = parts.dropLast(format == nil ? 0 : 1).joined(separator: ".")
+    }
+
+    /// Whether it is named like one of a table's many files: `part-0`, `000000_0`, `2024-01`.
+    var isPart: Bool {
+        let rest = ["part-", "part_", "part.", "data_"].contains(where: stem.hasPrefix) ? stem.dropFirst(5) : nil
+        return rest?.first?.isNumber
+            ?? (stem.contains(where: \.isNumber) && stem.allSatisfy { $0.isHexDigit || $0.isPunctuation }
+                && stem.count > 5)
+    }
+
+    /// Those that hold data, each with its format. Hive and Trino write Parquet without a suffix, so content decides
+    /// where the name does not.
+    static func dataFiles(_ files: [SourceFile], _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
+        var found: [SourceFile] = []
+        for var file in files {
+            let name = DataFileName(file.name)
+            if let format = name.format {
+                file.format = format
+            } else {
+                guard !name.isIgnored, file.bytes != 0, try isParquet(file, connection) else { continue }
+            }
+            found.append(file)
+        }
+        return found
+    }
+
+    private static func isParquet(_ file: SourceFile, _ connection: Connection) throws(LeibrixError) -> Bool {
+        if SourceAdapters.isLocal(file.uri) { return try File(file.uri, .read).read(4, at: 0) == Array("PAR1".utf8) }
+        // A request for each numbered file is too slow for a poll. One that is not Parquet fails the load.
+        let isNumbered = file.name.prefix { $0 != "." }.contains(where: \.isNumber)
+        if isNumbered, !DataFileName(file.name).stem.contains(".") || file.name.last?.isNumber == true { return true }
+        do throws(LeibrixError) {
+            _ = try ParquetFooters.rows([file.uri], connection)
+            return true
+        } catch {
+            guard error.message.contains("magic bytes") || error.message.contains("too small") else { throw error }
+            return false
+        }
+    }
+}

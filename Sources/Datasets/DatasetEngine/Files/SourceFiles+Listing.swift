@@ -1,0 +1,88 @@
+// Files with their sizes and times. At S3 these come with the listing, so a poll makes no request for each file.
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+
+extension SourceFile {
+    var name: String { uri.fileName }
+
+    fileprivate init(_ path: String, _ status: Files.Status) {
+        let mark = "\(path)|\(status.size)|\(status.modifiedNanos)|\(status.inode)"
+        self.init(uri: path, bytes: Int64(status.size), mark: mark, age: status.modifiedNanos)
+    }
+}
+
+extension String {
+    /// What follows the last slash.
+    var fileName: String {
+        utf8.lastIndex(of: UInt8(ascii: "/")).map { String(unicodeScalars[$0...].dropFirst()) } ?? self
+    }
+}
+
+extension SourceFiles {
+    private static let depthMax = 32
+
+    /// Files directly in a folder, whose names have this beginning and this text after it.
+    static func list(
+        in folder: String, prefix: String = "", containing text: String = "", _ connection: Connection
+    ) throws(LeibrixError) -> [SourceFile] {
+        guard SourceAdapters.isLocal(folder) else {
+            return try matching(SQLText.pattern("\(folder)/\(prefix)") + (text.isEmpty ? "*" : "*\(text)*"), connection)
+        }
+        guard Files.status(folder)?.isDirectory == true else { return [] }
+        return try Files.list(folder).compactMap { entry in
+            guard entry.name.hasPrefix(prefix), text.isEmpty || entry.name.contains(text),
+                let status = Files.status("\(folder)/\(entry.name)"), !status.isDirectory
+            else { return nil }
+            return SourceFile("\(folder)/\(entry.name)", status)
+        }
+    }
+
+    /// The file at a path, if there is one.
+    static func file(_ path: String, _ connection: Connection) throws(LeibrixError) -> SourceFile? {
+        guard !SourceAdapters.isLocal(path) else {
+            return Files.status(path).flatMap { $0.isDirectory ? nil : SourceFile(path, $0) }
+        }
+        // A set of one character makes DuckDB list; a plain path it takes for there.
+        let pattern = "\(SQLText.pattern(String(path.dropLast())))[\(path.suffix(1))]"
+        return try matching(path.hasPrefix("http") ? path : pattern, connection).first
+    }
+
+    /// Every file below a folder, in order of path, without hidden files and folders but for the one named `keeping`.
+    static func list(
+        below folder: String, keeping: String? = nil, depth: Int = 0, _ connection: Connection
+    ) throws(LeibrixError) -> [SourceFile] {
+        func isVisible(_ name: String) -> Bool { !isHidden(name) || name == keeping }
+        guard SourceAdapters.isLocal(folder) else {
+            return try matching(SQLText.pattern(folder) + "/**", connection).filter {
+                steps(to: $0.uri, from: folder).allSatisfy(isVisible)
+            }
+        }
+        guard depth < depthMax, Files.status(folder)?.isDirectory == true else { return [] }
+        var found: [SourceFile] = []
+        for entry in try Files.list(folder) where isVisible(entry.name) {
+            let path = folder + "/" + entry.name
+            if entry.isDirectory {
+                found += try list(below: path, keeping: keeping, depth: depth + 1, connection)
+            } else if let file = try file(path, connection) {
+                found.append(file)
+            }
+        }
+        return found
+    }
+
+    /// The names of the folders and of the file.
+    static func steps(to path: String, from folder: String) -> [String] {
+        String(decoding: path.utf8.dropFirst(folder.utf8.count), as: UTF8.self).parts(between: "/")
+    }
+
+    private static func matching(_ pattern: String, _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
+        let sql = "SELECT filename, size, epoch_us(last_modified) FROM read_blob(\(sqlString(pattern))) ORDER BY 1"
+        return try connection.rows(sql).compactMap { row in
+            guard let uri = row[0].text, let size = row[1].int64 else { return nil }
+            return SourceFile(
+                uri: uri, bytes: size, mark: "\(uri)|\(size)|\(row[2].int64 ?? 0)", age: row[2].int64 ?? 0)
+        }
+    }
+}

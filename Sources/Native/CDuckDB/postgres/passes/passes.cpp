@@ -1,0 +1,60 @@
+// Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
+#include "passes.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+struct Pass {
+	const char *name;
+	BindPass *after_binding;
+	PlanPass *before_optimizer;
+	PlanPass *after_optimizer;
+};
+
+const Pass PASSES[] = {
+	{"outer_values", PlanCorrelatedSubqueries, nullptr, nullptr},
+	{"lost_digits", nullptr, RejectLostDigits, nullptr},
+	// Before other passes change the expressions that it compares.
+	{"term_plans", nullptr, UseGinTerms, nullptr},
+	{"keyed_plans", nullptr, CompareBySortKeys, KeyNestedBounds},
+	{"truncation", nullptr, RewriteTruncatedComparisons, nullptr},
+	{"moment_casts", nullptr, CastZonedTexts, nullptr},
+	{"labels", nullptr, CompareEnumLabels, nullptr},
+	{"equal_intervals", nullptr, DistinguishEqualIntervals, nullptr},
+	{"guards", nullptr, KeepGuardOrder, nullptr},
+	{"numbered_rows", nullptr, KeepRowOrder, nullptr},
+	{"far_places", nullptr, LimitTopNHeaps, nullptr},
+	{"kept_domains", nullptr, KeepSubqueryDomains, nullptr},
+	// Last: it hides expressions from the other passes.
+	{"effects", nullptr, OrderSideEffects, nullptr},
+};
+
+// Runs one phase of all passes. A broken invariant is reported with the name of the pass that met it.
+template <auto PHASE, class Input, class Subject>
+void RunPhase(Input &input, Subject &subject) {
+	for (auto &pass : PASSES) {
+		try {
+			if (pass.*PHASE) {
+				(pass.*PHASE)(input, subject);
+			}
+		} catch (const InternalException &error) {
+			ErrorData(error).Throw(string("plan pass ") + pass.name + ": ");
+		}
+	}
+}
+
+} // namespace
+
+void RegisterPasses(ClientContext &context) {
+	PlannerExtension planner;
+	planner.post_bind_function = RunPhase<&Pass::after_binding>;
+	PlannerExtension::Register(DBConfig::GetConfig(context), std::move(planner));
+	OptimizerExtension optimizer;
+	optimizer.pre_optimize_function = RunPhase<&Pass::before_optimizer>;
+	optimizer.optimize_function = RunPhase<&Pass::after_optimizer>;
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
+}
+
+} // namespace lbx

@@ -1,0 +1,33 @@
+/// Statements that explore a catalog, or change a catalog or a dataset in place.
+public enum DatasetStatement: Sendable, Hashable {
+    public struct Import: Sendable, Hashable {
+        /// A catalog, or a namespace in it.
+        public var source: ObjectName
+        public var limitTo: [ObjectName] = []
+        public var except: [ObjectName] = []
+        public var schema: Identifier?
+        public var options: [StatementOption] = []
+    }
+
+    case showTables(from: ObjectName)
+    case showCreate(ObjectName)
+    case importDatasets(Import)
+    case alterCatalog(Identifier, options: [StatementOption])
+    case replaceCatalog(Identifier, options: [StatementOption])
+    case replace(CreateDataset)
+    case rename(ObjectName, to: Identifier)
+    case move(ObjectName, toSchema: Identifier)
+    case comment(ObjectName, column: Identifier?, text: String?)
+
+    public var tag: String {
+        switch self {
+        case .showTables, .showCreate: "SHOW"
+        case .importDatasets: "IMPORT DATASETS"
+        case .alterCatalog: "ALTER CATALOG"
+        case .replaceCatalog: "CREATE CATALOG"
+        case .replace: "CREATE DATASET"
+        case .rename, .move: "ALTER DATASET"
+        case .comment: "COMMENT"
+        }
+    }
+}

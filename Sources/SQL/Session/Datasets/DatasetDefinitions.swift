@@ -1,0 +1,16 @@
+public import Base
+public import Catalog
+
+/// What `DatasetStatement` asks of the engine, for one tenant. Datasets go by their keys (`DatasetName`).
+public protocol DatasetDefinitions: DatasetAdministration {
+    func definition(of name: String) -> DatasetSpec?
+    /// Without its secrets.
+    func catalog(_ name: String) -> CatalogSpec?
+    func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]]
+    func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError)
+    /// Creates it, and picks the epochs of a large table unless the options do.
+    func importDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
+    func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
+    func renameDataset(_ name: String, to new: String) async throws(LeibrixError)
+    func comment(on name: String, column: String?, text: String?) async throws(LeibrixError)
+}

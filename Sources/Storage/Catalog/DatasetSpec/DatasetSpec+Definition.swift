@@ -1,0 +1,68 @@
+// A definition as a whole: as a statement, and replaced by another.
+internal import Base
+
+extension DatasetSpec {
+    /// The statement that creates an equal dataset.
+    public var createStatement: String {
+        let lists = dimensions.map { JSON.Member($0.column, .array($0.values.map { .string($0) })) }
+        let texts: [(String, String?)] = [
+            ("dialect", (dialect ?? .duckDB).rawValue), ("time_column", timeColumn),
+            ("time_format", selection.timeFormat), ("granularity", granularity?.description),
+            ("start", filter.startMS.map { Instant.spelled($0) }), ("end", filter.endMS.map { Instant.spelled($0) }),
+            ("dimensions", lists.isEmpty ? nil : JSON.object(lists).text()), ("snapshot", snapshot),
+            ("refresh", refreshMS.map { CalendarDuration(months: 0, milliseconds: $0).description }),
+            ("retain", retain?.description), ("shard_by", sharding?.column),
+        ]
+        var options = (texts + FileOptions.names.map { ($0, selection.files.values[$0]) }).compactMap { name, text in
+            text.map { "\(name) = \(sqlString($0))" }
+        }
+        if let sharding { options.append("shards = \(sharding.count)") }
+        if replicas != 1 { options.append("replicas = \(replicas)") }
+        if !fallback { options.append("fallback = false") }
+        func list(_ names: [String], _ separator: String) -> String {
+            names.map(sqlIdentifierIfNeeded).joined(separator: separator)
+        }
+        var clauses = ["CREATE DATASET " + list([qualifiedName.schema, qualifiedName.name], ".")]
+        if !selection.columns.isEmpty { clauses.append("(\(list(selection.columns, ", ")))") }
+        clauses.append("FROM " + list(source, "."))
+        if let filter = selection.filter { clauses.append("WHERE " + filter) }
+        return (clauses + ["WITH (\(options.joined(separator: ", ")))"]).joined(separator: " ")
+    }
+
+    /// What CREATE OR REPLACE makes of this dataset: the new definition, with what other statements attached to it.
+    public func replaced(by definition: DatasetSpec, revision: Int64) -> DatasetSpec {
+        var next = definition
+        next.revision = revision
+        next.comments = comments
+        return next
+    }
+
+    /// A source's mark as a record keeps it. Sets that different definitions made of one snapshot must differ in it.
+    public func recordedMark(_ mark: String) -> String { revision == 0 ? mark : "\(mark) revision \(revision)" }
+
+    /// The stored form of what most datasets do not have. Absent members keep older definitions' text unchanged.
+    var optionalMembers: [JSON.Member] {
+        let all: JSON = [
+            "columns": selection.columns.isEmpty ? .null : .array(selection.columns.map { .string($0) }),
+            "where": .optional(selection.filter), "time_format": .optional(selection.timeFormat),
+            "files": selection.files.values.isEmpty ? .null : CatalogSpec.json(selection.files.values),
+            "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
+            "revision": revision == 0 ? .null : .integer(revision),
+        ]
+        return (all.members ?? []).filter { !$0.value.isNull }
+    }
+
+    mutating func readOptionalMembers(_ json: JSON) {
+        selection.columns = (json["columns"]?.array ?? []).compactMap(\.string)
+        selection.filter = json["where"]?.string
+        selection.timeFormat = json["time_format"]?.string
+        selection.files = FileOptions(CatalogSpec.strings(json["files"]))
+        comments = CatalogSpec.strings(json["comments"])
+        revision = json["revision"]?.integer ?? 0
+    }
+}
+
+extension DatasetRecord {
+    /// Whether its columns and epochs are still those of a definition that another worker has replaced.
+    public var isOutdated: Bool { sourceMark?.hasSuffix(spec.recordedMark("")) == false }
+}
