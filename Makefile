@@ -17,8 +17,9 @@ build: setup
 	$(BUILD) -c release --product leibrix $(if $(SCRATCH),--scratch-path $(SCRATCH))
 
 # The demo: TPC-H as Iceberg tables, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
+# FROM=PATH_OR_URI serves your own tables instead.
 run: build
-	.build/release/leibrix demo --scale $(or $(SCALE),1) $(if $(ONCE),--once)
+	.build/release/leibrix $(if $(FROM),up "$$FROM",demo --scale $(or $(SCALE),1)) $(if $(ONCE),--once)
 
 # What only the tests start is fetched while they compile.
 test:

@@ -27,8 +27,8 @@ enum CheckConfigCommand: Command {
 
 enum ServerOptions {
     /// The configuration from this process's environment, the file and a command's flags.
-    static func load(_ arguments: Arguments) throws(LeibrixError) -> Configuration.Loaded {
-        if let operand = arguments.operands.first {
+    static func load(_ arguments: Arguments, takesOperands: Bool = false) throws(LeibrixError) -> Configuration.Loaded {
+        if !takesOperands, let operand = arguments.operands.first {
             throw LeibrixError(.configuration, "what is '\(operand)'?", hint: "This command takes flags only; see --help.")
         }
         let file = arguments.value("config") ?? Environment.variables["LEIBRIX_CONFIG"]

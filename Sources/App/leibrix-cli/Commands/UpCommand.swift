@@ -1,0 +1,39 @@
+internal import Base
+internal import Leibrix
+internal import Platform
+
+enum UpCommand: Command {
+    static let name = "up"
+    static let summary = "Serve the tables of a file, folder, bucket, lake or database, and keep them fresh."
+    static let usage = "PATH_OR_URI [--with NAME=VALUE].. [--refresh PERIOD] [--once] [SETTINGS]"
+    static let takesSettings = true
+    static let flags = [
+        Arguments.Flag("with", placeholder: "NAME=VALUE", repeats: true, "An option of the catalog: region=eu-west-1."),
+        Arguments.Flag("refresh", placeholder: "PERIOD", "How often new datasets ask their source for changes. [10s]"),
+        Arguments.Flag("once", "End when the tables are loaded; with exit code 1 if one failed."),
+        Arguments.Flag("config", placeholder: "FILE", "Configuration file (YAML). [LEIBRIX_CONFIG]"),
+    ]
+    static let more = """
+        Sources:
+          sales.csv, ./exports, s3://bucket/path, gs://, az://    Parquet, CSV, JSON, Iceberg and Delta
+          https://host/api, catalog.db                            an Iceberg REST or SQLite catalog
+          postgresql://user@host/db, mysql://, starrocks://       a database
+
+        Without --data, each source has a directory below ~/.local/share/leibrix. The next run serves from it at once.
+        """
+
+    static func run(_ arguments: Arguments) async throws(LeibrixError) -> Int32 {
+        guard arguments.operands.count == 1 else {
+            throw LeibrixError(.configuration, "up takes one path or URI", hint: "For example leibrix up ./exports")
+        }
+        let loaded = try ServerOptions.load(arguments, takesOperands: true)
+        try ClusterRole.refuse(loaded)
+        var configuration = loaded.configuration
+        configuration.tenantProgram = OwnProgram.path
+        if loaded.origins["log.level"] == nil { configuration.logLevel = .warning }
+        let start = try QuickStart(
+            arguments.operands[0], options: arguments.given.filter { $0.name == "with" }.map(\.value),
+            refresh: arguments.value("refresh") ?? "10s", configuration, say: { Console.write($0) })
+        return try await start.run(once: arguments.has("once"))
+    }
+}
