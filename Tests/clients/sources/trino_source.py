@@ -26,6 +26,10 @@ VALUES = {
     "TIMESTAMP '2024-02-29 01:02:03.456789'": "2024-02-29 01:02:03.456789", "JSON '{\"a\":[1]}'": '{"a":[1]}', "MAP(ARRAY['k'], ARRAY[1])": '{"k":1}',
     "TIMESTAMP '2024-10-27 00:30:00 UTC' AT TIME ZONE 'Europe/Berlin'": "2024-10-27 00:30:00+00", "ARRAY['a,b', NULL, '\"']": '{"a,b",NULL,"\\""}', "ARRAY[1, 2]": "{1,2}",
     "UUID '12151fd2-7586-11e9-8f9e-2a86e4085a59'": "12151fd2-7586-11e9-8f9e-2a86e4085a59", "IPADDRESS '10.0.0.1'": "10.0.0.1",
+    "CAST(ROW(TIMESTAMP '2024-01-01 00:00:00 UTC', 1) AS ROW(seen timestamp(0) with time zone, n int))":
+        '{"seen":"2024-01-01 00:00:00 UTC","n":1}',
+    "ARRAY[ARRAY[UUID '12151fd2-7586-11e9-8f9e-2a86e4085a59']]": '[["12151fd2-7586-11e9-8f9e-2a86e4085a59"]]',
+    "MAP(ARRAY[DATE '2024-01-01'], ARRAY[X'00ff'])": '{"2024-01-01":"AP8="}',
 }
 # A query, and what Trino must be asked for it.
 QUERIES = {

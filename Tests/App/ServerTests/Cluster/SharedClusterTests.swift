@@ -41,6 +41,23 @@ import Testing
         try cluster.wait(in: "datasets") { $0[1] == "rare" && $0[5] == "2" }
     }
 
+    @Test func everyCopyFollowsAReplacementAndARename() throws {
+        let (cluster, admin) = (try stage.cluster, try stage.gateway.connect())
+        for count in [10, 3] {
+            _ = try admin.query(
+                "CREATE OR REPLACE DATASET few FROM lake.orders WHERE id < \(count) "
+                    + "WITH (replicas = 2, fallback = false)")
+            try cluster.wait(in: "datasets") { $0[1] == "few" && $0[5] == "2" }
+            for client in try (0..<4).map({ _ in try stage.gateway.connect() }) {
+                #expect(try client.query("SELECT count(*) FROM few")[0].textRows == [["\(count)"]])
+            }
+        }
+        _ = try admin.query("ALTER DATASET few RENAME TO fewer")
+        try cluster.wait(in: "datasets") { $0[1] == "fewer" && $0[5] == "2" }
+        #expect(try admin.query("SELECT count(*) FROM fewer")[0].textRows == [["3"]])
+        _ = try admin.query("DROP DATASET fewer")
+    }
+
     @Test func aGatewayTakesStatementsByHTTP() throws {
         let cluster = try stage.cluster
         #expect(try cluster.post("SELECT id FROM orders ORDER BY id LIMIT 30000").hasSuffix("[29999]], \"rows_affected\": 30000}\n200"))

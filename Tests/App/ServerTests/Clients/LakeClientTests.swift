@@ -1,0 +1,15 @@
+// From a lake to a first query, as users get there. Each script starts servers of its own.
+import Testing
+
+@Suite struct LakeClientTests {
+    @Test(arguments: ["lake_formats", "text_files", "dataset_ddl", "quick_start", "clouds", "engines"])
+    func script(name: String) throws {
+        let folder = TemporaryFolder(name)
+        let result = try CommandResult.run(
+            BuiltExecutable.python("venv-lake"),
+            ["\(ClientTests.folder)/sources/\(name).py", BuiltExecutable.leibrix, folder.path],
+            environment: ["PYTHONDONTWRITEBYTECODE": "1"], seconds: 1_800)
+        if result.output.contains("skipped: ") { print(result.output) }
+        #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)")
+    }
+}
