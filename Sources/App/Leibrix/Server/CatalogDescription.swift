@@ -1,6 +1,7 @@
 // What pg_catalog and information_schema describe: the datasets and the system's own relations.
 internal import Base
 internal import Catalog
+internal import ClusterStore
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
@@ -21,16 +22,22 @@ final class CatalogDescription: Sendable {
     private let tenant: String
     private let database: String
     private let ofCluster: [SystemTable]
+    private let clusterTables: ClusterTables?
+    private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
     private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
     /// What the default tenant's users see of all tenants.
-    private static let common: Set<String> = ["catalogs", "datasets", "epochs", "loads", "queries", "sessions"]
+    private static let common: Set<String> = [
+        "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions",
+    ]
 
     init(
         _ engine: DatasetEngine?, _ tables: TableEngine, _ streams: StreamHost?, _ principals: PrincipalDirectory, tenant: String, database: String?,
-        ofCluster: [SystemTable]
+        _ quotas: QuotaSource, _ cluster: HomeKeeper?
     ) {
-        self.ofCluster = ofCluster
+        self.quotas = quotas
+        ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant) } ?? []
+        clusterTables = cluster.map { ClusterTables($0, tenant: tenant) }
         self.database = database ?? SQLServerConfiguration.firstDatabase
         self.engine = engine
         self.tables = tables
@@ -53,10 +60,15 @@ final class CatalogDescription: Sendable {
 
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
+        let local = localTables.map { $0.name == "tenants" ? quotas.extending(tenants: $0, principals) : $0 }
+        return clusterTables?.extending(local) ?? local
+    }
+
+    private var localTables: [SystemTable] {
         ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
     }
 
-    private var ofSQL: [SystemTable] { (sql.withLock { $0 }?.systemTables ?? []).map(whole) }
+    private var ofSQL: [SystemTable] { sql.withLock { $0 }.map { $0.systemTables.map(whole).map($0.redacting) } ?? [] }
 
     /// With the rows that tenants' own processes have.
     private func whole(_ table: SystemTable) -> SystemTable {

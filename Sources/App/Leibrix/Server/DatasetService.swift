@@ -1,4 +1,5 @@
 // The dataset engine as one tenant's SQL layer asks for it: every name is the tenant's own.
+internal import Acceleration
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -108,8 +109,20 @@ final class DatasetService: DatasetDefinitions {
     func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }
 
     func refreshDataset(_ name: String) async throws(LeibrixError) {
-        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded { return try await shards.refresh(record) }
-        try await engine.refreshDataset(tenant: tenant, name: name)
+        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded {
+            try await shards.refresh(record)
+        } else {
+            try await refreshOwnCopy(name)
+        }
+        await cluster?.awaitReplicas(of: TenantName(tenant, name))
+    }
+
+    /// The leader refuses a load that another replica has overtaken.
+    private func refreshOwnCopy(_ name: String, attempts: Int = 5) async throws(LeibrixError) {
+        do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name) } catch {
+            guard error.code == .serializationFailure, attempts > 1 else { throw error }
+            try await refreshOwnCopy(name, attempts: attempts - 1)
+        }
     }
 
     func isSharded(_ name: @autoclosure () -> String) -> Bool { shards != nil && engine.record(TenantName(tenant, name()))?.spec.isSharded == true }
@@ -117,6 +130,16 @@ final class DatasetService: DatasetDefinitions {
     func notReady(_ name: String) -> LeibrixError? {
         guard case .notReady(let error, _) = engine.readiness(tenant: tenant, name: name) else { return nil }
         return error
+    }
+
+    var accelerator: Accelerator? { engine.accelerator }
+
+    func dataset(withRollup name: String) -> String? {
+        engine.datasets(tenant: tenant).first { $0.spec.rollups[name] != nil }?.spec.name
+    }
+
+    func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String) async throws(LeibrixError) {
+        try await engine.setRollup(rollup, named: name, on: TenantName(tenant, dataset))
     }
 
     func hasEngine(_ name: String) -> Bool { engine.hasEngine(tenant: tenant, name: name) }

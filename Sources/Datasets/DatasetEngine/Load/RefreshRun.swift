@@ -62,6 +62,7 @@ struct RefreshRun: Sendable {
                 spec: replacement ?? dataset.spec, createdMicros: dataset.record.createdMicros)
         }
         let loadID = engine.beginLoad(key)
+        engine.renewBudget()
         let begun = engine.steadyMS
         defer {
             let now = engine.steadyMS
@@ -98,6 +99,8 @@ struct RefreshRun: Sendable {
             (plan.replacement, plan.mark) = (replacement, dataset.spec.recordedMark(plan.mark))
             planned = plan.loads
             try checkEpochs(plan)
+            let epochs = plan.loads.count + plan.kept.count
+            if epochs > dataset.ready.count { try engine.configuration.admitEpochs?(key, epochs) }
             return try perform(plan, loadID, loader)
         }
     }

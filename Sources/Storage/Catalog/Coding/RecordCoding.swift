@@ -54,7 +54,8 @@ extension CatalogSpec: ControlRecordCoding {
 extension TenantRecord: ControlRecordCoding {
     private static var counts: [(String, WritableKeyPath<TenantRecord, Int64?>)] {
         [
-        ("memory_bytes", \.memoryBytes), ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue),
+            ("cpu_reserved", \.cpuReserved), ("dataset_memory_bytes", \.datasetMemoryBytes),
+            ("memory_bytes", \.memoryBytes), ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue),
         ("statement_timeout_ms", \.statementTimeoutMS), ("max_scan_rows", \.maxScanRows),
         ("max_result_rows", \.maxResultRows), ("max_datasets", \.maxDatasets), ("max_epochs", \.maxEpochs),
         ("connections", \.connections),
@@ -152,7 +153,7 @@ extension DatasetRecord: ControlRecordCoding {
 extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
-        var members = (unshardedJSON.members ?? []) + optionalMembers
+        var members = (unshardedJSON.members ?? []) + optionalMembers + rollupMembers
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         guard let sharding else { return .object(members) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
@@ -180,6 +181,7 @@ extension DatasetSpec: ControlRecordCoding {
         timeColumn = json["time_column"]?.string
         granularity = json["granularity"]?.string.flatMap { Granularity($0) }
         guard (timeColumn == nil) == (granularity == nil) else { return nil }
+        readRollups(json)
         refreshMS = json["refresh_ms"]?.integer
         if let months = json["retain_months"]?.integer {
             retain = CalendarDuration(months: Int(months), milliseconds: json["retain_ms"]?.integer ?? 0)

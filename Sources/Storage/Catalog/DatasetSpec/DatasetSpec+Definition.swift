@@ -34,6 +34,7 @@ extension DatasetSpec {
         var next = definition
         next.revision = revision
         next.comments = comments
+        next.rollups = rollups
         return next
     }
 
