@@ -22,6 +22,7 @@ final class CatalogDescription: Sendable {
     private let tenant: String
     private let database: String
     private let ofCluster: [SystemTable]
+    let mirrors = Lock<SystemTable?>(nil)
     private let clusterTables: ClusterTables?
     private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
@@ -66,8 +67,10 @@ final class CatalogDescription: Sendable {
 
     private var localTables: [SystemTable] {
         ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
+            + ofMirrors
     }
 
+    private var ofMirrors: [SystemTable] { mirrors.withLock { $0.map { [$0] } ?? [] } }
     private var ofSQL: [SystemTable] { sql.withLock { $0 }.map { $0.systemTables.map(whole).map($0.redacting) } ?? [] }
 
     /// With the rows that tenants' own processes have.

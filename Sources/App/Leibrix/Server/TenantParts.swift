@@ -8,6 +8,7 @@ internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
+internal import Mirrors
 internal import Platform
 internal import PostgresCatalog
 internal import Session
@@ -24,6 +25,7 @@ final class TenantParts: Sendable {
     /// nil for a database that CREATE DATABASE made: datasets and streams are in the tenant's first.
     let streams: StreamHost?
     let relations: RelationCatalog
+    private let mirrors: MirrorEngine?
     /// nil outside a cluster.
     let coordinator: DatabaseCoordinator?
     private let catalog: PostgresCatalog
@@ -50,6 +52,7 @@ final class TenantParts: Sendable {
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
         tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
+        mirrors = name == nil ? MirrorEngine(tables, tenant: tenant.name, store: principals.store, rules) : nil
         coordinator = cluster.flatMap { [tables] homes in
             let place = TenantPlace(tenant.name, database: name)
             return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
@@ -72,6 +75,7 @@ final class TenantParts: Sendable {
             name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, quotas,
             cluster)
         self.description = description
+        description.mirrors.withLock { [mirrors] in $0 = mirrors?.systemTable(tenant: tenant.name) }
         let relations = relations
         // Roles and databases are the directory's.
         catalog = PostgresCatalog(
@@ -89,6 +93,7 @@ final class TenantParts: Sendable {
                 }
             }, home: home, tenant: isHome ? nil : tenant.name)
         description.completed(by: sql)
+        sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)
@@ -103,6 +108,7 @@ final class TenantParts: Sendable {
         sql.renewViews()
         tables.startMaintenance()
         streams?.start()
+        mirrors?.start()
     }
 
     /// A relation of schema leibrix.
@@ -159,6 +165,7 @@ final class TenantParts: Sendable {
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.connectors = configuration.connectors
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)
+        ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions)
         return streams
     }
 
@@ -167,6 +174,7 @@ final class TenantParts: Sendable {
 
     /// The logs' last writes. Blocks.
     func close() {
+        mirrors?.close()
         coordinator?.stop()
         streams?.close()
         tables.close()

@@ -6,10 +6,12 @@
 //   array, map     blocks of (long count, items), ended by a count of 0
 //   record         its fields, one after the other
 
-struct AvroEncoder {
-    private(set) var bytes: [UInt8] = []
+package struct AvroEncoder {
+    package private(set) var bytes: [UInt8] = []
 
-    mutating func long(_ value: Int64) {
+    package init() {}
+
+    package mutating func long(_ value: Int64) {
         var rest = UInt64(bitPattern: (value << 1) ^ (value >> 63))
         while rest >= 0x80 {
             bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
@@ -18,25 +20,25 @@ struct AvroEncoder {
         bytes.append(UInt8(rest))
     }
 
-    mutating func int(_ value: Int) { long(Int64(value)) }
-    mutating func boolean(_ value: Bool) { bytes.append(value ? 1 : 0) }
-    mutating func raw(_ more: [UInt8]) { bytes += more }
+    package mutating func int(_ value: Int) { long(Int64(value)) }
+    package mutating func boolean(_ value: Bool) { bytes.append(value ? 1 : 0) }
+    package mutating func raw(_ more: [UInt8]) { bytes += more }
 
-    mutating func blob(_ value: [UInt8]) {
+    package mutating func blob(_ value: [UInt8]) {
         int(value.count)
         bytes += value
     }
 
-    mutating func string(_ value: String) { blob(Array(value.utf8)) }
+    package mutating func string(_ value: String) { blob(Array(value.utf8)) }
 
     /// A union of null and one other type.
-    mutating func optional<T>(_ value: T?, _ body: (inout AvroEncoder, T) -> Void) {
+    package mutating func optional<T>(_ value: T?, _ body: (inout AvroEncoder, T) -> Void) {
         guard let value else { return int(0) }
         int(1)
         body(&self, value)
     }
 
-    mutating func array<T>(_ items: [T], _ body: (inout AvroEncoder, T) -> Void) {
+    package mutating func array<T>(_ items: [T], _ body: (inout AvroEncoder, T) -> Void) {
         if !items.isEmpty {
             int(items.count)
             for item in items { body(&self, item) }
