@@ -87,7 +87,11 @@ let rooms: [Room] = [
     // Floor 3: engines.
     Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
-    Room(3, "Datasets/DatasetEngine", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
+    Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
+    Room(3, "Datasets/DatasetEngine", uses: [
+        "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
+        "Coordination", "ControlStore", "TextFiles", "Acceleration",
+    ]),
     Room(3, "Tables/TableEngine", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
     ]),

@@ -149,10 +149,13 @@ final class CatalogDescription: Sendable {
         }
         let relations = described.map { dataset in
             let ready = ((try? engine.epochs(tenant: tenant, dataset: dataset.spec.name)) ?? []).filter { $0.state == .ready }
-            return CatalogSnapshot.Relation(
-                schema: "public", name: dataset.spec.name, columns: dataset.columns.map { .init($0.name, $0.type) },
-                comment: "dataset of \(dataset.spec.source.joined(separator: "."))",
+            let name = dataset.spec.qualifiedName
+            var relation = CatalogSnapshot.Relation(
+                schema: name.schema, name: name.name, columns: dataset.knownColumns.map { .init($0) },
+                comment: dataset.spec.comments[""] ?? "dataset of \(dataset.spec.source.joined(separator: "."))",
                 rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
+            relation.comment(columns: dataset.spec.comments)
+            return relation
         }
         return zip(relations, described).map(DatasetDescription(described, principals).complete)
     }

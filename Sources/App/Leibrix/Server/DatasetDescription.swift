@@ -19,7 +19,6 @@ struct DatasetDescription {
 
     func complete(_ relation: CatalogSnapshot.Relation, _ dataset: DatasetRecord) -> CatalogSnapshot.Relation {
         var relation = relation
-        relation.columns = dataset.knownColumns.map { .init($0) }
         for key in dataset.spec.sourceSchema?.keys ?? [] {
             guard let places = Self.places(key.columns, dataset) else { continue }
             if key.referencedTable.isEmpty {

@@ -13,6 +13,7 @@ extension DatasetEngine {
         let key = TenantName(tenant, name)
         try await ddlPool.run { [self] () throws(LeibrixError) in
             try committing { () throws(LeibrixError) in
+                guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
                 var record = try requireDataset(key).record
                 let before = record.spec.access
                 try change(&record.spec.access)
@@ -21,23 +22,7 @@ extension DatasetEngine {
                 try store.commit([.put(.dataset(record))])
                 state.withLock { $0.datasets[key]?.record.spec.access = record.spec.access }
             }
-            announceDefinitions(of: tenant)
-        }
-    }
-
-    /// Gives a tenant's relations a new version, after a change that publishes no rows.
-    func announceDefinitions(of tenant: String) {
-        for executor in state.withLock({ $0.executors }) where executor.tenant == nil || executor.tenant == tenant {
-            _ = try? executor.catalog.publish([])
-        }
-    }
-
-    /// Writes that were put together before `committing`, without undoing a REVOKE that came meanwhile.
-    func withCurrentAccess(_ writes: [ControlWrite]) -> [ControlWrite] {
-        writes.map { write in
-            guard case .put(.dataset(var written)) = write, let current = record(written.spec.key) else { return write }
-            written.spec.access = current.spec.access
-            return .put(.dataset(written))
+            announceDescriptions(of: tenant)
         }
     }
 
@@ -85,7 +70,7 @@ extension DatasetEngine {
                 !$0.isShard && (tenant == nil || $0.tenant == tenant)
             }
             return specs.sorted { $0.key < $1.key }.flatMap { spec in
-                rows(spec.access).map { [.string(spec.tenant), .string(spec.name)] + $0 }
+                rows(spec.access).map { [.string(spec.tenant), .string(spec.qualifiedName.description)] + $0 }
             }
         }
     }

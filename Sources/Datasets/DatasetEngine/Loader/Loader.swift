@@ -2,6 +2,7 @@
 // request at a time; idle ones are kept for the next.
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import Platform
 
 final class Loader: Sendable {
@@ -118,18 +119,32 @@ final class Loader: Sendable {
 }
 
 extension Loader {
-    func tables(_ catalog: CatalogSpec) throws(LeibrixError) -> [[String]] {
-        let answer = try ask(catalog, ["do": "tables", "catalog": catalog.json])
+    func tables(_ catalog: CatalogSpec, in namespace: [String] = []) throws(LeibrixError) -> [[String]] {
+        let answer = try ask(
+            catalog, ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })])
         return answer["tables"]?.all { $0.all(\.string) } ?? []
     }
 
-    /// Returns the schema for a dataset in PostgreSQL's dialect.
-    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) -> SourceSchema? {
+    /// With `suggestsEpochs`, returns the options that cut a large table into epochs.
+    /// Only a dataset in PostgreSQL's dialect gets a schema.
+    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec, suggestsEpochs: Bool = false) throws(LeibrixError)
+        -> (epochOptions: [SpecOption], schema: SourceSchema?)
+    {
         try configuration.check(catalog)
-        let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
-            try worker.ask(["do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json])
+        if let name = spec.selection.files.values.keys.min(), catalog.type != .files {
+            throw LeibrixError(
+                .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
         }
-        return SourceSchema(json: answer)
+        let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
+            try worker.ask([
+                "do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json,
+                "suggests": .bool(suggestsEpochs),
+            ])
+        }
+        let options = ["time_column", "granularity"].compactMap { name in
+            answer[name]?.string.map { SpecOption(name, .string($0)) }
+        }
+        return (options, answer["schema"].flatMap { SourceSchema(json: $0) })
     }
 
     /// The source's mark, and whether another one proves that something changed.

@@ -84,7 +84,7 @@ struct AccessHandler: StatementWork {
         if let others {
             var rest = grant
             rest.privilege = others
-            if let claim = context.server.configuration.claimHome { try await context.server.engine.pool.run(claim) }
+            try await context.server.configuration.cluster?.willDefine()
             _ = try await GrantHandler(context).changePrivileges(rest, revokes: revokes, parsed)
         }
         let columns: DatasetAccess.Columns =

@@ -4,6 +4,7 @@
 // The instance that reads sources reaches files and networks. A client's text gets there only after its syntax tree was
 // walked: it reads common table expressions, datasets, views of them, and functions that make rows of their arguments.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DatasetEngine
 internal import DuckDBKit

@@ -30,5 +30,5 @@ public final class DatasetDirectory: Sendable {
 
 extension DatasetSpec {
     /// What statements call it.
-    package var relationPath: (schema: String, name: String) { (TableCatalog.publicSchema, name) }
+    package var relationPath: (schema: String, name: String) { (qualifiedName.schema, qualifiedName.name) }
 }
