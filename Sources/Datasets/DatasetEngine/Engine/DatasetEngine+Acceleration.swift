@@ -64,7 +64,7 @@ extension EngineState {
         let resident = residentBytes
         return datasets.values.map { dataset in
             var status = DatasetStatus(
-                id: dataset.record.accelerationID, tenant: dataset.spec.tenant, name: dataset.spec.name)
+                id: dataset.record.accelerationID, tenant: dataset.spec.tenant, name: "\(dataset.spec.qualifiedName)")
             status.snapshot = dataset.published
             status.bytes = dataset.epochs.values.reduce(0) { $0 + Int($1.bytes) }
             status.declared = dataset.spec.rollups.mapValues(\.definition)
@@ -79,10 +79,13 @@ extension EngineState {
 
 extension DatasetRecord {
     /// Differs from that of an earlier dataset with the same name.
-    var accelerationID: String { stableDigest([spec.tenant, spec.name, String(createdMicros)]) }
+    var accelerationID: String { stableDigest([spec.tenant, spec.name, String(max(createdMicros, spec.revision))]) }
 
     var identity: DatasetIdentity {
-        var identity = DatasetIdentity(id: accelerationID, timeColumn: spec.timeColumn)
+        // Unix time and text are ordinary columns to queries.
+        let time = columns.first { $0.foldedName == spec.timeColumn.map(ColumnDefinition.folded) }
+        let isTime = time.flatMap { TimeKind($0.type) } != nil
+        var identity = DatasetIdentity(id: accelerationID, timeColumn: isTime ? spec.timeColumn : nil)
         (identity.sourceSnapshot, identity.loadedMicros) = (snapshotID ?? "", flippedMicros ?? 0)
         return identity
     }

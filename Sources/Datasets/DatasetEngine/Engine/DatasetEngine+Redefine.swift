@@ -142,11 +142,17 @@ extension DatasetEngine {
         }
         writes +=
             [.delete(.dataset(key)), .put(.dataset(new.record))] + new.epochs.values.map { .put(.epoch($0.record)) }
+        // A snapshot has its dataset's identity, which includes the name.
+        let ready = new.epochs.filter { $0.value.machine.state == .ready }
+        let renamed = old.published == nil ? nil : try makeSnapshot(new.record, Array(ready.values))
+        state.withLock { for version in ready.keys where renamed != nil { $0.datasets[key]?.epochs[version]?.pins += 1 } }
+        defer { withExtendedLifetime((old, renamed)) { updateAccelerator() } }
         try store.commit(writes)
         let result = publishing.withLock { _ in
             let (snapshot, executors) = state.withLock { state in
                 // Not `new`: pins and waiters have changed since.
-                let moved = state.datasets.removeValue(forKey: key)?.renamed(target.name)
+                var moved = state.datasets.removeValue(forKey: key)?.renamed(target.name)
+                if moved?.published != nil { moved?.published = renamed }
                 state.datasets[target] = moved
                 return (moved?.published, state.executors(of: key.tenant))
             }
@@ -158,6 +164,13 @@ extension DatasetEngine {
             }
         }
         if case .failure(let error) = result { Log.error("dataset.publish", .text("error", error.description)) }
+    }
+}
+
+extension DatasetSpec {
+    /// The current spec wins over the one that a flip was prepared with, unless that is its replacement.
+    func reconciled(with flipped: DatasetSpec) -> DatasetSpec {
+        flipped.revision > revision ? replaced(by: flipped, revision: flipped.revision) : self
     }
 }
 

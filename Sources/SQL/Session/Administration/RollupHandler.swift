@@ -29,17 +29,17 @@ struct RollupHandler: StatementWork {
                 LeibrixError(
                     .duplicateObject, "rollup \"\(name.name)\" already exists", hint: "DROP ROLLUP removes it."))
         }
-        try ShowHandler(context).checkDataset(target)
-        if let error = datasets.notReady(target.last.name) { throw error }
+        let key = try context.names.requireDataset(target).key
+        if let error = datasets.notReady(key) { throw error }
         let facts = try await bind(sql, at: statement.definition?.position ?? 1)
-        guard let facts, let dataset = facts.relations.first(where: { $0.isDataset && $0.name == target.last.name })
-        else {
+        let shown = DatasetName(key: key).description
+        guard let facts, facts.relations.contains(where: { $0.isDataset && $0.shownName == shown }) else {
             throw LeibrixError(
                 .notSupported, "the query of a rollup must read its dataset", hint: "Write FROM \(target.last.name).",
                 position: target.position)
         }
         let rollup = DatasetSpec.Rollup(sql: sql, definition: try facts.rollupDefinition())
-        try await datasets.setRollup(rollup, named: name.name, on: dataset.shownName)
+        try await datasets.setRollup(rollup, named: name.name, on: key)
         return nil
     }
 
