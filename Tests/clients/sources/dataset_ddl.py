@@ -164,6 +164,14 @@ with Server(program, folder) as server:
             refused(server.connect(), "BEGIN; " + sql, "25001")
         refused(server.connect("reader"), "SHOW TABLES FROM lake", "42501")
 
+    @checked
+    def _():
+        """a revoked right stays revoked through a replacement and a rename"""
+        run("CREATE DATASET private FROM lake.live; REVOKE SELECT ON private FROM PUBLIC")
+        run("CREATE OR REPLACE DATASET private FROM lake.orders; ALTER DATASET private SET SCHEMA contacts")
+        run("GRANT USAGE ON SCHEMA contacts TO reader")
+        refused(server.connect("reader"), "SELECT * FROM contacts.private", "42501")
+
     run('CREATE DATASET "a.b" FROM lake.orders; REFRESH DATASET "a.b"')
     kept = epochs("live"), epochs("contacts.people")
 

@@ -35,6 +35,7 @@ extension DatasetSpec {
         next.revision = revision
         next.comments = comments
         next.rollups = rollups
+        next.access = access
         return next
     }
 
