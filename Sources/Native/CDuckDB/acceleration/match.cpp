@@ -10,6 +10,7 @@
 // A join repeats or drops a group exactly as it would each of the group's rows, so joined relations need no keys, and
 // are read at the statement's snapshot however old a cached partial is.
 #include "../postgres/dialect.hpp"
+#include "../postgres/passes/row_policies.hpp"
 #include "splitter.hpp"
 
 #include "duckdb/catalog/catalog_entry/aggregate_function_catalog_entry.hpp"
@@ -125,6 +126,9 @@ public:
 		// Terms are compared, and run, in the form that the optimizer would give them.
 		optimizer.rewriter.VisitOperator(filters);
 		optimizer.rewriter.VisitOperator(copies);
+		if (MayFailOnHiddenRows()) {
+			return "an expression could fail on rows that a policy hides";
+		}
 		Normalize(filters.expressions);
 		splitter.AddFilters(std::move(filters.expressions), copies.expressions);
 		for (auto &expression : copies.expressions) {
@@ -141,6 +145,15 @@ public:
 	}
 
 private:
+	// Filters run in any order, and all terms run before a join, which may be the policy's.
+	bool MayFailOnHiddenRows() {
+		auto can_throw = [](const LogicalOperator &op) {
+			return std::any_of(op.expressions.begin(), op.expressions.end(), [](auto &own) { return own->CanThrow(); });
+		};
+		return HasRowPolicy(context, *ScanOf(get)) &&
+		       (can_throw(filters) || (aggregate->has_joins && can_throw(copies)));
+	}
+
 	string Admit(double groups) {
 		idx_t rows = dataset->RowCount(), epochs = MaxValue<idx_t>(dataset->dataset.epochs.size(), 1);
 		auto slice_rows = MinValue<idx_t>(rows / epochs, LBX_ROW_GROUP_ROWS);

@@ -154,6 +154,12 @@ static int64_t IntervalGrain(const Expression &expression) {
 	return is_interval ? std::gcd(DAY_MICROS, IntervalValue::Get(*value).micros % DAY_MICROS) : 0;
 }
 
+// Of floor(extract(epoch FROM t) / width).
+static int64_t SecondsGrain(const string &width) {
+	bool is_whole = !width.empty() && width.size() < 10 && width.find_first_not_of("0123456789") == string::npos;
+	return is_whole ? std::stoll(width) * Interval::MICROS_PER_SEC : 0;
+}
+
 static int64_t CommonGrain(int64_t a, int64_t b) {
 	return a && b ? std::gcd(a, b) : 0;
 }
@@ -170,6 +176,9 @@ static int64_t AlignmentOf(const Expression &expression, column_t time, bool is_
 		return AlignmentOf(*input, time, is_utc);
 	}
 	auto &name = FunctionName(expression);
+	if (name == "lbx_local_time") {
+		return AlignmentOf(*expression.Cast<BoundFunctionExpression>().children[0], time, is_utc);
+	}
 	if (name != "+" && name != "-") {
 		return 0;
 	}
@@ -211,7 +220,10 @@ int64_t GrainOf(const Expression &expression, column_t time, bool is_utc) {
 	if (name == "time_bucket") {
 		return over(1, IntervalGrain(*arguments[0]));
 	}
-	return with_unit.count(name) ? over(1, UnitMicros(ConstantText(*arguments[0]))) : 0;
+	if (name == "lbx_floor_bin") {
+		return over(0, SecondsGrain(ConstantText(*arguments[1])));
+	}
+	return with_unit.count(name) || name == "lbx_whole_field" ? over(1, UnitMicros(ConstantText(*arguments[0]))) : 0;
 }
 
 } // namespace lbx

@@ -5,8 +5,8 @@
 //
 // An error message may show a value, so nothing of the user's that can fail may run on a hidden row. The optimizer
 // moves no condition that can throw below a projection; GuardRowPolicies makes sure that it knows all that can.
+#include "row_policies.hpp"
 #include "../../named.hpp"
-#include "../../scan.hpp"
 #include "../dialect.hpp"
 #include "../functions/binding.hpp"
 #include "lbx_system.h"
@@ -174,6 +174,10 @@ void DeclareFailures(ClientContext &context, LogicalOperator &plan) {
 }
 
 } // namespace
+
+bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
+	return RowPolicies::Of(context)->conditions.count(RowPolicies::Key(scan.schema, scan.name));
+}
 
 void ApplyRowPolicies(PlannerExtensionInput &input, BoundStatement &statement) {
 	if (statement.plan) {
