@@ -102,6 +102,9 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	state->budget = bind.is_virtual ? nullptr : ScanBudget::Of(context);
 	state->columns = input.column_ids;
 	state->filters = input.filters;
+	auto time = state->snapshot->dataset.time_column;
+	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING &&
+	                         time.IsValid() && time.GetIndex() == bind.order->column_idx.GetPrimaryIndex();
 	if (input.projection_ids.empty()) {
 		for (idx_t i = 0; i < input.column_ids.size(); i++) {
 			state->outputs.push_back(i);
@@ -212,7 +215,8 @@ static idx_t SelectVisible(const uint64_t *visible, idx_t start, idx_t count, se
 // Fills `output` from the current group; leaves it empty when the group has no more rows to give.
 static void ScanGroup(ScanGlobalState &shared, ScanLocalState &local, DataChunk &output) {
 	while (local.position < local.rows && local.pending < ScanLocalState::ENOUGH) {
-		auto start = local.position;
+		auto last = (local.rows - local.position - 1) / STANDARD_VECTOR_SIZE * STANDARD_VECTOR_SIZE;
+		auto start = shared.is_newest_first ? last : local.position;
 		auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, local.rows - start);
 		auto hidden = local.visible ? CountHidden(local.visible, start, count) : 0;
 		auto target = local.selected + local.pending;

@@ -72,6 +72,8 @@ struct ScanGlobalState final : public duckdb::GlobalTableFunctionState {
 	idx_t MaxThreads() const override { return is_serial ? 1 : std::max<idx_t>(1, groups.size()); }
 
 	bool is_serial = false;
+	// Of each group the last vector comes first: rows are mostly loaded in the order of time.
+	bool is_newest_first = false;
 	shared_ptr<Snapshot> snapshot;
 	shared_ptr<ScanBudget> budget;
 	vector<column_t> columns; // what is scanned: columns of the relation, or virtual

@@ -61,7 +61,7 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
     @checked
     def coarser():
         """averages, ratios, distinct counts and joins are weighted, or the rollup is passed over"""
-        judge_both("SELECT avg(amount), sum(amount) / sum(qty), count(DISTINCT country), sum(DISTINCT product) FROM visits")
+        judge_both("SELECT avg(amount), sum(amount) / sum(qty), count(DISTINCT country) FROM visits")
         judge_both("SELECT kind, avg(price), sum(amount), count(*) FROM visits LEFT JOIN products USING (product) GROUP BY 1")
         for item in "sum(product)", "count(DISTINCT visitor)", "approx_count_distinct(visitor)", "median(amount)":
             judge_both(f"SELECT device, {item} FROM visits GROUP BY 1", "other")

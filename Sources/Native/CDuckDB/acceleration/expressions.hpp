@@ -75,7 +75,7 @@ duckdb::optional_idx RangeOf(const Expression &condition, bool is_utc, lbx_time_
 // The width of buckets of the column in which this call is constant, as date_trunc('month', t) is in days. Or 0.
 int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
 
-// null_order.cpp
-void DropNullOrders(duckdb::LogicalOperator &plan);
+// latest_rows.cpp
+void PlanLatestRows(duckdb::LogicalOperator &plan);
 
 } // namespace lbx

@@ -187,7 +187,7 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 	if (!facts.reads_datasets) {
 		return;
 	}
-	DropNullOrders(*plan);
+	PlanLatestRows(*plan);
 	if (facts.volatility == LBX_VOLATILE) {
 		facts.declined = "the query is volatile";
 	} else if (state->admit) {

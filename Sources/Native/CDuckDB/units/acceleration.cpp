@@ -9,7 +9,7 @@
 #include "../acceleration/match.cpp"
 #include "../acceleration/measures.cpp"
 #include "../acceleration/merge.cpp"
-#include "../acceleration/null_order.cpp"
+#include "../acceleration/latest_rows.cpp"
 #include "../acceleration/numbering.cpp"
 #include "../acceleration/source.cpp"
 #include "../acceleration/splitter.cpp"

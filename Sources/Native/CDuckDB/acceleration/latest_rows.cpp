@@ -1,0 +1,44 @@
+// ORDER BY time LIMIT n reads the best row groups first and skips the others. Two things would slow that down:
+// - DuckDB finds the row ids first and fetches the other columns by a join, which pays only when many rows are read.
+// - PostgreSQL's DESC means NULLS FIRST, and the boundary then no longer filters rows. It means nothing without NULLs.
+#include "expressions.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+// The scan whose time column this is, through projections and filters; or null.
+static LogicalGet *ScanOfTime(const Expression &expression, LogicalOperator &input) {
+	auto column = ColumnOf(expression);
+	if (column && input.type == LogicalOperatorType::LOGICAL_FILTER) {
+		return ScanOfTime(expression, *input.children[0]);
+	}
+	if (!column || input.GetTableIndex() != vector<idx_t>{column->binding.table_index}) {
+		return nullptr;
+	}
+	auto index = column->binding.column_index;
+	if (input.type == LogicalOperatorType::LOGICAL_PROJECTION) {
+		return ScanOfTime(*input.expressions[index], *input.children[0]);
+	}
+	auto time = ScanOf(input) ? ScanOf(input)->entry->relation.columns->dataset.time_column : optional_idx();
+	auto get = time.IsValid() ? &input.Cast<LogicalGet>() : nullptr;
+	return get && get->GetColumnIds()[index].GetPrimaryIndex() == time.GetIndex() ? get : nullptr;
+}
+
+void PlanLatestRows(LogicalOperator &plan) {
+	for (auto &child : plan.children) {
+		PlanLatestRows(*child);
+		if (plan.type != LogicalOperatorType::LOGICAL_LIMIT || child->type != LogicalOperatorType::LOGICAL_ORDER_BY) {
+			continue;
+		}
+		auto &first = child->Cast<LogicalOrder>().orders[0];
+		if (auto get = ScanOfTime(*first.expression, *child->children[0])) {
+			auto snapshot = ScanOf(*get)->Hold();
+			get->function.late_materialization = false;
+			if (!snapshot->ColumnStatistics(snapshot->dataset.time_column.GetIndex())->CanHaveNull()) {
+				first.null_order = OrderByNullType::NULLS_LAST;
+			}
+		}
+	}
+}
+
+} // namespace lbx
