@@ -46,11 +46,16 @@ let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
     Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "roaring", "crypto"], units: ["CDuckDB.c", "units"]),
     Room(0, "Native/CLinux", .c),
+    Room(0, "Native/CAffinity", .c),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
     Room(0, "Native/CSQLite", .c, links: ["sqlite3"]),
     Room(0, "Native/CXXHash", .c),
+    Room(0, "Native/CKafka", .c, links: ["rdkafka"]),
+    Room(0, "Native/CLibPQ", .c, links: ["pq"]),
+    Room(0, "Native/CMariaDB", .c, links: ["mariadb", "zstd"]),
+    Room(0, "Native/CWslay", .c, links: ["wslay", "crypto"]),
     Room(0, "Native/CAllocations", .c),
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
@@ -61,6 +66,7 @@ let rooms: [Room] = [
     Room(1, "Core/Platform", uses: ["CLinux", "Base"]),
     Room(1, "Core/Columnar", uses: ["Base"]),
     Room(1, "Core/ProcessLink", uses: ["Base", "Platform"]),
+    Room(1, "Core/ResourceControl", uses: ["CAffinity", "Base", "Platform"]),
     Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
     Room(1, "Core/HTTPClient", uses: ["Base", "Reactor"]),
     Room(1, "SQL/SQLSyntax", uses: ["Base"]),
@@ -74,20 +80,43 @@ let rooms: [Room] = [
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Cluster/Coordination", uses: ["Base"]),
+    Room(2, "Storage/Audit", uses: ["Base", "Platform", "Columnar", "Catalog"]),
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
+    Room(2, "Storage/Avro", uses: ["Base", "Columnar"]),
     Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     // Floor 3: engines.
     Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
-    Room(3, "Datasets/DatasetEngine", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog", "Coordination", "ControlStore"]),
+    Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
+    Room(3, "Datasets/DatasetEngine", uses: [
+        "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
+        "Coordination", "ControlStore", "TextFiles", "Acceleration",
+    ]),
     Room(3, "Tables/TableEngine", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
     ]),
-    Room(3, "Datasets/IcebergWriter", uses: ["Base", "Platform", "Columnar", "DuckDBKit"]),
+    Room(3, "Datasets/IcebergWriter", uses: ["Avro", "Base", "Platform", "Columnar", "DuckDBKit"]),
     Room(3, "SQL/PostgresCatalog", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Analyzer"]),
     Room(3, "Streams/Nexmark", uses: ["Base", "Columnar", "DuckDBKit"]),
     Room(3, "Streams/StreamEngine", uses: ["CLinux", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning"]),
     Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
+    Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "TableEngine"]),
+    Room(3, "Streams/PostgresConnector", uses: [
+        "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
+    ]),
+    Room(3, "Streams/MySQLConnector", uses: [
+        "CMariaDB", "Base", "Platform", "Columnar", "PostgresInput", "Catalog", "Mirrors",
+    ]),
+    Room(3, "Streams/KafkaConnector", uses: [
+        "CKafka", "Base", "Platform", "Columnar", "HTTPClient", "PostgresInput", "DuckDBKit", "Catalog", "Avro",
+        "Connectors",
+    ]),
+    Room(3, "Streams/LakeConnector", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "DuckDBKit", "Catalog", "IcebergWriter", "Connectors",
+    ]),
+    Room(3, "Streams/WebSocketConnector", uses: [
+        "CWslay", "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "Catalog", "Connectors",
+    ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
@@ -95,7 +124,7 @@ let rooms: [Room] = [
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Doorway", "DuckDBKit", "Acceleration"]),
     Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
     Room(4, "SQL/Session", uses: [
-        "Acceleration", "QueryRouter", "QueryExecution",
+        "Acceleration", "QueryRouter", "QueryExecution", "Audit",
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
@@ -113,6 +142,8 @@ let rooms: [Room] = [
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
+        "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
+        "ResourceControl",
         "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
@@ -129,6 +160,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
     ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),
+    ("Core/ResourceControlTests", ["ResourceControl", "Base", "Platform"]),
     ("Storage/WriteAheadLogTests", ["WriteAheadLog", "Base", "Platform"]),
     ("Core/ReactorTests", ["Reactor", "Base", "Platform"]),
     ("SQL/SQLSyntaxTests", ["SQLSyntax", "Base"]),
@@ -140,6 +172,7 @@ let tests: [(path: String, uses: [String])] = [
     ("SQL/AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningTests", ["SQLPlanning", "Analyzer", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningOracleTests", ["SQLPlanning", "Analyzer", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Storage/AuditTests", ["Audit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Storage/ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Storage/CatalogTests", ["Catalog", "ControlStore", "ProcessLink", "Base", "Columnar", "Platform"]),
     ("Cluster/CoordinationTests", ["Coordination", "Base", "Platform"]),
@@ -150,7 +183,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Tables/TableEngineTests", [
         "TableEngine", "LearnedIndex", "WriteAheadLog", "ColumnStore", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform",
     ]),
-    ("Datasets/IcebergWriterTests", ["IcebergWriter", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Datasets/IcebergWriterTests", ["IcebergWriter", "Avro", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("SQL/PostgresCatalogTests", ["PostgresCatalog", "SQLSyntax", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/StreamEngineTests", ["CAllocations", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),

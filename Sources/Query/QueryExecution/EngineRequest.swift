@@ -20,8 +20,10 @@ package struct ExecutionProfile: Hashable, Sendable {
     package var drafts: Drafts?
     /// The setting `acceleration`.
     package var accelerates = true
+    /// Those of the session's user. They are part of `key`.
+    package var rowPolicies: [RowPolicy] = []
     /// One spelling of everything that changes answers.
-    package let key: String
+    package var key: String
 
     package static let usualLikeness = SIMD3(0.3, 0.6, 0.5)
 

@@ -44,6 +44,7 @@ package final class Executor: @unchecked Sendable {
         connection.setDialect(profile.dialect, profile.dayOrder)
         connection.setLikeness(profile.likeness)
         connection.setDrafts(profile.drafts)
+        connection.setRowPolicies(profile.rowPolicies)
         if let admission { connection.setAdmission(profile.accelerates ? admission : nil) }
         applied = profile
     }

@@ -32,8 +32,12 @@ public struct Configuration: Sendable {
     public var resultCache = 64 << 20
     public var autoRollups = true
     public var maxConnections = 4_096
+    /// Of new datasets, where neither they nor their catalog or tenant name one.
+    public var datasetDialect: DatasetDialect?
+    public var keepsAuditLog = true
     /// Where `serve` has tenants other than the first, unless their own record says.
     public var isolation = Isolation.process
+    public var usesCgroups = true
     /// The program that serves one tenant by its command `tenant`; nil keeps all tenants in this process. No setting.
     public var tenantProgram: String?
     public var drainTimeoutMS = 30_000

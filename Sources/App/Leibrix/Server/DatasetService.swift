@@ -7,16 +7,18 @@ internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
+internal import Platform
 internal import Session
 internal import Shards
 
-final class DatasetService: DatasetAdministration {
+final class DatasetService: DatasetDefinitions {
     private let engine: DatasetEngine
     private let relations: RelationCatalog
     private let principals: PrincipalDirectory
     private let tenant: String
     private let cluster: HomeKeeper?
     private let shards: ShardKeeper?
+    private let known = Lock<(version: UInt64, directory: DatasetDirectory)?>(nil)
 
     init(_ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String, cluster: HomeKeeper?, shards: ShardKeeper?) {
         self.shards = shards
@@ -31,14 +33,58 @@ final class DatasetService: DatasetAdministration {
         try await engine.createCatalog(tenant: tenant, name: name, options: options)
     }
 
+    func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError) {
+        try await engine.alterCatalog(tenant: tenant, name: name, options: options, replacesAll: replacesAll)
+    }
+
+    func catalog(_ name: String) -> CatalogSpec? { engine.catalogs(tenant: tenant).first { $0.name == name } }
+
+    func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]] {
+        try await engine.tables(tenant: tenant, catalog: catalog, in: namespace)
+    }
+
     func dropCatalog(_ name: String) async throws(LeibrixError) { try await engine.dropCatalog(tenant: tenant, name: name) }
 
     func createDataset(_ name: String, source: [String], options: [SpecOption], tenant _: String) async throws(LeibrixError) {
+        try checkCount()
+        try await engine.createDataset(tenant: tenant, name: name, source: source, options: completed(options))
+    }
+
+    func importDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
+        try checkCount()
+        try await engine.createDataset(
+            tenant: tenant, name: name, source: source, options: completed(options), picksEpochs: true)
+    }
+
+    func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
+        var options = options
+        // Queries keep their meaning unless the statement says otherwise.
+        if let old = definition(of: name), !options.contains(where: { $0.name.lowercased() == "dialect" }) {
+            options.append(SpecOption("dialect", .string((old.dialect ?? .duckDB).rawValue)))
+        }
+        try await engine.replaceDataset(tenant: tenant, name: name, source: source, options: completed(options))
+    }
+
+    func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
+        try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil)
+    }
+
+    func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {
+        try await engine.comment(on: TenantName(tenant, name), column: column, text: text)
+    }
+
+    func definition(of name: String) -> DatasetSpec? { engine.record(TenantName(tenant, name))?.spec }
+
+    private func checkCount() throws(LeibrixError) {
         if let most = principals.tenant(tenant)?.maxDatasets, engine.datasets(tenant: tenant).count >= most {
             throw LeibrixError(
                 .limitExceeded, "tenant \"\(tenant)\" has \(most) datasets already, its max_datasets",
                 hint: "Drop one, or ask an administrator to raise the bound.")
         }
+    }
+
+    /// The options of a definition, with this server's defaults.
+    private func completed(_ options: [SpecOption]) throws(LeibrixError) -> [SpecOption] {
         try checkReplicas(options)
         if shards == nil, options.contains(where: { $0.name == "shards" || $0.name == "shard_by" }) {
             throw LeibrixError(.notSupported, "shards need workers, and one process serves this server's datasets", hint: "Leave shard_by and shards out.")
@@ -47,7 +93,7 @@ final class DatasetService: DatasetAdministration {
         if let cluster, !options.contains(where: { $0.name == "replicas" }) {
             options.append(SpecOption("replicas", .integer(Int64(min(cluster.view.replicas, CatalogLimits.replicasMax)))))
         }
-        try await engine.createDataset(tenant: tenant, name: name, source: source, options: options)
+        return options
     }
 
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
@@ -65,8 +111,20 @@ final class DatasetService: DatasetAdministration {
     func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }
 
     func refreshDataset(_ name: String) async throws(LeibrixError) {
-        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded { return try await shards.refresh(record) }
-        try await engine.refreshDataset(tenant: tenant, name: name)
+        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded {
+            try await shards.refresh(record)
+        } else {
+            try await refreshOwnCopy(name)
+        }
+        await cluster?.awaitReplicas(of: TenantName(tenant, name))
+    }
+
+    /// The leader refuses a load that another replica has overtaken.
+    private func refreshOwnCopy(_ name: String, attempts: Int = 5) async throws(LeibrixError) {
+        do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name) } catch {
+            guard error.code == .serializationFailure, attempts > 1 else { throw error }
+            try await refreshOwnCopy(name, attempts: attempts - 1)
+        }
     }
 
     func isSharded(_ name: @autoclosure () -> String) -> Bool { shards != nil && engine.record(TenantName(tenant, name()))?.spec.isSharded == true }
@@ -74,6 +132,23 @@ final class DatasetService: DatasetAdministration {
     func notReady(_ name: String) -> LeibrixError? {
         guard case .notReady(let error, _) = engine.readiness(tenant: tenant, name: name) else { return nil }
         return error
+    }
+
+    var directoryVersion: UInt64 { relations.version }
+
+    var directory: DatasetDirectory {
+        // Read first: newer records may be kept under an older version, never the reverse.
+        let version = directoryVersion
+        if let kept = known.withLock({ $0 }), kept.version == version { return kept.directory }
+        let made = DatasetDirectory(engine.datasets(tenant: tenant))
+        _ = known.withLock { exchange(&$0, with: (version, made)) }
+        return made
+    }
+
+    func changeAccess(_ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    {
+        try await engine.changeAccess(tenant: tenant, name: name, change)
     }
 
     var accelerator: Accelerator? { engine.accelerator }

@@ -8,6 +8,7 @@ internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
+internal import Mirrors
 internal import Platform
 internal import PostgresCatalog
 internal import Session
@@ -24,6 +25,9 @@ final class TenantParts: Sendable {
     /// nil for a database that CREATE DATABASE made: datasets and streams are in the tenant's first.
     let streams: StreamHost?
     let relations: RelationCatalog
+    private let mirrors: MirrorEngine?
+    /// nil outside a cluster.
+    let coordinator: DatabaseCoordinator?
     private let catalog: PostgresCatalog
     private let description: CatalogDescription
     private let systemRows: SystemRows
@@ -37,7 +41,8 @@ final class TenantParts: Sendable {
     /// Blocks. `home` is nil for the first database of the process's first tenant. The default tenant's engines have the server's memory and threads.
     init(
         _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String, _ datasets: DatasetEngine,
-        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
+        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, _ quotas: QuotaSource,
+        home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
@@ -47,7 +52,15 @@ final class TenantParts: Sendable {
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
         tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
-        let definitions: any ControlStore = cluster == nil ? principals.store : try StreamDefinitions(storage, worker: principals.store)
+        mirrors = name == nil ? MirrorEngine(tables, tenant: tenant.name, store: principals.store, rules) : nil
+        coordinator = cluster.flatMap { [tables] homes in
+            let place = TenantPlace(tenant.name, database: name)
+            return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
+        }
+        let definitions: any ControlStore =
+            if let coordinator { try StreamDefinitions(storage, worker: principals.store, coordinator) } else {
+                principals.store
+            }
         let engine = try Database(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         shards?.install(into: connection)
@@ -58,9 +71,11 @@ final class TenantParts: Sendable {
             : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
         relations = try RelationCatalog(attachingTo: connection, name: "lbx")
         for schema in Self.schemas { relations.addSchema(schema) }
-        let ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant.name) } ?? []
-        let description = CatalogDescription(name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, ofCluster: ofCluster)
+        let description = CatalogDescription(
+            name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, quotas,
+            cluster)
         self.description = description
+        description.mirrors.withLock { [mirrors] in $0 = mirrors?.systemTable(tenant: tenant.name) }
         let relations = relations
         // Roles and databases are the directory's.
         catalog = PostgresCatalog(
@@ -68,7 +83,7 @@ final class TenantParts: Sendable {
         try catalog.install(into: connection, relations: relations)
         let catalog = catalog
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, storage), engine: engine, principals: principals,
+            Self.sql(tenant, name, configuration, coordinator), engine: engine, principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: { schema, name in
@@ -78,17 +93,22 @@ final class TenantParts: Sendable {
                 }
             }, home: home, tenant: isHome ? nil : tenant.name)
         description.completed(by: sql)
+        sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)
         if name == nil { try datasets.attach(relations, tenant: tenant.name) }
         try tables.attach(relations) { tables, token in catalog.overlay(token: token) { description.snapshot(tables) } }
+        if let cluster, name == nil {
+            try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
+        }
         // Streams are made again with the functions that CREATE had: all are installed by now.
         try streams?.open()
         try streams?.attach(relations)
         sql.renewViews()
         tables.startMaintenance()
         streams?.start()
+        mirrors?.start()
     }
 
     /// A relation of schema leibrix.
@@ -145,6 +165,7 @@ final class TenantParts: Sendable {
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.connectors = configuration.connectors
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)
+        ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions)
         return streams
     }
 
@@ -153,6 +174,8 @@ final class TenantParts: Sendable {
 
     /// The logs' last writes. Blocks.
     func close() {
+        mirrors?.close()
+        coordinator?.stop()
         streams?.close()
         tables.close()
     }
@@ -177,12 +200,13 @@ final class TenantParts: Sendable {
     }
 
     private static func sql(
-        _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ storage: TenantStorage
+        _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ cluster: DatabaseCoordinator?
     ) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
-        sql.claimHome = storage.claim
+        sql.auditDirectory = configuration.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
+        sql.cluster = cluster
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current

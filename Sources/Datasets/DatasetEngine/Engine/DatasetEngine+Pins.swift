@@ -25,6 +25,7 @@ extension DatasetEngine {
             self?.released(key, versions)
         }
         snapshot.identify(as: identity)
+        if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
         return snapshot
     }
 
@@ -36,6 +37,7 @@ extension DatasetEngine {
     private func released(_ key: TenantName, _ versions: [EpochVersion]) {
         let done = state.withLock { state in
             versions.filter { version in
+                let key = state.dataset(holding: version, formerly: key)
                 if state.datasets[key]?.epochs[version] != nil {
                     state.datasets[key]?.epochs[version]?.pins -= 1
                     return false

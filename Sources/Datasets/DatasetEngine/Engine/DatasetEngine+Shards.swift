@@ -36,6 +36,7 @@ extension DatasetEngine {
         let newest = epochs.max { $0.createdMicros < $1.createdMicros }
         (identity.sourceSnapshot, identity.loadedMicros) = (newest?.snapshotID ?? "", newest?.readyMicros ?? 0)
         snapshot.identify(as: identity)
+        if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
         var old: DatasetState?
         publishing.withLock { _ in
             let executors = state.withLock { state -> [EngineState.Executor] in
@@ -46,7 +47,7 @@ extension DatasetEngine {
                 old = state.datasets.updateValue(dataset, forKey: key)
                 return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
-            for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }
+            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
         }
         withExtendedLifetime(old) {}
     }

@@ -25,6 +25,8 @@ char *lbx_system_list_cast(duckdb_connection connection, duckdb_logical_type sou
 // For duckdb_scalar_function_set_init: the function's state is its caller.
 void lbx_function_keep_caller(duckdb_init_info info);
 uint64_t lbx_caller_token(void *caller);
+// While this thread makes the rows of a virtual relation: the session that scans it, 0 for none. Otherwise -1.
+int32_t lbx_scanning_session(void);
 // NULL behind the last schema of its search path.
 const char *lbx_caller_schema(void *caller, idx_t index);
 // Casts flat `input`. It returns NULL or a message from malloc; with `is_try` it goes on behind a value that fails. `caller` may be NULL.
@@ -40,6 +42,14 @@ char *lbx_system_watch(duckdb_connection connection, const char *function);
 // Notes what the statements that are bound ask for by name, until the names are taken. Such pairs may stand inside each other.
 void lbx_connection_note_names(duckdb_connection connection);
 void lbx_connection_take_names(duckdb_connection connection, void *receiver, void (*receive)(void *receiver, const char *schema, const char *name));
+// The columns of datasets that were read since then; an empty one stands for the scan. Before the names are taken.
+typedef void (*lbx_receive_scan)(void *receiver, const char *schema, const char *name, const char *column,
+                                 bool is_behind_view);
+void lbx_connection_list_scans(duckdb_connection connection, void *receiver, lbx_receive_scan receive);
+// What the connection plans from now on sees only the rows of a dataset that meet a condition in PostgreSQL's dialect.
+void lbx_connection_add_policy(duckdb_connection connection, const char *schema, const char *name,
+                               const char *condition);
+void lbx_connection_clear_policies(duckdb_connection connection);
 
 #ifdef __cplusplus
 }

@@ -29,6 +29,7 @@ extension SQLSession {
             }
             return later { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
         } catch {
+            auditIfDenied(error)
             failed()
             throw error
         }
@@ -63,7 +64,7 @@ extension SQLSession {
         case .empty: return SQLExecution(tag: .fixed(""))
         case .local(let parsed):
             try refuseInFailedBlock(parsed.statement)
-            return try await perform(parsed)
+            return try await performAudited(parsed)
         case .engine(let plan):
             try enterTransaction(plan.parsed)
             if case .cursor(.declare(let name, _, let scroll, let hold, _)) = plan.parsed.statement {
@@ -151,6 +152,7 @@ extension SQLSession {
     func query(
         _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
     ) async throws(LeibrixError) -> SQLExecution {
+        if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
         let token = try beginReading(plan)
         let resolved = try resolve(plan.rewritten.references, parameters)
         let text = plan.text { resolved[$0] ?? "NULL" }

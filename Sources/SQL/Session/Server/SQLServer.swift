@@ -1,6 +1,7 @@
 // The SQL layer as doors see it: who may enter, the sessions there are, and what they share (the engine, parsed
 // statements, descriptions, cached results, the record of queries).
 internal import Acceleration
+internal import Audit
 public import Base
 public import ControlStore
 public import DuckDBKit
@@ -8,7 +9,7 @@ public import StreamHost
 public import TableEngine
 internal import Catalog
 internal import Columnar
-internal import Platform
+package import Platform
 internal import Synchronization
 
 public final class SQLServer: DoorService {
@@ -20,6 +21,7 @@ public final class SQLServer: DoorService {
     let datasets: (any DatasetAdministration)?
     let tables: TableEngine?
     let streams: StreamHost?
+    package let mirrors = Lock<(any MirrorAdministration)?>(nil)
     let parsed: ParsedQueries
     let descriptions = DescriptionCache()
     let analyses = AnalysisCache()
@@ -31,6 +33,7 @@ public final class SQLServer: DoorService {
     let tenants: TenantGates
     let notifications = NotificationHub()
     let advisoryLocks = AdvisoryLocks()
+    let audit: AuditLog?
     let deadlines: Deadlines
     let defaults: SettingsDefaults
     let volatileNames: Set<String>
@@ -73,6 +76,10 @@ public final class SQLServer: DoorService {
         queries = home?.queries ?? QueryLog()
         tenants = home?.tenants ?? TenantGates()
         clock = .system
+        audit =
+            if let home { home.audit } else {
+                try configuration.auditDirectory.map { (path) throws(LeibrixError) in try AuditLog(directory: path) }
+            }
         startedMicros = Platform.Clock.system.wallMicros()
         challengeSecret = Random.bytes(32)
         let registry = home?.registry ?? SessionRegistry(sessionsMax: configuration.connectionsMax)
@@ -137,6 +144,8 @@ public final class SQLServer: DoorService {
     public var ownSessionCount: Int { own.count }
     /// Tells each of them to go.
     public func terminateOwnSessions() { for session in own { session.terminate() } }
+    /// Ends a user's sessions in every database and process.
+    public func terminateSessions(of user: String) { registry.terminateSessions(of: user) }
 
     /// Tells those between two transactions to go. Nothing that runs is cancelled.
     public func dismissIdleSessions() {
@@ -168,6 +177,7 @@ public final class SQLServer: DoorService {
             registry.close(session.cancelKey.processID)
             throw Self.stopping
         }
+        session.audit(.login)
         counters.opened.add()
         return session
     }

@@ -1,4 +1,3 @@
-public import Base
 internal import SQLSyntax
 
 /// What a deployment may bound.
@@ -8,6 +7,8 @@ public struct SQLServerConfiguration: Sendable {
     public var database = firstDatabase
     /// The catalog of published relations inside the engine; nil leaves DuckDB's own (tests).
     public var relationCatalog: String? = "lbx"
+    /// Where the audit log is kept; nil keeps none.
+    public var auditDirectory: String?
     public var connectionsMax = 2_500
     /// Statements working in the engine at a time.
     public var concurrency = 4
@@ -25,8 +26,8 @@ public struct SQLServerConfiguration: Sendable {
 
     /// What all logins have to prove instead of their users' own passwords: a worker is reached through gateways alone, which asked for those.
     public var gateways: ScramVerifier?
-    /// In a cluster: makes this worker the tenant's home before something is defined, or throws. Blocks.
-    public var claimHome: (@Sendable () throws(LeibrixError) -> Void)?
+    /// nil outside a cluster.
+    public var cluster: (any ClusterCoordinator)?
 
     public init() {}
 

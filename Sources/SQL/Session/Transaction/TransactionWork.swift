@@ -1,4 +1,5 @@
 internal import Catalog
+internal import Columnar
 internal import ControlStore
 internal import DuckDBKit
 
@@ -14,6 +15,8 @@ final class TransactionWork: @unchecked Sendable {
     var drafts: Drafts?
     /// While rows go into or out of a partition as a whole.
     var movesRows = false
+    /// What the current row of a `RowByRowChange` is computed from.
+    var rowInput = Value.null
     /// Once the session has made a temporary relation.
     var hasTemporary = false
     /// What a commit does to temporary tables.
@@ -22,6 +25,8 @@ final class TransactionWork: @unchecked Sendable {
     var deferred = DeferredKeys()
     /// What becomes of users and roles when the transaction is committed.
     var userChanges: [UserChange] = []
+    /// The same of grants and policies on datasets.
+    var accessChanges: [AccessChange] = []
     /// What the transaction says with NOTIFY and LISTEN.
     var notifications = PendingNotifications()
 }

@@ -27,7 +27,8 @@ import Testing
             _ = try client.query("SET application_name = 'roams'")
             _ = try client.prepare("join", "SELECT count(*) FROM rare JOIN orders USING (id)")
             for _ in 0..<2 {
-                let sql = "SELECT count(*), current_setting('application_name'), (SELECT state FROM leibrix.datasets WHERE dataset = 'rare') FROM orders"
+                let held = "SELECT count(*) FROM leibrix.epochs WHERE dataset = 'rare' AND state = 'READY'"
+                let sql = "SELECT count(*), current_setting('application_name'), (\(held)) FROM orders"
                 let row = try client.query(sql)[0].textRows[0]
                 #expect(row[..<2] == ["200000", "roams"])
                 states.insert(row[2])
@@ -39,6 +40,23 @@ import Testing
         #expect(states.count == 2, "both copies of orders answer, also the one that is without the other dataset")
         _ = try admin.query("ALTER DATASET rare SET (replicas = 2)")
         try cluster.wait(in: "datasets") { $0[1] == "rare" && $0[5] == "2" }
+    }
+
+    @Test func everyCopyFollowsAReplacementAndARename() throws {
+        let (cluster, admin) = (try stage.cluster, try stage.gateway.connect())
+        for count in [10, 3] {
+            _ = try admin.query(
+                "CREATE OR REPLACE DATASET few FROM lake.orders WHERE id < \(count) "
+                    + "WITH (replicas = 2, fallback = false)")
+            try cluster.wait(in: "datasets") { $0[1] == "few" && $0[5] == "2" }
+            for client in try (0..<4).map({ _ in try stage.gateway.connect() }) {
+                #expect(try client.query("SELECT count(*) FROM few")[0].textRows == [["\(count)"]])
+            }
+        }
+        _ = try admin.query("ALTER DATASET few RENAME TO fewer")
+        try cluster.wait(in: "datasets") { $0[1] == "fewer" && $0[5] == "2" }
+        #expect(try admin.query("SELECT count(*) FROM fewer")[0].textRows == [["3"]])
+        _ = try admin.query("DROP DATASET fewer")
     }
 
     @Test func aGatewayTakesStatementsByHTTP() throws {
