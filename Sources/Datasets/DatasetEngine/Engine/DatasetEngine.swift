@@ -4,6 +4,7 @@
 // Invariants: (1) what is published of a dataset is exactly the READY set that the store committed last; (2) an epoch is
 // READY only after its rows agree with the source, and only by the commit that makes its whole set READY; (3) files of an
 // epoch go after the last snapshot that holds it; (4) one refresh of a dataset runs at a time.
+public import Acceleration
 public import Base
 internal import Catalog
 public import ControlStore
@@ -17,11 +18,17 @@ public final class DatasetEngine: Sendable {
     /// Reads sources: nothing else here does.
     let loader: Loader
     let faults: FaultInjector
+    public let accelerator: Accelerator
+    /// Orders what the accelerator is told.
+    let acceleratorUpdates = Lock(())
     let state: Lock<EngineState>
     /// Held while the attached instances are told of a change, so that they hear changes in the order of the state.
     let publishing = Lock(())
     /// Orders changes of datasets' records; held over the store alone.
     let recordChanges = Lock(())
+    /// Held from reading a record to showing its next version, so that a flip does not undo an ALTER, nor the reverse.
+    let recordVersions = Lock(())
+    let sharedBudget = Lock(SharedBudget())
     /// Asks sources whether they changed.
     let pollPool = BlockingPool(name: "dataset-poll", threads: 8)
     /// Answers DDL, whatever polls wait for.
@@ -41,6 +48,9 @@ public final class DatasetEngine: Sendable {
         self.configuration = configuration
         self.store = store
         loader = Loader(configuration)
+        accelerator = Accelerator(
+            directory: configuration.dataDirectory + "/rollups", learns: configuration.learnsRollups,
+            clock: configuration.clock)
         faults = FaultInjector(named: configuration.faultPoint)
         loadPool = BlockingPool(name: "dataset-load", threads: max(configuration.concurrentLoads, 1))
         keeperPool = BlockingPool(name: "dataset-keep", threads: max(configuration.loaderThreads, 1))
@@ -58,6 +68,8 @@ public final class DatasetEngine: Sendable {
     /// Recovers from the store, publishes what is READY, and begins to poll. Sources are asked only after that.
     public func start() async throws(LeibrixError) {
         try await recover()
+        updateAccelerator()
+        accelerator.removeOrphans(ofTenants: state.withLock { Set($0.catalogs.keys.map(\.tenant)) })
         startVerifying()
         let made = Ticker(name: "dataset-tick", milliseconds: DatasetLimits.tickMS) { [weak self] in self?.tick() }
         ticker.withLock { $0 = made }
@@ -65,6 +77,7 @@ public final class DatasetEngine: Sendable {
 
     /// Ends running loads and waits for none: what they wrote is deleted at the next start at the latest.
     public func shutdown() {
+        accelerator.stop()
         ticker.withLock { ticker in
             ticker?.stop()
             ticker = nil
@@ -84,7 +97,7 @@ public final class DatasetEngine: Sendable {
                 state.executors.append(EngineState.Executor(catalog: catalog, tenant: tenant))
                 return state.datasets.values.compactMap { dataset -> RelationChange? in
                     guard let snapshot = dataset.published, !dataset.spec.isShard, tenant == nil || tenant == dataset.spec.tenant else { return nil }
-                    return .put(schema: Self.schema, name: dataset.spec.name, snapshot)
+                    return .put(dataset: dataset.spec.name, snapshot)
                 }
             }
             return Self.caught { () throws(LeibrixError) in _ = try catalog.publish(changes) }
@@ -97,8 +110,6 @@ public final class DatasetEngine: Sendable {
         state.withLock { $0.executors.removeAll { $0.catalog === catalog } }
         loader.forget(tenant: tenant)
     }
-
-    static let schema = "public"
 
     static func caught<T>(_ body: () throws(LeibrixError) -> T) -> Result<T, LeibrixError> {
         do throws(LeibrixError) { return .success(try body()) } catch { return .failure(error) }

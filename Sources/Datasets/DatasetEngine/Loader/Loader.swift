@@ -2,6 +2,7 @@
 // request at a time; idle ones are kept for the next.
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import Platform
 
 final class Loader: Sendable {
@@ -21,6 +22,8 @@ final class Loader: Sendable {
     let configuration: DatasetEngineConfiguration
     private let state = Lock(State())
     let answers = SharedAnswers<SourceRows>()
+    let gates = SourceGates()
+    let answerEngines = AnswerEngines()
     private let deadlines = Deadlines()
     private let watches = Lock<[ObjectIdentifier: LoaderWorker]>([:])
 
@@ -66,8 +69,8 @@ final class Loader: Sendable {
         return try ask(catalog.tenant, request)
     }
 
-    func ask(_ tenant: String, _ request: JSON) throws(LeibrixError) -> JSON {
-        try use(tenant) { worker throws(LeibrixError) in
+    func ask(_ tenant: String, dataset: String? = nil, _ request: JSON) throws(LeibrixError) -> JSON {
+        try use(tenant, dataset: dataset) { worker throws(LeibrixError) in
             let deadline = deadlines.arm(milliseconds: DatasetLimits.answerMS) { worker.giveUp(afterMS: DatasetLimits.answerMS) }
             defer { deadlines.disarm(deadline) }
             return try worker.ask(request)
@@ -88,6 +91,7 @@ final class Loader: Sendable {
 
     /// A catalog is gone, or a tenant: nothing that knows its keys stays.
     func forget(tenant: String) {
+        gates.closeBreakers(of: tenant)
         let gone = state.withLock { state in
             state.generations[tenant, default: 0] += 1
             defer { state.idle.removeAll { $0.worker.tenant == tenant } }
@@ -115,16 +119,32 @@ final class Loader: Sendable {
 }
 
 extension Loader {
-    func tables(_ catalog: CatalogSpec) throws(LeibrixError) -> [[String]] {
-        let answer = try ask(catalog, ["do": "tables", "catalog": catalog.json])
+    func tables(_ catalog: CatalogSpec, in namespace: [String] = []) throws(LeibrixError) -> [[String]] {
+        let answer = try ask(
+            catalog, ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })])
         return answer["tables"]?.all { $0.all(\.string) } ?? []
     }
 
-    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) {
+    /// With `suggestsEpochs`, returns the options that cut a large table into epochs.
+    /// Only a dataset in PostgreSQL's dialect gets a schema.
+    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec, suggestsEpochs: Bool = false) throws(LeibrixError)
+        -> (epochOptions: [SpecOption], schema: SourceSchema?)
+    {
         try configuration.check(catalog)
-        _ = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
-            try worker.ask(["do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json])
+        if let name = spec.selection.files.values.keys.min(), catalog.type != .files {
+            throw LeibrixError(
+                .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
         }
+        let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
+            try worker.ask([
+                "do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json,
+                "suggests": .bool(suggestsEpochs),
+            ])
+        }
+        let options = ["time_column", "granularity"].compactMap { name in
+            answer[name]?.string.map { SpecOption(name, .string($0)) }
+        }
+        return (options, answer["schema"].flatMap { SourceSchema(json: $0) })
     }
 
     /// The source's mark, and whether another one proves that something changed.

@@ -241,6 +241,7 @@ public struct CopyStatement: Sendable, Hashable {
 }
 
 public enum AdministrationStatement: Sendable, Hashable {
+    case rollup(RollupStatement)
     case createTenant(Identifier, ifNotExists: Bool, options: [StatementOption])
     case alterTenant(Identifier, options: [StatementOption])
     case dropTenant(Identifier, ifExists: Bool)
@@ -253,6 +254,7 @@ public enum AdministrationStatement: Sendable, Hashable {
     /// ALTER ROLE … SET and RESET; nil is RESET ALL.
     case alterUserSetting(Identifier, Identifier?, SettingValue, isRole: Bool)
     case dropUser([Identifier], ifExists: Bool, isRole: Bool)
+    case policy(PolicyStatement)
     case grant(GrantStatement)
     case revoke(GrantStatement)
     case createCatalog(Identifier, ifNotExists: Bool, options: [StatementOption])
@@ -261,10 +263,12 @@ public enum AdministrationStatement: Sendable, Hashable {
     case alterDataset(ObjectName, options: [StatementOption])
     case dropDataset(ObjectName, ifExists: Bool)
     case refreshDataset(ObjectName)
+    case dataset(DatasetStatement)
 
     /// The command tag: "CREATE DATASET".
     public var tag: String {
         switch self {
+        case .rollup(let rollup): rollup.definition == nil ? "DROP ROLLUP" : "CREATE ROLLUP"
         case .createTenant: "CREATE TENANT"
         case .alterTenant: "ALTER TENANT"
         case .dropTenant: "DROP TENANT"
@@ -274,6 +278,7 @@ public enum AdministrationStatement: Sendable, Hashable {
         case .createUser(_, _, _, let isRole): isRole ? "CREATE ROLE" : "CREATE USER"
         case .alterUser(_, _, let isRole), .alterUserSetting(_, _, _, let isRole): isRole ? "ALTER ROLE" : "ALTER USER"
         case .dropUser(_, _, let isRole): isRole ? "DROP ROLE" : "DROP USER"
+        case .policy(let policy): policy.tag
         case .grant(let grant): grant.tag("GRANT")
         case .revoke(let grant): grant.tag("REVOKE")
         case .createCatalog: "CREATE CATALOG"
@@ -282,6 +287,7 @@ public enum AdministrationStatement: Sendable, Hashable {
         case .alterDataset: "ALTER DATASET"
         case .dropDataset: "DROP DATASET"
         case .refreshDataset: "REFRESH DATASET"
+        case .dataset(let statement): statement.tag
         }
     }
 }
@@ -318,6 +324,8 @@ public struct GrantStatement: Sendable, Hashable {
     }
     public var privilege: Privilege
     public var users: [Identifier]
+    /// Of SELECT (a, b); empty for whole relations.
+    public var columns: [Identifier] = []
     /// WITH GRANT OPTION; of REVOKE, GRANT OPTION FOR.
     public var isOption = false
     public var cascade = false

@@ -8,7 +8,10 @@ extension SQLSession {
     func perform(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         if case .transaction(let statement) = parsed.statement { return try await perform(statement) }
         try enterTransaction(parsed)
-        if let claim = server.configuration.claimHome, !isReadOnly, Self.defines(parsed.statement) { try await server.engine.pool.run(claim) }
+        if let done = try await AccessHandler(context).perform(parsed) { return done }
+        if let cluster = server.configuration.cluster, !isReadOnly, Self.defines(parsed.statement) {
+            try await cluster.willDefine()
+        }
         switch parsed.statement {
         case .setting(let statement): return try await perform(statement)
         case .show(let show): return try ShowHandler(context).showRows(show)
@@ -20,6 +23,7 @@ extension SQLSession {
         case .administration(.grant(let grant)) where !grant.isOfRole: return try await GrantHandler(context).changePrivileges(grant, revokes: false, parsed)
         case .administration(.revoke(let grant)) where !grant.isOfRole: return try await GrantHandler(context).changePrivileges(grant, revokes: true, parsed)
         case .stream(let statement): return try await StreamHandler(context).performStream(statement, parsed)
+        case .administration(.dataset(let dataset)): return try await DatasetHandler(context).perform(dataset, parsed)
         case .administration(let statement): return try await AdministrationHandler(context).administer(statement, parsed)
         case .table(let statement): return try await DefinitionHandler(context).define(statement, parsed)
         default: throw LeibrixError(.internal, "a statement of another kind was planned as the session's own")

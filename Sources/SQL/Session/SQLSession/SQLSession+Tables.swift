@@ -61,11 +61,15 @@ extension SQLSession {
 
     /// Makes what was written last, and visible.
     func commitTables() async throws(LeibrixError) {
+        let isDurableWrite = tables?.hasWritten == true && derived.isSynchronous && !derived.commitsLocally
+        let cluster = server.configuration.cluster
+        let needsStandby = isDurableWrite || !work.pendingRows.isEmpty
         var views: MaterializedViewHandler.Commit?
         do throws(LeibrixError) {
             if !work.deferred.values.isEmpty, tables != nil { try await ConstraintChecks(context).checkDeferred() }
             if !work.onCommit.isEmpty, tables != nil { try await TemporaryRelations(context).applyOnCommit() }
             if !work.notifications.sent.isEmpty { try server.notifications.requireRoom(work.notifications.sent) }
+            if let cluster { try await cluster.willCommit(tables, needsStandby: needsStandby) }
             if !work.views.isEmpty || tables?.hasDefined == true {
                 views = try await MaterializedViewHandler(context).prepareCommit()
             }
@@ -84,6 +88,7 @@ extension SQLSession {
                 tables = nil
                 work.definitions = 0
                 work.deferred = DeferredKeys()
+                if let cluster, try await cluster.commitShared(running) { return }
                 try await running.commit(waits: waits, isLocal: isLocal)
             }
         } catch {
@@ -93,14 +98,18 @@ extension SQLSession {
             throw error
         }
         endTransactionLocks()
+        let accessChanges = exchange(&work.accessChanges, with: [])
         await views?.finish(isCommitted: true)
         try await SourceInsertHandler(context).pushPending()
         announceNotifications()
+        if !accessChanges.isEmpty { try await AccessHandler(context).store(accessChanges) }
+        if needsStandby { try cluster?.confirmReplicated() }
     }
 
     func rollBackTables() {
         work.pendingRows = []
         work.userChanges = []
+        work.accessChanges = []
         work.views = ViewChanges()
         work.drafts = nil
         work.notifications = PendingNotifications()

@@ -1,5 +1,7 @@
 // The SQL layer as doors see it: who may enter, the sessions there are, and what they share (the engine, parsed
 // statements, descriptions, cached results, the record of queries).
+internal import Acceleration
+internal import Audit
 public import Base
 public import ControlStore
 public import DuckDBKit
@@ -7,7 +9,7 @@ public import StreamHost
 public import TableEngine
 internal import Catalog
 internal import Columnar
-internal import Platform
+package import Platform
 internal import Synchronization
 
 public final class SQLServer: DoorService {
@@ -19,6 +21,7 @@ public final class SQLServer: DoorService {
     let datasets: (any DatasetAdministration)?
     let tables: TableEngine?
     let streams: StreamHost?
+    package let mirrors = Lock<(any MirrorAdministration)?>(nil)
     let parsed: ParsedQueries
     let descriptions = DescriptionCache()
     let analyses = AnalysisCache()
@@ -30,6 +33,7 @@ public final class SQLServer: DoorService {
     let tenants: TenantGates
     let notifications = NotificationHub()
     let advisoryLocks = AdvisoryLocks()
+    let audit: AuditLog?
     let deadlines: Deadlines
     let defaults: SettingsDefaults
     let volatileNames: Set<String>
@@ -72,6 +76,10 @@ public final class SQLServer: DoorService {
         queries = home?.queries ?? QueryLog()
         tenants = home?.tenants ?? TenantGates()
         clock = .system
+        audit =
+            if let home { home.audit } else {
+                try configuration.auditDirectory.map { (path) throws(LeibrixError) in try AuditLog(directory: path) }
+            }
         startedMicros = Platform.Clock.system.wallMicros()
         challengeSecret = Random.bytes(32)
         let registry = home?.registry ?? SessionRegistry(sessionsMax: configuration.connectionsMax)
@@ -84,6 +92,7 @@ public final class SQLServer: DoorService {
         try database.connect().sealSessionFunctions()
         try database.connect().installDialect()
         let connection = try database.connect()
+        try connection.installFacts()
         if let catalog = tables?.catalog { for type in catalog.types { try catalog.withInherited(type).announce(to: connection) } }
         var names: Set<String> = []
         for (name, functions) in Dictionary(grouping: tables?.catalog.functions ?? [], by: { $0.name.lowercased() }) {
@@ -93,9 +102,14 @@ public final class SQLServer: DoorService {
         let facts = try EngineFacts(database)
         volatileNames = facts.volatileNames
         defaults = SettingsDefaults(configuration, zones: facts.zones)
-        engine = Engine(database: database, configuration, metrics)
         results = ResultCache(
-            bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax)
+            bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax
+        ) { connection.reserveMemory($0) }
+        engine = Engine(
+            database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
+            results: results,
+            aggregates: datasets?.accelerator?.makeAdmission()
+                ?? AggregateAdmission { _ in "this server has no accelerator" }, metrics)
         deadlines = home?.deadlines ?? Deadlines()
         counters = home?.counters ?? ServerCounters(metrics)
         measured = home?.measured ?? Measured(engine, results)
@@ -118,6 +132,8 @@ public final class SQLServer: DoorService {
 
     var tenantKeeper: (any TenantKeeper)? { (home ?? self).keeper.withLock { $0 } }
 
+    public func resizeResultCache(to bytes: Int) { results.resize(to: bytes) }
+
     /// New sessions are refused from now on.
     public func stopAccepting() { isShutDown.store(true, ordering: .sequentiallyConsistent) }
     public func acceptAgain() { isShutDown.store(false, ordering: .sequentiallyConsistent) }
@@ -128,6 +144,8 @@ public final class SQLServer: DoorService {
     public var ownSessionCount: Int { own.count }
     /// Tells each of them to go.
     public func terminateOwnSessions() { for session in own { session.terminate() } }
+    /// Ends a user's sessions in every database and process.
+    public func terminateSessions(of user: String) { registry.terminateSessions(of: user) }
 
     /// Tells those between two transactions to go. Nothing that runs is cancelled.
     public func dismissIdleSessions() {
@@ -159,6 +177,7 @@ public final class SQLServer: DoorService {
             registry.close(session.cancelKey.processID)
             throw Self.stopping
         }
+        session.audit(.login)
         counters.opened.add()
         return session
     }

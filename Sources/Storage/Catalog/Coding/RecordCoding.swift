@@ -40,11 +40,11 @@ extension CatalogSpec: ControlRecordCoding {
             tenant: tenant, name: name, type: type, options: Self.strings(json["options"]), secrets: Self.strings(json["secrets"]))
     }
 
-    private static func json(_ strings: [String: String]) -> JSON {
+    static func json(_ strings: [String: String]) -> JSON {
         .object(strings.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) })
     }
 
-    private static func strings(_ json: JSON?) -> [String: String] {
+    static func strings(_ json: JSON?) -> [String: String] {
         var strings: [String: String] = [:]
         for member in json?.members ?? [] { strings[member.name] = member.value.string }
         return strings
@@ -54,7 +54,8 @@ extension CatalogSpec: ControlRecordCoding {
 extension TenantRecord: ControlRecordCoding {
     private static var counts: [(String, WritableKeyPath<TenantRecord, Int64?>)] {
         [
-        ("memory_bytes", \.memoryBytes), ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue),
+            ("cpu_reserved", \.cpuReserved), ("dataset_memory_bytes", \.datasetMemoryBytes),
+            ("memory_bytes", \.memoryBytes), ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue),
         ("statement_timeout_ms", \.statementTimeoutMS), ("max_scan_rows", \.maxScanRows),
         ("max_result_rows", \.maxResultRows), ("max_datasets", \.maxDatasets), ("max_epochs", \.maxEpochs),
         ("connections", \.connections),
@@ -67,9 +68,11 @@ extension TenantRecord: ControlRecordCoding {
         var members = [JSON.Member("name", .string(name))] + bounds
         if let places {
             let lists = TenantPlaces.members.map { name, path in JSON.Member(name, .array(places[keyPath: path].map { .string($0) })) }
-            members.append(JSON.Member("places", .object(lists)))
+            let stored = lists.filter { $0.name != "credentials" || !places.credentials.isEmpty }
+            members.append(JSON.Member("places", .object(stored)))
         }
         if let isolation { members.append(JSON.Member("isolation", .string(isolation.rawValue))) }
+        if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
         return .object(members)
     }
@@ -79,6 +82,7 @@ extension TenantRecord: ControlRecordCoding {
         self.init(name: name)
         for (member, path) in Self.counts { self[keyPath: path] = json[member]?.integer }
         isolation = json["isolation"]?.string.flatMap { Isolation(rawValue: $0) }
+        dialect = json["dialect"]?.string.flatMap { DatasetDialect(rawValue: $0) }
         if let stored = json["places"] {
             var known = TenantPlaces()
             for (name, path) in TenantPlaces.members { known[keyPath: path] = (stored[name]?.array ?? []).compactMap(\.string) }
@@ -151,9 +155,13 @@ extension DatasetRecord: ControlRecordCoding {
 extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
-        guard let sharding else { return unshardedJSON }
+        var members = (unshardedJSON.members ?? []) + optionalMembers + rollupMembers
+        if let sourceSchema { members.append(JSON.Member("source_schema", sourceSchema.json)) }
+        if access != DatasetAccess() { members.append(JSON.Member("access", access.json)) }
+        if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
+        guard let sharding else { return .object(members) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
-        return .object((unshardedJSON.members ?? []) + (own.members ?? []))
+        return .object(members + (own.members ?? []))
     }
 
     private var unshardedJSON: JSON {
@@ -173,15 +181,23 @@ extension DatasetSpec: ControlRecordCoding {
             let source = json["source"]?.array?.compactMap(\.string), source.count >= 2
         else { return nil }
         self.init(tenant: tenant, name: name, source: source)
+        readOptionalMembers(json)
         timeColumn = json["time_column"]?.string
         granularity = json["granularity"]?.string.flatMap { Granularity($0) }
         guard (timeColumn == nil) == (granularity == nil) else { return nil }
+        readRollups(json)
         refreshMS = json["refresh_ms"]?.integer
         if let months = json["retain_months"]?.integer {
             retain = CalendarDuration(months: Int(months), milliseconds: json["retain_ms"]?.integer ?? 0)
         }
         replicas = Int(json["replicas"]?.integer ?? 1)
         fallback = json["fallback"]?.bool ?? true
+        sourceSchema = json["source_schema"].flatMap { SourceSchema(json: $0) }
+        if let stored = json["access"] {
+            guard let known = DatasetAccess(json: stored) else { return nil }
+            access = known
+        }
+        dialect = json["dialect"]?.string.flatMap { DatasetDialect(rawValue: $0) }
         filter = TimeFilter(startMS: json["start_ms"]?.integer, endMS: json["end_ms"]?.integer)
         snapshot = json["snapshot"]?.string
         if let column = json["shard_by"]?.string, let count = json["shards"]?.integer {

@@ -31,6 +31,7 @@ extension StreamHost {
             .init("tenant", .varchar), .init("source", .varchar), .init("columns", .varchar), .init("event_time", .varchar), .init("delay_ms", .bigInt),
             .init("idle_timeout_ms", .bigInt), .init("connector", .varchar), .init("format", .varchar), .init("rows", .bigInt),
             .init("state", .varchar), .init("bad_records", .bigInt), .init("error", .varchar), .init("dead_letters", .varchar), .init("owner", .varchar), .init("created_at", .timestampTZ),
+            .init("lag", .bigInt),
         ]
         return table("sources", columns) { host throws(LeibrixError) in
             let report = host.engine.report
@@ -41,7 +42,7 @@ extension StreamHost {
                     .optional(object.connector), .optional(object.format),
                     .optional(report.offset(of: object.name).map { Int64($0) }),
                 ] + SourceScreen(host, object).status(report) + [
-                    .string(object.owner), .timestampTZ(object.createdMicros),
+                    .string(object.owner), .timestampTZ(object.createdMicros), .optional(host.runner(object.name)?.lag),
                 ]
             }
         }

@@ -39,6 +39,10 @@ struct QueryInputs {
         let isOfTables =
             isPostgres && (object.kind == .view && !followed.isEmpty || object.backing != nil)
             || streams.contains { $0.isExact && roots[$0.name.lowercased()]?.isEmpty == false }
+        if isOfTables, object.meaning?.hasDuckDBAccessors != nil {
+            let readsEvents = streams.contains { !$0.isExact || roots[$0.name.lowercased()]?.isEmpty != false }
+            object.meaning?.hasDuckDBAccessors = readsEvents && object.backing == nil
+        }
         let columns = streams.flatMap { host.columns(of: $0.name) ?? [] }
         let readsNumerics = columns.contains { $0.type == .numeric && words.contains($0.name) }
         try follow(&object, words, isExact: isOfTables || readsNumerics)

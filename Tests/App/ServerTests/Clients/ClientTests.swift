@@ -34,6 +34,12 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", try port(), folder.path], seconds: 900)
     }
 
+    @Test(arguments: ["dataset_dialect", "dataset_access"]) func datasets(script: String) throws {
+        let folder = TemporaryFolder("datasets")
+        let arguments = ["\(Self.folder)/datasets/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     /// Each starts a server of its own.
     @Test(arguments: ["sources/lake_outages.py", "sources/saved_files.py"]) func sources(script: String) throws {
         let folder = TemporaryFolder("sources")
@@ -44,6 +50,13 @@ import Testing
     func streams(script: String) throws {
         let folder = TemporaryFolder("streams")
         let arguments = ["\(Self.folder)/streams/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
+    /// Each starts a server of its own, and the systems that it connects to.
+    @Test(arguments: ["kafka", "postgres", "mysql", "lake", "websocket"]) func connectors(name: String) throws {
+        let folder = TemporaryFolder("connectors")
+        let arguments = ["\(Self.folder)/connectors/\(name).py", BuiltExecutable.leibrix, folder.path]
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
