@@ -91,6 +91,14 @@ with Cluster(program, folder, gateways=2, options=tls) as cluster:
 
     @checked
     def _():
+        """a grant on a dataset makes no home, and keeps its role from being dropped"""
+        a.execute("GRANT SELECT ON t TO ana")
+        equal((workers_of("granted", "t"), cluster.status()["homes"]), ("w1 w2", []))
+        equal(refusal(admin, "DROP USER ana").sqlstate, "2BP01")
+        a.execute("REVOKE SELECT ON t FROM ana")
+
+    @checked
+    def _():
         """concurrent definitions at two workers are merged, unless they conflict"""
         for names, state in ("pq", None), ("rr", "40001"):
             sessions = [cluster.connect("a"), cluster.connect("a")]
@@ -107,7 +115,7 @@ with Cluster(program, folder, gateways=2, options=tls) as cluster:
     def _():
         """DROP USER ends the user's sessions at gateways, even if the name is taken again"""
         sessions = [cluster.connect("ana", gateway=gateway) for gateway in (0, 1)]
-        admin.execute("DROP USER ana")
+        a.execute("DROP USER ana")
         until(lambda: failure(cluster.connect, "ana"))
         assert failure(sessions[0].execute, "TABLE t")
         cluster.user("ana", "TENANT a")

@@ -229,7 +229,10 @@ final class TenantService: TenantKeeper {
     }
 
     private func dataset(naming role: String, of tenant: String) -> String? {
-        datasets.datasets(tenant: tenant).first { $0.spec.access.names(role) }.map {
+        // From the store: the tenant's datasets may be another process's.
+        let stored = (try? principals.store.load())?.datasets.values.filter { $0.spec.tenant == tenant }
+        let all = stored ?? datasets.datasets(tenant: tenant)
+        return all.first { !$0.spec.isShard && $0.spec.access.names(role) }.map {
             "privileges or policies for dataset \($0.spec.name)"
         }
     }

@@ -27,6 +27,9 @@ extension GatewayConnection {
         let begun = socket.loop.nowNanos
         repeat {
             try directory.checkUser(key)
+            guard directory.view.secret == secret else {
+                throw LeibrixError(.authenticationFailed, "the cluster's users were restored", hint: "Connect again.")
+            }
             for candidate in candidates(names).prefix(GatewayLimits.triesMax) where !isGone {
                 if let worker, worker.name == candidate.name, worker.isOpen { return worker }
                 do throws(LeibrixError) { return try await move(to: candidate, deadline) } catch {

@@ -24,7 +24,7 @@ public protocol ClusterCoordinator: Sendable {
 extension StatementContext {
     /// Keeps answers from going back in time when a client comes from a worker with newer data.
     func awaitCurrentDatasets(_ plan: EnginePlan, _ cluster: any ClusterCoordinator) async throws(LeibrixError) {
-        for dataset in cluster.staleDatasets where mayRead(dataset.lowercased(), plan) {
+        for dataset in cluster.staleDatasets where mayRead(Describer.lastName(dataset).lowercased(), plan) {
             try await tracked { (control) async throws(LeibrixError) in
                 try await cluster.catchUp(dataset) { () throws(LeibrixError) in try control.check() }
             }
