@@ -40,8 +40,9 @@ struct QueryInputs {
             isPostgres && (object.kind == .view && !followed.isEmpty || object.backing != nil)
             || streams.contains { $0.isExact && roots[$0.name.lowercased()]?.isEmpty == false }
         if isOfTables, object.meaning?.hasDuckDBAccessors != nil {
-            let readsEvents = streams.contains { !$0.isExact || roots[$0.name.lowercased()]?.isEmpty != false }
-            object.meaning?.hasDuckDBAccessors = readsEvents && object.backing == nil
+            let events = streams.filter { !$0.isExact || roots[$0.name.lowercased()]?.isEmpty != false }
+            let readsEvents = !events.isEmpty && object.backing == nil
+            object.meaning?.hasDuckDBAccessors = readsEvents
         }
         let columns = streams.flatMap { host.columns(of: $0.name) ?? [] }
         let readsNumerics = columns.contains { $0.type == .numeric && words.contains($0.name) }
