@@ -1,6 +1,7 @@
 // What pg_catalog and information_schema describe: the datasets and the system's own relations.
 internal import Base
 internal import Catalog
+internal import ClusterStore
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
@@ -21,16 +22,23 @@ final class CatalogDescription: Sendable {
     private let tenant: String
     private let database: String
     private let ofCluster: [SystemTable]
+    let mirrors = Lock<SystemTable?>(nil)
+    private let clusterTables: ClusterTables?
+    private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
     private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
     /// What the default tenant's users see of all tenants.
-    private static let common: Set<String> = ["catalogs", "datasets", "epochs", "loads", "queries", "sessions"]
+    private static let common: Set<String> = [
+        "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions",
+    ]
 
     init(
         _ engine: DatasetEngine?, _ tables: TableEngine, _ streams: StreamHost?, _ principals: PrincipalDirectory, tenant: String, database: String?,
-        ofCluster: [SystemTable]
+        _ quotas: QuotaSource, _ cluster: HomeKeeper?
     ) {
-        self.ofCluster = ofCluster
+        self.quotas = quotas
+        ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant) } ?? []
+        clusterTables = cluster.map { ClusterTables($0, tenant: tenant) }
         self.database = database ?? SQLServerConfiguration.firstDatabase
         self.engine = engine
         self.tables = tables
@@ -53,10 +61,21 @@ final class CatalogDescription: Sendable {
 
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
-        ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
+        let local = localTables.map { $0.name == "tenants" ? quotas.extending(tenants: $0, principals) : $0 }
+        return clusterTables?.extending(local) ?? local
     }
 
-    private var ofSQL: [SystemTable] { (sql.withLock { $0 }?.systemTables ?? []).map(whole) }
+    private var localTables: [SystemTable] {
+        ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
+            + ofMirrors + audit
+    }
+
+    private var ofMirrors: [SystemTable] { mirrors.withLock { $0.map { [$0] } ?? [] } }
+    private var ofSQL: [SystemTable] { sql.withLock { $0 }.map { $0.systemTables.map(whole).map($0.redacting) } ?? [] }
+
+    private var audit: [SystemTable] {
+        sql.withLock { $0 }?.auditTables(of: tenant == TenantRecord.defaultName ? nil : tenant) ?? []
+    }
 
     /// With the rows that tenants' own processes have.
     private func whole(_ table: SystemTable) -> SystemTable {
@@ -80,7 +99,7 @@ final class CatalogDescription: Sendable {
     func snapshot() -> CatalogSnapshot { snapshot(tables.catalog) }
 
     /// With the definitions of a transaction.
-    func snapshot(_ catalog: TableCatalog) -> CatalogSnapshot {
+    func snapshot(_ catalog: TableCatalog, hiding hidden: [String] = []) -> CatalogSnapshot {
         let system = systemTables.map { table in
             CatalogSnapshot.Relation(
                 schema: table.schema, name: table.name, kind: .view, columns: table.columns.map { .init($0.name, $0.type) })
@@ -92,7 +111,8 @@ final class CatalogDescription: Sendable {
         let described = TableDescription(catalog)
         var snapshot = CatalogSnapshot(
             database: database, owner: UserRecord.adminName, schemas: ["leibrix"] + catalog.schemas.map(\.name),
-            relations: datasets + system + described.relations + streamRelations, roles: roles)
+            relations: datasets + system + described.relations + streamRelations.filter { !hidden.contains($0.name) },
+            roles: roles)
         snapshot.databases = [SQLServerConfiguration.firstDatabase: UserRecord.adminName]
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
         snapshot.schemaAccess = described.schemaAccess
@@ -108,7 +128,7 @@ final class CatalogDescription: Sendable {
     /// Sources and streams are foreign tables, their rows being elsewhere; views hold theirs.
     private var streamRelations: [CatalogSnapshot.Relation] {
         guard let streams else { return [] }
-        return streams.objects.filter { $0.kind != .sink }.map { object in
+        return streams.namedObjects.filter { $0.kind != .sink }.map { object in
             var relation = CatalogSnapshot.Relation(
                 schema: "public", name: object.name, kind: object.kind == .view ? .materialized : .foreign,
                 columns: (streams.columns(of: object.name) ?? []).map { column in
@@ -125,13 +145,20 @@ final class CatalogDescription: Sendable {
 
     private var datasets: [CatalogSnapshot.Relation] {
         guard let engine else { return [] }
-        return engine.datasets(tenant: tenant).filter { $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil }.map { dataset in
-            let ready = ((try? engine.epochs(tenant: tenant, dataset: dataset.spec.name)) ?? []).filter { $0.state == .ready }
-            return CatalogSnapshot.Relation(
-                schema: "public", name: dataset.spec.name, columns: dataset.columns.map { .init($0.name, $0.type) },
-                comment: "dataset of \(dataset.spec.source.joined(separator: "."))",
-                rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
+        let described = engine.datasets(tenant: tenant).filter {
+            $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil || $0.spec.sourceSchema != nil
         }
+        let relations = described.map { dataset in
+            let ready = ((try? engine.epochs(tenant: tenant, dataset: dataset.spec.name)) ?? []).filter { $0.state == .ready }
+            let name = dataset.spec.qualifiedName
+            var relation = CatalogSnapshot.Relation(
+                schema: name.schema, name: name.name, columns: dataset.knownColumns.map { .init($0) },
+                comment: dataset.spec.comments[""] ?? "dataset of \(dataset.spec.source.joined(separator: "."))",
+                rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
+            relation.comment(columns: dataset.spec.comments)
+            return relation
+        }
+        return zip(relations, described).map(DatasetDescription(described, principals).complete)
     }
 
     var live: LiveState { LiveState(settings: { [self] in settings }, activity: { [self] in activity }, locks: { [self] in locks }) }

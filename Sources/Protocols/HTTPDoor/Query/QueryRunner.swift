@@ -29,6 +29,12 @@ final class QueryRunner<Service: HTTPService> {
         let fields = OriginAccess(request, allowed: service.allowedOrigins).fields
         let body = AnswerBody(request, to: socket, fields: fields)
         do throws(LeibrixError) {
+            if request.path == "/metrics", let metrics = service.namedMetrics {
+                let user = try await user(request) { (user) throws(LeibrixError) in
+                    try metrics.authentication(user: user, isLoopback: socket.peer.isLoopback)
+                }
+                return try await metrics.answer(request, as: user, over: socket)
+            }
             if let forwarder = service.forwarder { return try await forward(request, forwarder) }
             guard let sessions = service.sessions else { throw LeibrixError(
                     .shuttingDown, "no statements are taken here now",
@@ -83,6 +89,7 @@ final class QueryRunner<Service: HTTPService> {
         case .trust: return user
         case .scramSHA256(let verifier):
             guard let password, try await passwords.run({ () throws(LeibrixError) in Self.proves(password, verifier) }), let authorization else {
+                service.sessions?.loginFailed(opening(user))
                 throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"", sqlState: "28P01")
             }
             proved = (authorization, user)
@@ -113,8 +120,10 @@ final class QueryRunner<Service: HTTPService> {
         _ request: HTTPRequest, _ sessions: Service.Sessions, _ user: String, _ fields: [(name: String, value: String)]
     ) async throws(LeibrixError) {
         let rows = try RowsRequest(request)
-        let (count, ignored) = try await withSession(sessions, user) { (session) throws(LeibrixError) in try await rows.push(into: session) }
-        let names = ignored.isEmpty ? "" : ", \"ignored\": \(JSON.array(ignored.map { .string($0) }).text())"
+        let (count, members) = try await withSession(sessions, user) { (session) throws(LeibrixError) in
+            try await rows.push(into: session)
+        }
+        let names = members.map { ", \"\($0.name)\": \($0.value.text())" }.joined()
         var response = HTTPResponse(202, "{\"rows\": \(count)\(names)}\n", contentType: "application/json")
         response.fields = fields
         let out = ByteBuffer()

@@ -23,7 +23,7 @@ struct QueryPlanner: StatementWork {
         }
     }
 
-    /// A query that may read a dataset is left to DuckDB's grammar.
+    /// A query in DuckDB's dialect is left to DuckDB's grammar.
     private func engineText(_ parsed: ParsedQuery, _ range: Range<Int>?) throws(LeibrixError) -> RewrittenSQL {
         let (text, database) = (parsed.text, context.server.configuration.database)
         let isDuckDB = parsed.analysis == nil && !text.notes.needsTree && mayBeDuckDB(text)
@@ -36,7 +36,7 @@ struct QueryPlanner: StatementWork {
     ) async throws(LeibrixError) -> EnginePlan {
         let rewritten = if let composed { composed } else { try engineText(parsed, range) }
         let session = context.describing()
-        let names = context.server.datasets?.datasetNames ?? []
+        let names = context.names.datasets.map(\.name)
         let describer = Describer(
             rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
             volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames,
@@ -61,7 +61,8 @@ struct QueryPlanner: StatementWork {
                     }
                 }
             } catch {
-                if let source = try await SourceRoute(context).sourceDescription(describer, error) {
+                if var source = try await SourceRoute(context).sourceDescription(describer, error) {
+                    if isClients, let analysis = parsed.analysis { source.description.output = analysis.columns }
                     return EnginePlan(
                         parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,
                         sourceNames: source.names)
@@ -70,6 +71,7 @@ struct QueryPlanner: StatementWork {
             }
             if context.work.definitions == 0 { context.server.descriptions.insert(key, description) }
         }
+        if context.derived.hasVolatilePolicy { description.isCacheable = false }
         if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
         return EnginePlan(
             parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag, types: context.tableCatalog.types)
@@ -79,12 +81,5 @@ struct QueryPlanner: StatementWork {
     private var volatileNames: Set<String> {
         let own = context.tableCatalog.functions.filter(\.runsStatements)
         return own.isEmpty ? context.server.volatileNames : context.server.volatileNames.union(own.map { $0.name.lowercased() })
-    }
-
-    /// What an answer depends on.
-    func resultKey(_ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile) -> ResultKey {
-        var key = ResultKey(sql: text.sql, parameters: parameters, settings: profile.key, version: context.server.relationVersion)
-        key.definitions = context.planVersion
-        return key
     }
 }

@@ -1,4 +1,3 @@
-public import Base
 internal import SQLSyntax
 
 /// What a deployment may bound.
@@ -8,6 +7,8 @@ public struct SQLServerConfiguration: Sendable {
     public var database = firstDatabase
     /// The catalog of published relations inside the engine; nil leaves DuckDB's own (tests).
     public var relationCatalog: String? = "lbx"
+    /// Where the audit log is kept; nil keeps none.
+    public var auditDirectory: String?
     public var connectionsMax = 2_500
     /// Statements working in the engine at a time.
     public var concurrency = 4
@@ -16,7 +17,7 @@ public struct SQLServerConfiguration: Sendable {
     /// Connections to the engine, those held by cursors, portals and transactions included.
     public var executorsMax = 256
     public var resultCacheBytesMax = 64 << 20
-    public var resultCacheEntryBytesMax = 256 << 10
+    public var resultCacheEntryBytesMax = 2 << 20
     /// Bytes of rows that a session may keep in memory for WITH HOLD and SCROLL cursors.
     public var heldRowsBytesMax = 64 << 20
     /// Shown as server_version: what clients compare, and what it really is.
@@ -25,8 +26,8 @@ public struct SQLServerConfiguration: Sendable {
 
     /// What all logins have to prove instead of their users' own passwords: a worker is reached through gateways alone, which asked for those.
     public var gateways: ScramVerifier?
-    /// In a cluster: makes this worker the tenant's home before something is defined, or throws. Blocks.
-    public var claimHome: (@Sendable () throws(LeibrixError) -> Void)?
+    /// nil outside a cluster.
+    public var cluster: (any ClusterCoordinator)?
 
     public init() {}
 

@@ -1,7 +1,11 @@
 internal import Base
+internal import Connectors
 
 /// Where a sink's rows go. Used by one thread at a time.
 protocol SinkWriter: AnyObject, Sendable {
+    /// Set for a target in another system, whose commits are costly and whose outages may be long.
+    var batching: SinkBatching? { get }
+
     /// Goes on where the sink was, and takes back what came behind. Returns the position all rows up to which are written; nil for a
     /// sink that never wrote.
     func open() throws(LeibrixError) -> Int64?
@@ -12,6 +16,9 @@ protocol SinkWriter: AnyObject, Sendable {
     /// Ends a write that runs a user's code, which need not end by itself. Any thread.
     func interrupt()
 
+    /// Rows that are collected for one write, unless a checkpoint comes first; nil: rows are written as they come.
+    var preferredRows: Int? { get }
+
     /// The server stops.
     func close()
 
@@ -20,5 +27,7 @@ protocol SinkWriter: AnyObject, Sendable {
 }
 
 extension SinkWriter {
+    var batching: SinkBatching? { nil }
     func interrupt() {}
+    var preferredRows: Int? { nil }
 }

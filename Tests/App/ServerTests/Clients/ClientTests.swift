@@ -34,10 +34,30 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", try port(), folder.path], seconds: 900)
     }
 
+    @Test(arguments: ["dataset_dialect", "dataset_access"]) func datasets(script: String) throws {
+        let folder = TemporaryFolder("datasets")
+        let arguments = ["\(Self.folder)/datasets/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     /// Each starts a server of its own.
     @Test(arguments: ["sources/lake_outages.py", "sources/saved_files.py"]) func sources(script: String) throws {
         let folder = TemporaryFolder("sources")
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
+    }
+
+    @Test(arguments: ["stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output"])
+    func streams(script: String) throws {
+        let folder = TemporaryFolder("streams")
+        let arguments = ["\(Self.folder)/streams/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
+    /// Each starts a server of its own, and the systems that it connects to.
+    @Test(arguments: ["kafka", "postgres", "mysql", "lake", "websocket"]) func connectors(name: String) throws {
+        let folder = TemporaryFolder("connectors")
+        let arguments = ["\(Self.folder)/connectors/\(name).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
     @Test func psql() throws { try expectAll("/bin/bash", ["\(Self.folder)/drivers/psql_meta.sh", try port()]) }
