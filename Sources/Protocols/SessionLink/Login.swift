@@ -39,7 +39,10 @@ package struct Login: Sendable {
         let keys = try await Self.hashing.run {
             ScramKeys(password: secret, salt: verifier.salt, iterations: verifier.iterations)
         }
-        guard Digest.constantTimeEqual(keys.storedKey, verifier.storedKey) else { throw Self.refused(opening.user) }
+        guard Digest.constantTimeEqual(keys.storedKey, verifier.storedKey) else {
+            provider.loginFailed(opening)
+            throw Self.refused(opening.user)
+        }
         proof = .password(verifier)
     }
 

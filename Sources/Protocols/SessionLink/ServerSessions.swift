@@ -14,6 +14,8 @@ package struct ServerSessions<Service: DoorService>: SessionProvider {
         try service.authentication(user: user, database: "", isLoopback: peer.isLoopback, isEncrypted: false)
     }
 
+    package func loginFailed(_ opening: SessionOpening) { service.loginFailed(opening) }
+
     package func openLocal(_ opening: SessionOpening) async throws(LeibrixError) -> (any TextSession)? {
         guard try await service.taker(for: opening) == nil else { return nil }
         try await service.prepare(user: opening.user, database: opening.database)

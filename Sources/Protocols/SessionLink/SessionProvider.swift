@@ -9,6 +9,8 @@ package protocol SessionProvider: Sendable {
     /// The session that a single sign-on token stands for: `opening` with the token's user and claims. `opening.user`
     /// is empty for a bearer token. nil where `token` is no such token; throws for one that is invalid or expired.
     func opening(_ opening: SessionOpening, forToken token: String) async throws(LeibrixError) -> SessionOpening?
+    /// For the audit log: a client has sent a wrong password.
+    func loginFailed(_ opening: SessionOpening)
     /// A session in this process; nil where another process has the user's tenant.
     func openLocal(_ opening: SessionOpening) async throws(LeibrixError) -> (any TextSession)?
     /// A socket on `client`'s loop that speaks PostgreSQL's protocol from AuthenticationOk on.
@@ -18,6 +20,8 @@ package protocol SessionProvider: Sendable {
 }
 
 extension SessionProvider {
+    package func loginFailed(_ opening: SessionOpening) {}
+
     /// Without an identity provider nothing is a token.
     package func opening(_ opening: SessionOpening, forToken token: String) async throws(LeibrixError)
         -> SessionOpening?

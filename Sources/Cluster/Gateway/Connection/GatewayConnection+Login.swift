@@ -29,8 +29,11 @@ extension GatewayConnection {
 
     /// As `login`, for a client who has proved its identity to another protocol of this process.
     func admit(_ opening: SessionOpening) async throws(LeibrixError) -> Bool {
-        guard let user = directory.view.users[opening.user] else { throw Self.refused(opening.user) }
-        tenant = user.tenant
+        let view = directory.view
+        guard let user = view.users[opening.user] else { throw Self.refused(opening.user) }
+        (tenant, secret) = (user.tenant, view.secret ?? "")
+        directory.loggedIn(key, as: user.name)
+        if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
         let named =
             [(name: "user", value: opening.user), (name: "database", value: opening.database)] + opening.settings
         startup = Self.startup(named.map { StartupParameter($0.name, $0.value) })

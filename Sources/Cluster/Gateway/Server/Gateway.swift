@@ -24,7 +24,7 @@ public final class Gateway: Sendable {
         let directory = GatewayDirectory()
         let ledger = ConnectionLedger(client, keys: keys) { directory.view }
         self.directory = directory
-        sessions = GatewaySessions(directory: directory, configuration: configuration, group: group)
+        sessions = GatewaySessions(directory: directory, ledger: ledger, configuration: configuration, group: group)
         self.group = group
         requests = RequestRouter(directory: directory, configuration: configuration)
         follower = ClusterFollower(client, keys: keys, cluster: .first) { directory.hear($0, keys) }

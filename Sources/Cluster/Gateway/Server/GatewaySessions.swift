@@ -8,6 +8,7 @@ internal import SessionLink
 /// Sessions for the protocols beside this gateway. Each is a gateway connection whose client has already logged in.
 struct GatewaySessions: SessionProvider {
     let directory: GatewayDirectory
+    let ledger: ConnectionLedger
     let configuration: GatewayConfiguration
     let group: EventLoopGroup
 
@@ -24,7 +25,7 @@ struct GatewaySessions: SessionProvider {
         group.adopt(far, peer: client.peer) { socket in
             guard let key = directory.add(socket, most: configuration.connectionsMax) else { return socket.close() }
             Task(executorPreference: socket.loop) {
-                let connection = GatewayConnection(socket, key, directory, configuration)
+                let connection = GatewayConnection(socket, key, directory, ledger, configuration)
                 await connection.run(opening)
                 directory.remove(connection.key)
                 socket.close()
@@ -34,6 +35,6 @@ struct GatewaySessions: SessionProvider {
     }
 
     func cancel(_ key: CancelKey, client: Socket) async {
-        await GatewayConnection(client, key, directory, configuration).cancel(key)
+        await GatewayConnection(client, key, directory, ledger, configuration).cancel(key)
     }
 }
