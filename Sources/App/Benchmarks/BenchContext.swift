@@ -45,6 +45,7 @@ public struct BenchContext: Sendable {
 /// The benchmarks by name.
 public enum Bench {
     public static let all: [(name: String, summary: String, run: @Sendable (BenchContext) throws -> [BenchReport])] = [
+        ("dashboard", "tiles with new filters, beside DuckDB and ClickHouse", { [try DashboardBench.run($0)] }),
         ("load", "Parquet to READY, beside DuckDB's CREATE TABLE AS", { [try LoadBench.run($0)] }),
         ("engine", "loading and the 22 queries in-process, without a server, beside DuckDB in memory", { [try TPCHBench.runInProcess($0)] }),
         ("tpch", "the 22 queries over the wire, beside DuckDB in memory", { [try TPCHBench.runOverTheWire($0)] }),
@@ -57,6 +58,7 @@ public enum Bench {
         ("fetch", "six million rows as text and binary, beside PostgreSQL", { [try FetchBench.run($0)] }),
         ("connections", "64 busy connections and 2,000 idle ones", { [try ConnectionsBench.run($0)] }),
         ("isolation", "a tenant's own process, beside one in the server's", { [try IsolationBench.run($0)] }),
+        ("tenants", "a dashboard beside saturating tenants, beside PostgreSQL", { [try TenantsBench.run($0)] }),
         ("memory", "resident memory, beside DuckDB in memory; after 50 refreshes", { [try MemoryBench.run($0)] }),
         ("index", "the learned index, beside absl::btree_map and a model over a sorted array", { [IndexBench.run($0)] }),
         ("wal", "durable commits alone and in groups, and reads by key, in-process, beside SQLite", { [try CommitBench.run($0)] }),

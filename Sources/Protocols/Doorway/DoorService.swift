@@ -13,6 +13,8 @@ public protocol DoorService: AnyObject, Sendable {
     var tokens: (any TokenVerifier)? { get }
     /// True at a worker: every client has proved the cluster's secret, and may vouch for a token's identity.
     var clientsAreGateways: Bool { get }
+    /// A client has failed to prove who it is.
+    func loginFailed(_ opening: SessionOpening)
     /// Makes ready what an authenticated user's session needs, so that opening it does not block.
     func prepare(user: String, database: String) async throws(LeibrixError)
     /// Who serves an authenticated user, where that is another process; nil where `openSession` does.
@@ -28,6 +30,7 @@ public protocol DoorService: AnyObject, Sendable {
 extension DoorService {
     public var tokens: (any TokenVerifier)? { nil }
     public var clientsAreGateways: Bool { false }
+    public func loginFailed(_ opening: SessionOpening) {}
     public func prepare(user: String, database: String) async throws(LeibrixError) {}
     public func taker(for opening: SessionOpening) async throws(LeibrixError) -> (any ConnectionTaker)? { nil }
     public func abandon(_ key: CancelKey) { cancel(key) }

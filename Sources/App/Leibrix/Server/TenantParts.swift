@@ -8,6 +8,7 @@ internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
+internal import Mirrors
 internal import Platform
 internal import PostgresCatalog
 internal import Session
@@ -24,26 +25,42 @@ final class TenantParts: Sendable {
     /// nil for a database that CREATE DATABASE made: datasets and streams are in the tenant's first.
     let streams: StreamHost?
     let relations: RelationCatalog
+    private let mirrors: MirrorEngine?
+    /// nil outside a cluster.
+    let coordinator: DatabaseCoordinator?
     private let catalog: PostgresCatalog
     private let description: CatalogDescription
     private let systemRows: SystemRows
     private let connection: Connection
     private let defaults: (memory: Int, tableMemory: Int, threads: Int)
     private let database: String?
+    private let resultCacheBytesMax: Int
+    /// Cached results take at most this part of the working memory.
+    private static let resultCacheDivisor = 8
 
     /// Blocks. `home` is nil for the first database of the process's first tenant. The default tenant's engines have the server's memory and threads.
     init(
         _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String, _ datasets: DatasetEngine,
-        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
+        _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, _ quotas: QuotaSource,
+        home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
+        resultCacheBytesMax = configuration.resultCache
         let storage = try cluster?.storage(of: tenant.name) ?? TenantStorage(folder: Self.folder(of: tenant.name, directory))
         let folder = Self.folder(of: name, in: storage.folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
         tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
-        let definitions: any ControlStore = cluster == nil ? principals.store : try StreamDefinitions(storage, worker: principals.store)
+        mirrors = name == nil ? MirrorEngine(tables, tenant: tenant.name, store: principals.store, rules) : nil
+        coordinator = cluster.flatMap { [tables] homes in
+            let place = TenantPlace(tenant.name, database: name)
+            return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
+        }
+        let definitions: any ControlStore =
+            if let coordinator { try StreamDefinitions(storage, worker: principals.store, coordinator) } else {
+                principals.store
+            }
         let engine = try Database(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         shards?.install(into: connection)
@@ -54,9 +71,11 @@ final class TenantParts: Sendable {
             : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
         relations = try RelationCatalog(attachingTo: connection, name: "lbx")
         for schema in Self.schemas { relations.addSchema(schema) }
-        let ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant.name) } ?? []
-        let description = CatalogDescription(name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, ofCluster: ofCluster)
+        let description = CatalogDescription(
+            name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, quotas,
+            cluster)
         self.description = description
+        description.mirrors.withLock { [mirrors] in $0 = mirrors?.systemTable(tenant: tenant.name) }
         let relations = relations
         // Roles and databases are the directory's.
         catalog = PostgresCatalog(
@@ -64,7 +83,7 @@ final class TenantParts: Sendable {
         try catalog.install(into: connection, relations: relations)
         let catalog = catalog
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, storage, isHome: isHome), engine: engine, principals: principals,
+            Self.sql(tenant, name, configuration, coordinator), engine: engine, principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: { schema, name in
@@ -74,17 +93,28 @@ final class TenantParts: Sendable {
                 }
             }, home: home, tenant: isHome ? nil : tenant.name)
         description.completed(by: sql)
+        sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)
         if name == nil { try datasets.attach(relations, tenant: tenant.name) }
-        try tables.attach(relations) { tables, token in catalog.overlay(token: token) { description.snapshot(tables) } }
+        try tables.attach(relations) { tables, token, hidden in
+            catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
+        }
+        if let cluster, name == nil {
+            try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
+        }
         // Streams are made again with the functions that CREATE had: all are installed by now.
+        if let streams {
+            StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
+        }
         try streams?.open()
         try streams?.attach(relations)
         sql.renewViews()
+        if let streams { ViewMaintenance(streams).recover() }
         tables.startMaintenance()
         streams?.start()
+        mirrors?.start()
     }
 
     /// A relation of schema leibrix.
@@ -141,6 +171,7 @@ final class TenantParts: Sendable {
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.connectors = configuration.connectors
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)
+        ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions)
         return streams
     }
 
@@ -149,6 +180,8 @@ final class TenantParts: Sendable {
 
     /// The logs' last writes. Blocks.
     func close() {
+        mirrors?.close()
+        coordinator?.stop()
         streams?.close()
         tables.close()
     }
@@ -172,15 +205,20 @@ final class TenantParts: Sendable {
             settings: ["temp_directory": scratch, "allow_persistent_secrets": "false"])
     }
 
-    private static func sql(_ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ storage: TenantStorage, isHome: Bool) -> SQLServerConfiguration {
+    private static func sql(
+        _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ cluster: DatabaseCoordinator?
+    ) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
-        sql.claimHome = storage.claim
+        sql.auditDirectory = configuration.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
+        sql.cluster = cluster
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current
-        if !isHome { sql.resultCacheBytesMax /= 4 }
+        let memory = tenant.share(
+            of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name)
+        sql.resultCacheBytesMax = min(configuration.resultCache, memory / resultCacheDivisor)
         return sql
     }
 
@@ -189,6 +227,10 @@ final class TenantParts: Sendable {
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory, database: database)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? defaults.threads
         tables.memoryMax = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.tableMemory, database: database)
+        if let streams {
+            StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
+        }
+        sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
         try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")
     }
 }

@@ -63,9 +63,16 @@ final class TenantService: TenantKeeper {
 
     /// Opens what runs by itself. One that cannot be opened is told of in the log and to who connects, and keeps nobody else waiting. Blocks.
     func start() throws(LeibrixError) {
+        // On a worker, homes and assignments say what runs.
+        guard homes == nil else { return }
         let stored = try principals.store.load()
         for tenant in principals.tenants where tenant.name != first {
-            let hasStreams = stored.settings.keys.contains { $0.hasPrefix(StreamHost.keyPrefix(tenant.name)) }
+            // Mirrors are known to the tenant's tables alone, and have to follow their sources unasked.
+            let mayHaveMirrors = stored.catalogs.values.contains {
+                $0.tenant == tenant.name && [.postgres, .mysql].contains($0.type)
+            }
+            let hasStreams =
+                mayHaveMirrors || stored.settings.keys.contains { $0.hasPrefix(StreamHost.keyPrefix(tenant.name)) }
             if let processes, processes.serves(tenant.name) {
                 if hasStreams || stored.datasets.keys.contains(where: { $0.tenant == tenant.name }) { processes.begin(tenant.name) }
                 continue
@@ -158,7 +165,10 @@ final class TenantService: TenantKeeper {
 
     // MARK: What statements change
 
-    func check(_ tenant: TenantRecord) throws(LeibrixError) { try rules.check(tenant) }
+    func check(_ tenant: TenantRecord) throws(LeibrixError) {
+        try rules.check(tenant)
+        try processes?.resources.check(tenant, among: principals.tenants)
+    }
 
     func tenantAltered(_ tenant: TenantRecord) throws(LeibrixError) {
         if let processes, processes.serves(tenant.name) { return try processes.altered(tenant.name) }
@@ -200,13 +210,16 @@ final class TenantService: TenantKeeper {
 
     func tenantDropped(_ name: String) {
         if homes != nil { closeEngines(of: name) }
-        if let processes, processes.serves(name) { processes.drop(name) } else { remove(TenantPlace(name)) }
+        remove(TenantPlace(name))
+        processes?.drop(name)
+        homes?.forget(name, self)
         datasets.accessChanged(of: name)
         // To a worker, a store that has lost its records looks as if every tenant were dropped. Only a home's own record deletes its files.
         if homes == nil { try? Files.removeTree(TenantParts.folder(of: name, directory)) }
     }
 
     func object(naming user: UserRecord) throws(LeibrixError) -> String? {
+        if let dataset = dataset(naming: user.name, of: user.tenant) { return dataset }
         // Roles of the default tenant may be named anywhere, those of others there and in their own.
         let all = principals.tenants.map(\.name)
         let tenants = user.tenant == TenantRecord.defaultName ? all : [user.tenant, TenantRecord.defaultName]
@@ -215,9 +228,19 @@ final class TenantService: TenantKeeper {
         return try foreign.withLock { $0 }?(user.name)
     }
 
+    private func dataset(naming role: String, of tenant: String) -> String? {
+        // From the store: the tenant's datasets may be another process's.
+        let stored = (try? principals.store.load())?.datasets.values.filter { $0.spec.tenant == tenant }
+        let all = stored ?? datasets.datasets(tenant: tenant)
+        return all.first { !$0.spec.isShard && $0.spec.access.names(role) }.map {
+            "privileges or policies for dataset \($0.spec.name)"
+        }
+    }
+
     /// In databases of these tenants that this process can ask.
     func ownObject(naming role: String, in tenants: [String]) throws(LeibrixError) -> String? {
         for tenant in principals.tenants where tenants.contains(tenant.name) {
+            if let dataset = dataset(naming: role, of: tenant.name) { return dataset }
             for database in [nil] + tenant.databases.map({ Optional($0.name) }) {
                 // Nobody has ever defined anything where there are no files.
                 guard Files.exists(TenantParts.folder(of: tenant.name, database: database, directory)) else { continue }

@@ -18,9 +18,29 @@ extension GatewayConnection {
         let token = try await logIn(name, view, deadline)
         guard let user = view.users[token?.user ?? name] else { throw Self.refused(name) }
         tenant = user.tenant
+        secret = view.secret ?? ""
+        directory.loggedIn(key, as: user.name)
+        if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
         startup = try Self.startup(parameters, token)
         let options = parameters.map(\.name).filter { $0.hasPrefix("_pq_.") }
         if minor > 0 || !options.isEmpty { output.negotiateProtocolVersion(unknown: options) }
+        return try await welcome()
+    }
+
+    /// As `login`, for a client who has proved its identity to another protocol of this process.
+    func admit(_ opening: SessionOpening) async throws(LeibrixError) -> Bool {
+        let view = directory.view
+        guard let user = view.users[opening.user] else { throw Self.refused(opening.user) }
+        (tenant, secret) = (user.tenant, view.secret ?? "")
+        directory.loggedIn(key, as: user.name)
+        if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
+        let named =
+            [(name: "user", value: opening.user), (name: "database", value: opening.database)] + opening.settings
+        startup = try Self.startup(named.map { StartupParameter($0.name, $0.value) }, opening.token)
+        return try await welcome()
+    }
+
+    private func welcome() async throws(LeibrixError) -> Bool {
         let made = try await connected([], socket.loop.nowNanos &+ configuration.waitNanos)
         if let own = made.key { key = directory.renumber(key, as: own.processID) }
         output.authenticationOK()
@@ -29,6 +49,19 @@ extension GatewayConnection {
         output.readyForQuery(.idle)
         try await flush()
         return true
+    }
+
+    private func count() async throws(LeibrixError) {
+        isCounted = await ledger.acquire(tenant)
+        if isCounted { return }
+        // The client may just have closed a connection that a gateway still counts.
+        await socket.loop.sleep(nanos: GatewayLimits.pauseNanos)
+        isCounted = await ledger.acquire(tenant)
+        if isCounted { return }
+        directory.refusals.add()
+        throw LeibrixError(
+            .tooManyConnections, "too many connections for tenant \"\(tenant)\"",
+            hint: "Close sessions, use a connection pool, or ask an administrator to raise the tenant's connections.")
     }
 
     /// What a worker is told: the client's own words, but for extensions of the protocol, which are not served.
@@ -87,7 +120,7 @@ extension GatewayConnection {
     }
 
     /// Sends it on to the worker that runs the client's statement. Keys of other gateways are nobody's here.
-    private func cancel(_ key: CancelKey) async {
+    func cancel(_ key: CancelKey) async {
         guard let place = directory.place(key) else { return }
         let deadline = socket.loop.nowNanos &+ GatewayLimits.loginNanos
         guard let worker = try? await WorkerConnection.connect(place.worker, configuration.workers, on: socket.loop, deadline: deadline) else { return }

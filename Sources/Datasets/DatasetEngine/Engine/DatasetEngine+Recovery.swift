@@ -36,7 +36,8 @@ extension DatasetEngine {
 
     /// Deletes what a crash left, and returns what is left of the records.
     private func sweep() throws(LeibrixError) -> ControlState {
-        try Files.removeTree(LoaderDatabase.scratch(in: configuration.dataDirectory))
+        // Loaders of other tenants' processes are using it.
+        if configuration.ownsDirectory { try Files.removeTree(LoaderDatabase.scratch(in: configuration.dataDirectory)) }
         var stored = try store.load()
         var writes: [ControlWrite] = []
         var kept: [EpochRecord] = []
@@ -122,7 +123,7 @@ extension DatasetEngine {
         _ key: TenantName, _ record: DatasetRecord, _ epochs: [ResidentEpoch], isWhole: Bool
     ) throws(LeibrixError) {
         let ready = epochs.filter { $0.machine.state == .ready }
-        let snapshot = isWhole ? try makeSnapshot(key, record.columns, ready) : nil
+        let snapshot = isWhole ? try makeSnapshot(record, ready) : nil
         publishing.withLock { _ in
             let executors = state.withLock { state -> [EngineState.Executor] in
                 guard var dataset = state.datasets[key] else { return [] }
@@ -136,7 +137,7 @@ extension DatasetEngine {
                 return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
             guard let snapshot, !record.spec.isShard else { return }
-            for executor in executors { publish(.put(schema: Self.schema, name: key.name, snapshot), to: executor) }
+            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
         }
         if isWhole { Log.info("dataset.mapped", .text("tenant", key.tenant), .text("dataset", key.name), .number("epochs", ready.count)) }
     }

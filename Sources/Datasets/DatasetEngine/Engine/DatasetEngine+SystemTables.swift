@@ -7,7 +7,8 @@ internal import Platform
 extension DatasetEngine {
     /// leibrix.catalogs, leibrix.datasets, leibrix.epochs and leibrix.loads, of one tenant or of all.
     public func systemTables(tenant: String? = nil) -> [SystemTable] {
-        [catalogsTable(tenant), datasetsTable(tenant), epochsTable(tenant), loadsTable(tenant)]
+        [catalogsTable(tenant), datasetsTable(tenant), epochsTable(tenant), loadsTable(tenant), rollupsTable(tenant)]
+            + accessTables(tenant)
     }
 
     private func catalogsTable(_ tenant: String?) -> SystemTable {
@@ -34,6 +35,7 @@ extension DatasetEngine {
             .init("replicas", .bigInt), .init("fallback", .boolean), .init("epochs", .bigInt), .init("rows", .bigInt),
             .init("bytes", .bigInt), .init("snapshot_id", .varchar), .init("created_at", .timestampTZ),
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
+            .init("dialect", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
             let found = shown { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
@@ -46,13 +48,15 @@ extension DatasetEngine {
         let spec = dataset.spec
         let state: EpochState = dataset.published != nil ? .ready : dataset.failure != nil ? .failed : .loading
         return [
-            .string(spec.tenant), .string(spec.name), .string(spec.sourceName), .string(state.rawValue),
+            .string(spec.tenant), .string(spec.qualifiedName.description), .string(spec.sourceName),
+            .string(state.rawValue),
             .optional(spec.timeColumn), .optional(spec.granularity?.description), .optional(spec.refreshMS),
             .optional(spec.retain?.description), .integer(Int64(spec.replicas)), .boolean(spec.fallback),
             .integer(Int64(ready.count)), .integer(ready.reduce(0) { $0 + $1.rows }), .integer(ready.reduce(0) { $0 + $1.bytes }),
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
             .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()), .optional(dataset.failure?.message),
             .boolean(dataset.isReread), .optional(spec.sharding?.column), .optional(spec.sharding.map { Int64($0.count) }),
+            .string((spec.dialect ?? .duckDB).rawValue),
         ]
     }
 
@@ -72,7 +76,8 @@ extension DatasetEngine {
     private static func row(_ epoch: EpochRecord) -> [Value] {
         let values = epoch.dimensionValues.map { JSON.Member($0.column, .string($0.value)) }
         return [
-            .string(epoch.tenant), .string(epoch.dataset), .string(epoch.epochID), .string(epoch.state.rawValue),
+            .string(epoch.tenant), .string(DatasetName(key: epoch.dataset).description), .string(epoch.epochID),
+            .string(epoch.state.rawValue),
             .integer(epoch.rows), .integer(epoch.bytes), .optional(epoch.snapshotID), .optional(epoch.reason),
             .integer(epoch.version), moment(epoch.range?.startMS), moment(epoch.range?.endMS), moment(epoch.timeBounds?.minMS), moment(epoch.timeBounds?.maxMS),
             values.isEmpty ? .null : .string(JSON.object(values).text()), .timestampTZ(epoch.createdMicros),
@@ -96,7 +101,8 @@ extension DatasetEngine {
             let found = state.withLock { $0.loads.filter { tenant == nil || $0.dataset.tenant == tenant } }
             return found.map { load in
                 [
-                    .integer(load.loadID), .string(load.dataset.tenant), .string(load.dataset.name), .string(load.phase.rawValue),
+                    .integer(load.loadID), .string(load.dataset.tenant),
+                    .string(DatasetName(key: load.dataset.name).description), .string(load.phase.rawValue),
                     .optional(load.snapshotID), .integer(Int64(load.epochsTotal)), .integer(Int64(load.epochsDone)),
                     .integer(load.rowsTotal), .integer(load.rowsDone), .integer(load.bytesDone), .double(load.progress),
                     .timestampTZ(load.startedMicros), .optional(micros: load.finishedMicros), .optional(load.error),

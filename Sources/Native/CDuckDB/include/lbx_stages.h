@@ -21,6 +21,9 @@ typedef struct lbx_stage_request {
 	uint32_t shards;
 	const char *const *versions; // of the relations that it reads
 	size_t version_count;
+	// The only values of the shard key that it reads: an integer's magnitude, or a text's md5_number_lower.
+	const uint64_t *keys;
+	size_t key_count; // 0: any value
 } lbx_stage_request;
 
 typedef struct lbx_dispatcher {
@@ -52,6 +55,8 @@ lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog);
 void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot);
 // Both return NULL, or a malloc'ed error. The bytes of `next` are valid until the next call; there are none at the end.
 char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size);
+// After the start, which leaves the facts of a partial aggregate on the connection.
+char *lbx_stage_execute(lbx_stage *stage);
 char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size);
 void lbx_stage_release(lbx_stage *stage);
 

@@ -17,10 +17,13 @@ public protocol HTTPService: Sendable {
     var allowedOrigins: [String] { get }
     /// Who has statements answered elsewhere instead.
     var forwarder: (any RequestForwarder)? { get }
+    /// Answers /metrics for requests with a login; nil where no passwords are taken.
+    var namedMetrics: (any NamedMetrics)? { get }
 }
 
 extension HTTPService {
     public var forwarder: (any RequestForwarder)? { nil }
+    public var namedMetrics: (any NamedMetrics)? { nil }
 }
 
 enum HTTPRoutes {
@@ -55,6 +58,7 @@ enum HTTPRoutes {
         guard paths.contains(request.path) else { return access.isRefused ? access.refusal : nil }
         switch request.path {
         case "/openapi.json": return HTTPResponse(200, OpenAPI.text, contentType: "application/json")
+        case "/metrics" where service.namedMetrics != nil && !request.values("authorization").isEmpty: return nil
         case "/health": return HTTPResponse(200, "ok\n")
         case "/ready":
             let reasons = service.reasonsNotReady()

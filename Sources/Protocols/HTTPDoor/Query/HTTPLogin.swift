@@ -11,10 +11,13 @@ final class HTTPLogin {
     private let socket: Socket
     private let options: HTTPOptions
     private let passwords: BlockingPool
+    /// For the audit log.
+    private let failed: (SessionOpening) -> Void
     /// The last password that was right. It is not hashed again until the user's verifier changes.
     private var proved: (password: [UInt8], verifier: ScramVerifier)?
 
-    init(_ socket: Socket, _ options: HTTPOptions, passwords: BlockingPool) {
+    init(_ socket: Socket, _ options: HTTPOptions, passwords: BlockingPool, failed: @escaping (SessionOpening) -> Void) {
+        self.failed = failed
         self.socket = socket
         self.options = options
         self.passwords = passwords
@@ -25,8 +28,10 @@ final class HTTPLogin {
         ["Basic realm=\"leibrix\", charset=\"UTF-8\""] + (options.tokens == nil ? [] : ["Bearer realm=\"leibrix\""])
     }
 
+    var takesCredentials: Bool { socket.isEncrypted || !options.requiresTLS }
+
     func requireEncryption() throws(LeibrixError) {
-        guard options.requiresTLS, !socket.isEncrypted else { return }
+        guard !takesCredentials else { return }
         throw LeibrixError(
             .shuttingDown, "no statements are taken here without TLS",
             hint: "Beyond loopback use https (tls.cert and tls.key), or set tls.allow_plaintext.")
@@ -56,6 +61,7 @@ final class HTTPLogin {
             }
         case .scramSHA256(let verifier):
             guard let password, try await proves(password, verifier) else {
+                if password != nil { failed(opening(user)) }
                 throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"")
             }
         }
@@ -63,14 +69,20 @@ final class HTTPLogin {
     }
 
     private func verify(_ token: String, user: String?) async throws(LeibrixError) -> SessionOpening {
-        guard let identity = try await options.tokens?.verify(token, user: user) else {
+        guard let tokens = options.tokens else {
             throw LeibrixError(
                 .authenticationFailed, "this server accepts no tokens",
                 hint: "Use Basic authentication, or set jwt.issuer.")
         }
-        var opening = opening(identity.user)
-        opening.token = identity
-        return opening
+        do throws(LeibrixError) {
+            let identity = try await tokens.verify(token, user: user)
+            var named = opening(identity.user)
+            named.token = identity
+            return named
+        } catch {
+            failed(opening(user ?? ""))
+            throw error
+        }
     }
 
     private func opening(_ user: String) -> SessionOpening {

@@ -30,6 +30,9 @@ final class QueryRunner<Service: HTTPService> {
         let body = AnswerBody(request, to: socket, fields: fields)
         let span = startSpan(request)
         do throws(LeibrixError) {
+            if request.path == "/metrics", let metrics = service.namedMetrics {
+                return try await scrape(request, metrics, body)
+            }
             try login.requireEncryption()
             if ConsoleRoutes.serves(request.path) {
                 try await console.answer(request, body)
@@ -47,6 +50,23 @@ final class QueryRunner<Service: HTTPService> {
             try await refuse(request, error, fields)
             return !body.endsConnection
         }
+    }
+
+    /// Where credentials are not taken, the answer is that to a request without them.
+    private func scrape(_ request: HTTPRequest, _ metrics: any NamedMetrics, _ body: AnswerBody)
+        async throws(LeibrixError) -> Bool
+    {
+        if login.takesCredentials {
+            let opening = try await login.authenticate(request) { (user) throws(LeibrixError) in
+                try metrics.authentication(user: user, isLoopback: socket.peer.isLoopback)
+            }
+            body.plain.append(try await metrics.text(for: opening.user))
+        } else {
+            body.plain.append(service.metrics())
+        }
+        body.contentType = "text/plain; version=0.0.4; charset=utf-8"
+        try await body.finish()
+        return !body.endsConnection
     }
 
     /// A relayed request has its span in the process that the client is connected to.
@@ -134,10 +154,10 @@ final class QueryRunner<Service: HTTPService> {
         _ request: HTTPRequest, _ sessions: Service.Sessions, _ opening: SessionOpening, _ body: AnswerBody
     ) async throws(LeibrixError) {
         let rows = try RowsRequest(request)
-        let (count, ignored) = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
+        let (count, members) = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
             try await rows.push(into: session)
         }
-        let names = ignored.isEmpty ? "" : ", \"ignored\": \(JSON.array(ignored.map { .string($0) }).text())"
+        let names = members.map { ", \"\($0.name)\": \($0.value.text())" }.joined()
         body.status = 202
         body.plain.append("{\"rows\": \(count)\(names)}\n")
     }

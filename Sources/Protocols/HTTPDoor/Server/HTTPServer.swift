@@ -82,7 +82,7 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
 
     private func serve(_ socket: Socket, _ record: ConnectionRecord?) async -> Bool {
         var exchange = HTTPExchange(service: service)
-        let login = HTTPLogin(socket, options, passwords: passwords)
+        let login = HTTPLogin(socket, options, passwords: passwords) { [service] in service.sessions?.loginFailed($0) }
         let runner = QueryRunner(service: service, socket: socket, login: login, console: console, record: record)
         let input = ByteBuffer()
         let output = ByteBuffer()

@@ -114,7 +114,11 @@ extension PostgresConnection {
         guard request.forwardedIdentity == nil || service.clientsAreGateways else { throw .forwardedIdentity }
         if socket.isEncrypted, let tokens = service.tokens, tokens.expectsToken(from: request.user) {
             output.authenticationCleartextPassword()
-            return try await tokens.verify(passwordMessage: try await authenticationData(deadline), user: request.user)
+            let message = try await authenticationData(deadline)
+            do throws(LeibrixError) { return try await tokens.verify(passwordMessage: message, user: request.user) } catch {
+                service.loginFailed(request.opening(peer: socket.peer.description))
+                throw error
+            }
         }
         try await authenticate(request, deadline)
         guard let forwarded = request.forwardedIdentity else { return nil }
@@ -135,6 +139,7 @@ extension PostgresConnection {
             output.authenticationSASLFinal(try exchange.finish(try await authenticationData(deadline)))
         } catch {
             guard error.code == .authenticationFailed else { throw error }
+            service.loginFailed(request.opening(peer: socket.peer.description))
             throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(request.user)\"")
         }
     }

@@ -1,3 +1,4 @@
+public import Acceleration
 public import Base
 public import Catalog
 public import DatasetEngine
@@ -12,11 +13,21 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func dropDataset(_ name: String) async throws(LeibrixError)
     func refreshDataset(_ name: String) async throws(LeibrixError)
 
+    var accelerator: Accelerator? { get }
+    func dataset(withRollup name: String) -> String?
+    /// nil drops it.
+    func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String) async throws(LeibrixError)
     /// Names, for IF [NOT] EXISTS and for hints.
     var datasetNames: [String] { get }
     var catalogNames: [String] { get }
     /// Grows with every publication of relations: what was answered or described before may differ after.
     var relationVersion: UInt64 { get }
+
+    var directory: DatasetDirectory { get }
+    /// Changes when `directory` does. Costs one atomic read.
+    var directoryVersion: UInt64 { get }
+    func changeAccess(_ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
 
     /// Why a dataset cannot be read: the error that names its state, or nil when it can, or when there is no such dataset.
     func notReady(_ name: String) -> LeibrixError?
@@ -31,6 +42,24 @@ public protocol DatasetAdministration: AnyObject, Sendable {
 }
 
 extension DatasetAdministration {
+    public var directory: DatasetDirectory {
+        DatasetDirectory(
+            datasetNames.map { DatasetRecord(spec: DatasetSpec(tenant: "", name: $0, source: []), createdMicros: 0) })
+    }
+    public var directoryVersion: UInt64 { relationVersion }
+    public func changeAccess(
+        _ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) {
+        throw LeibrixError(.notSupported, "this server keeps no grants on datasets", hint: "Name tables.")
+    }
+    public var accelerator: Accelerator? { nil }
+    public func dataset(withRollup name: String) -> String? { nil }
+    public func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String)
+        async throws(LeibrixError)
+    {
+        throw LeibrixError(.notSupported, "this server has no rollups", hint: "Query the dataset directly.")
+    }
+
     public func notReady(_ name: String) -> LeibrixError? { nil }
     public func hasFallback(_ name: String) -> Bool { false }
     public func hasEngine(_ name: String) -> Bool { false }

@@ -65,7 +65,7 @@ struct GrantHandler: StatementWork {
         }
     }
 
-    private func grantee(_ name: Identifier) throws(LeibrixError) -> String {
+    func grantee(_ name: Identifier) throws(LeibrixError) -> String {
         name.name == PrivilegeGrant.everybody ? name.name : try context.privileges.existingUser(name)
     }
 
@@ -79,10 +79,7 @@ struct GrantHandler: StatementWork {
                 case .view(let id)?: objects.append(.view(id))
                 case .sequence(let id)?: objects.append(.sequence(id))
                 case nil where context.names.streamObject(name) != nil: objects.append(.stream(context.names.streamObject(name)!))
-                default:
-                    var error = try context.names.missing(name, wanted: "table")
-                    if error.code == .notSupported { error.hint = "Users read all datasets of their tenant." }
-                    throw error
+                default: throw try context.names.missing(name, wanted: "table")
                 }
             }
             return (words, objects)
@@ -120,7 +117,8 @@ struct GrantHandler: StatementWork {
         for name in schemas where !context.tableCatalog.hasSchema(name.name) { throw undefinedSchema(name) }
         let wanted = Set(schemas.isEmpty ? ["public"] : schemas.map(\.name))
         if areSequences { return context.tableCatalog.sequences.filter { wanted.contains($0.schema) }.map { .sequence($0.id) } }
-        let streams = wanted.contains("public") ? (context.server.streams?.objects ?? []).filter { $0.kind != .sink } : []
+        let streams =
+            wanted.contains("public") ? (context.server.streams?.namedObjects ?? []).filter { $0.kind != .sink } : []
         return context.tableCatalog.tables.filter { wanted.contains($0.schema) }.map { .table($0.id) }
             + context.tableCatalog.views.filter { wanted.contains($0.schema) }.map { .view($0.id) } + streams.map { .stream($0) }
     }

@@ -2,6 +2,7 @@
 // it reads by the right of who made it, as a view does.
 internal import Base
 internal import Catalog
+internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
 internal import StreamHost
@@ -17,10 +18,18 @@ extension Privileges {
         guard !context.user.isAdministrator else { return }
         let (tables, names) = try await host.pool.run { () throws(LeibrixError) in (try host.tables(in: stream), try host.relations(in: stream)) }
         for table in tables { try require(.select, on: table) }
+        for spec in context.datasetDirectory.restricted
+        where names.contains(where: { $0.lowercased() == spec.relationPath.name.lowercased() }) {
+            try requireWhole(spec, for: "it in a stream")
+        }
         for name in names { try requireReadable(stream: name, host) }
     }
 
     func requireReadable(stream name: String, _ host: StreamHost) throws(LeibrixError) {
+        if let view = host.object(name)?.backedView.flatMap(context.tableCatalog.view) {
+            try require(.select, on: view)
+            return context.user.isAdministrator ? () : try requireOwnersRights(behind: view, AskedNames())
+        }
         if let object = host.object(name) ?? host.object(name.lowercased()) { try require(.select, on: object) }
     }
 

@@ -63,6 +63,7 @@ extension SQLSession {
         case .query(let head):
             if head.keyword == "describe", let sql = try ShowHandler(context).describeStream(parsed) { return try await ShowHandler(context).objects(text, sql) }
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
+            if let packed = try await packedPlan(parsed, text, types) { return packed }
             if let point = PointPlanning(context).analyzedPoint(parsed, text, types) { return point }
             let plan = try await context.planner.enginePlan(parsed, types, tag: Self.tag(head))
             if let point = PointPlanning(context).pointQuery(parsed, text, types, plan) { return rows(text, plan, plan.columns, .point(point)) }
@@ -70,9 +71,12 @@ extension SQLSession {
         case .explain(let explain): return try await explainPlan(parsed, text, types, explain)
         case .explainRoute(let query):
             let plan = try await context.planner.enginePlan(parsed, types, range: query, tag: "EXPLAIN")
-            return rows(text, plan, RouteReport.columns, .route(plan))
+            let point = try await PointPlanning(context).explainedPoint(parsed, text, types, query)
+            return rows(text, plan, ExplainHandler.routeColumns, .route(plan, isPoint: point != nil))
         case .copy(let copy): return try await CopyHandler(context).copyPlan(parsed, text, copy)
         case .show(let show): return try await ShowHandler(context).showPlan(parsed, text, show)
+        case .administration(.dataset(let dataset)) where !DatasetHandler.columns(of: dataset).isEmpty:
+            return DatasetHandler.plan(dataset, parsed, text)
         case .prepared(.execute(let name, let arguments, _)):
             return try await executePlan(parsed, text, name, arguments)
         case .cursor(.fetch(let name, _)):
@@ -102,6 +106,7 @@ extension SQLSession {
         case .refused(let refused): throw Self.error(refused)
         case .change(let change):
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
+            if let packed = try await packedPlan(parsed, text, types) { return packed }
             let base = try ChangeHandler(context).throughViews(parsed, change)
             if base.checks.isEmpty, let written = try WrittenHandler(context).written(base.parsed, text, base.change) { return written.prepared }
             return try await ChangeHandler(context).changePlan(base.parsed, text, types, base.change, viewChecks: base.checks)

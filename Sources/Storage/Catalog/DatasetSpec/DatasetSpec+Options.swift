@@ -4,6 +4,7 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
+        "dialect",
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
     public static let alterableNames = ["refresh", "retain", "replicas", "fallback"]
@@ -12,7 +13,7 @@ extension DatasetSpec {
     public static func make(
         tenant: String, name: String, source: [String], options: [SpecOption]
     ) throws(LeibrixError) -> DatasetSpec {
-        try ObjectName.check(name, kind: "dataset")
+        try DatasetName(key: name).check()
         guard source.count >= 2, source.allSatisfy({ !$0.isEmpty }) else {
             throw LeibrixError(
                 .invalidName, "\"\(source.joined(separator: "."))\" names no table of a catalog",
@@ -22,8 +23,10 @@ extension DatasetSpec {
         var spec = DatasetSpec(tenant: tenant, name: name, source: source)
         try spec.takeEpochs(&reader)
         try spec.takeSharding(&reader)
+        spec.dialect = try reader.dialect()
         try spec.takeUpkeep(&reader)
-        try reader.finish(allowed: optionNames)
+        spec.selection = try SourceSelection(&reader, of: spec)
+        try reader.finish(allowed: optionNames + SourceSelection.optionNames)
         return spec
     }
 
@@ -32,7 +35,8 @@ extension DatasetSpec {
         if let fixed = options.first(where: { Self.optionNames.contains($0.name) && !Self.alterableNames.contains($0.name) }) {
             throw LeibrixError(
                 .invalidOption, "option \"\(fixed.name)\" of a dataset cannot be altered",
-                hint: "Its epochs depend on it: create another dataset. Alterable are: \(Self.alterableNames.joined(separator: ", ")).",
+                hint: "Its epochs depend on it: use CREATE OR REPLACE DATASET. "
+                    + "Alterable are: \(Self.alterableNames.joined(separator: ", ")).",
                 position: fixed.position)
         }
         var spec = self

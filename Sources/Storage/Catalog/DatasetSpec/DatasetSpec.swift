@@ -11,8 +11,15 @@ public struct DatasetSpec: Sendable, Hashable {
     public var refreshMS: Int64?
     public var retain: CalendarDuration?
     public var replicas: Int
+    /// By name.
+    public var rollups: [String: Rollup] = [:]
     /// Whether statements may be answered by the source while the dataset cannot.
     public var fallback: Bool
+    /// Fixed at creation, since it decides the types of columns. nil, where nobody chose one, means DuckDB's.
+    public var dialect: DatasetDialect?
+    /// Of a dataset in PostgreSQL's dialect.
+    package var sourceSchema: SourceSchema?
+    public var access = DatasetAccess()
     /// Only rows whose time lies in it.
     public var filter: TimeFilter
     /// Every combination of one value a column is an epoch of each period.
@@ -21,6 +28,11 @@ public struct DatasetSpec: Sendable, Hashable {
     public var snapshot: String?
     /// nil: every copy has all rows.
     public var sharding: Sharding?
+    public var selection = SourceSelection()
+    /// By column; the dataset's own is under the empty name.
+    public var comments: [String: String] = [:]
+    /// Changes with each CREATE OR REPLACE.
+    public var revision: Int64 = 0
 
     public struct Dimension: Sendable, Hashable {
         public var column: String

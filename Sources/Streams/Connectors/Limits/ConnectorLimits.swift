@@ -3,12 +3,22 @@ public enum ConnectorLimits {
     /// Rows a source is asked for at once, unless it says otherwise.
     public static let batchRows = 1_024
     public static let batchRowsMax = 65_536
+    /// Rows in one commit of a sink: half of what may wait for it before pushes are held back.
+    static let commitRowsMax: Int64 = 250_000
+    /// Columns that are inferred for a source.
+    static let inferredColumnsMax = 1_000
     /// Text of one column of a batch, after which the batch ends early.
     static let batchTextBytes = 8 << 20
     /// Bytes read from a file at once.
     static let blockBytes = 256 << 10
     /// A longer record is a bad one.
     public static let recordBytesMax = 1 << 20
+    /// Bytes at each end of what was read by which a file is recognized.
+    static let fingerprintBytes = 1_024
+    /// How long a file must stay unchanged before a last line without a line end is read, unless the source says.
+    static let quietMS = 5_000
+    /// Files that are kept open, so that their last records can be read after they were deleted or replaced.
+    static let openFilesMax = 16
     /// Files a source follows.
     public static let filesMax = 65_536
     /// Bytes of bad records kept, unless the source says otherwise; then the source stops.
