@@ -115,7 +115,9 @@ extension PostgresConnection {
         if socket.isEncrypted, let tokens = service.tokens, tokens.expectsToken(from: request.user) {
             output.authenticationCleartextPassword()
             let message = try await authenticationData(deadline)
-            do throws(LeibrixError) { return try await tokens.verify(passwordMessage: message, user: request.user) } catch {
+            do throws(LeibrixError) {
+                return try await tokens.verify(passwordMessage: message, user: request.user)
+            } catch {
                 service.loginFailed(request.opening(peer: socket.peer.description))
                 throw error
             }

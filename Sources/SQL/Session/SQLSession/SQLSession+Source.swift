@@ -31,6 +31,8 @@ extension SQLSession {
             reads.datasets.allSatisfy(datasets.hasFallback)
         else { return nil }
         routed("source")
+        let span = tracer?.sourceSpan(datasets: reads.datasets.sorted())
+        defer { span?.end() }
         transaction.hasRead = true
         var request = request
         request.isRepeatable = plan.description.isCacheable
