@@ -39,11 +39,11 @@ package final class MySQLChangeSource: ChangeSource {
                 "SELECT table_schema, table_name, engine FROM information_schema.tables \(condition)", width: 3
             ).first
         else { return nil }
-        let cascades = try ask(
-            """
-            SELECT 1 FROM information_schema.referential_constraints WHERE constraint_schema = \(schema)
-            AND table_name = \(table) AND concat(update_rule, delete_rule) REGEXP 'CASCADE|SET'
-            """)
+        // MariaDB hides information_schema's foreign keys from a user who may only SELECT.
+        let created = try ask("SHOW CREATE TABLE \(sqlIdentifier(found[0])).\(sqlIdentifier(found[1]))", width: 2)
+        let cascades = (created.first?[1] ?? "").parts(between: "\n").filter { line in
+            line.contains(" FOREIGN KEY (") && (line.contains(" CASCADE") || line.contains(" SET "))
+        }
         guard found[2] == "InnoDB", cascades.isEmpty else {
             let reason =
                 cascades.isEmpty

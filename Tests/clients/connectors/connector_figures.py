@@ -6,9 +6,11 @@ import os
 import subprocess
 import time
 
-import psycopg
 from check import done
 from peers import Broker, Leibrix, Postgres, checked, eventually, running
+
+# isort: split
+import psycopg
 
 SCALE = float(os.environ.get("LEIBRIX_SCALE", "1"))
 

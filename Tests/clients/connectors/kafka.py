@@ -16,6 +16,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 schemas = []
+YEAR_2100_MS = 4_102_444_800_000  # The broker deletes records with old timestamps.
 
 
 class Registry(http.server.BaseHTTPRequestHandler):
@@ -126,10 +127,10 @@ with running:
         """keys, headers and offsets are columns; bad records go to the dead letters"""
         options = topic("records")
         sent = ['{"id": 1,\n"s": "longer than twelve bytes"}', "{", b"\xff", None, {"id": "x"}, {"id": 2}]
-        produce("records", sent, key="k", headers={"h": "v"}, timestamp=86_400_000)
+        produce("records", sent, key="k", headers={"h": "v"}, timestamp=YEAR_2100_MS)
         columns = "(_offset bigint, id int, _key text, s text, _headers json, _partition int, _timestamp timestamp)"
         source("records", options, columns)
-        rest = ({"h": "v"}, 0, dt.datetime(1970, 1, 2))
+        rest = ({"h": "v"}, 0, dt.datetime(2100, 1, 1))
         wanted = [(0, 1, "k", "longer than twelve bytes", *rest), (5, 2, "k", None, *rest)]
         server.expect("SELECT * FROM records_rows ORDER BY 1", wanted)
         server.expect("SELECT bad_records, lag FROM leibrix.sources", [(4, 0)])
@@ -204,9 +205,9 @@ with running:
         """start positions; nothing is skipped by a pause or in an added partition; aborted records stay hidden"""
         options = topic("starts")
         for number in 1, 2:
-            produce("starts", ids(number), timestamp=number * 86_400_000)
+            produce("starts", ids(number), timestamp=YEAR_2100_MS + number * 86_400_000)
         source("newest", options + ", start = 'latest'")
-        source("timed", options + ", start = '1970-01-02 12:00'")
+        source("timed", options + ", start = '2100-01-02 12:00'")
         server.reports("source", "newest", "IDLE")
         server.execute("ALTER SOURCE newest PAUSE")
         aborting = Producer({**settings, "transactional.id": "aborting"})

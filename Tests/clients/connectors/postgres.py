@@ -1,7 +1,9 @@
 """Mirrors of a real PostgreSQL, and sinks into it. usage: postgres.py LEIBRIX FOLDER [CHECK...]"""
-import psycopg
 from check import done, equal
 from peers import KILLS, Leibrix, Postgres, checked, eventually, repeating, running
+
+# isort: split
+import psycopg
 
 SLOTS = "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication"
 ORDERS = {

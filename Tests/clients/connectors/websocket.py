@@ -46,7 +46,10 @@ with running:
                         received.put(change["row"]["id"])
             else:
                 equal(connection.recv(), "hello")
-                connection.send(['{"id":', f"{next(numbers)}}}"])
+                number = next(numbers)
+                connection.send(['{"id":', f"{number}}}"])
+                if number == 2:
+                    equal(list(connection), [])
 
         peer = running.enter_context(serve(handle, "127.0.0.1", 0))
         threading.Thread(target=peer.serve_forever, daemon=True).start()
