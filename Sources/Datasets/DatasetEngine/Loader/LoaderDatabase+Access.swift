@@ -31,6 +31,10 @@ extension LoaderDatabase {
         }
         if isForServers {
             try connection.execute("SET disabled_filesystems = 'LocalFileSystem'")
+            // Without a default secret in memory, ATTACH looks for a persistent one, and fails since there are none.
+            for type in ["postgres", "mysql"] where Files.exists("\(folder)/\(type)_scanner.duckdb_extension") {
+                try connection.execute("CREATE TEMPORARY SECRET IF NOT EXISTS (TYPE \(type))")
+            }
         } else {
             let list = directories.flatMap(ObjectStore.spellings).map { sqlString($0.hasSuffix("/") ? $0 : $0 + "/") }
                 .joined(separator: ", ")
