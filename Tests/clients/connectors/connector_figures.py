@@ -1,4 +1,4 @@
-"""Connectors beside their peers. LEIBRIX_SCALE=0.01 is a dry run.
+"""Connectors beside their peers. TEST_SCALE=0.01 is a dry run.
 
 usage: connector_figures.py LEIBRIX FOLDER [kafka|mirror]
 """
@@ -12,7 +12,7 @@ from peers import Broker, Leibrix, Postgres, checked, eventually, running
 # isort: split
 import psycopg
 
-SCALE = float(os.environ.get("LEIBRIX_SCALE", "1"))
+SCALE = float(os.environ.get("TEST_SCALE", "1"))
 
 
 def seconds_until(read, wanted):

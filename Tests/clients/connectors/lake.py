@@ -98,7 +98,7 @@ with running:
 
     @checked
     def rivals():
-        """two sinks share a table; a full batch and a checkpoint commit before the interval ends"""
+        """two sinks share a table; a full batch, a checkpoint and DROP commit before the interval ends"""
         server.execute("CREATE SOURCE shared (id int)")
         for name in "delta_1", "delta_2", "iceberg_1", "iceberg_2":
             server.execute(f"""CREATE SINK {name} AS SELECT id FROM shared
@@ -106,10 +106,11 @@ with running:
         for _ in range(5):
             server.execute("INSERT INTO shared VALUES (1), (2)")
         server.expect("SELECT DISTINCT rows FROM leibrix.sinks WHERE reads = 'shared'", [(10,)])
-        server.run("INSERT INTO shared VALUES (3);\nCHECKPOINT;\nDROP SOURCE shared CASCADE")
-        equal(DeltaTable(f"{FOLDER}/shared_delta").to_pyarrow_table().num_rows, 22)
+        for count, sql in (22, "CHECKPOINT"), (24, "DROP SOURCE shared CASCADE"):
+            server.run(f"INSERT INTO shared VALUES (3);\n{sql}")
+            equal(DeltaTable(f"{FOLDER}/shared_delta").to_pyarrow_table().num_rows, count)
         follow("shared", f"ICEBERG (path = '{FOLDER}/shared_iceberg')")
-        server.expect("SELECT count(*), sum(id) FROM shared_rows", [(22, 36)])
+        server.expect("SELECT count(*), sum(id) FROM shared_rows", [(24, 42)])
 
     @checked
     def sources():

@@ -1,4 +1,4 @@
-"""Mirrors of a real MariaDB, or of MySQL 8 with LEIBRIX_MYSQL=8. usage: mysql.py LEIBRIX FOLDER [CHECK...]"""
+"""Mirrors of a real MariaDB, or of MySQL 8 with TEST_MYSQL=8. usage: mysql.py LEIBRIX FOLDER [CHECK...]"""
 import datetime as dt
 import getpass
 import os
@@ -11,7 +11,7 @@ from peers import DEPS, KILLS, Leibrix, Peer, checked, eventually, repeating, ru
 # isort: split
 import pymysql
 
-IS_MYSQL = os.environ.get("LEIBRIX_MYSQL") == "8"
+IS_MYSQL = os.environ.get("TEST_MYSQL") == "8"
 DOCUMENT = """'{"a": [1, -70000, 5000000000, 1.5, true, null], "bb": {"é": "x\\\\n"}}'"""
 VALUES = {
     "tinyint": (-128, 127), "tinyint unsigned": (0, 255), "smallint unsigned": (0, 65535), "mediumint": (-8388608, 1),

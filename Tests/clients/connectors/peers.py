@@ -22,7 +22,7 @@ DEPS = f"{lakes.root}/.deps"
 PACKAGES = glob.glob(f"{DEPS}/venv-connectors/lib/*/site-packages")[0]
 sys.path.append(PACKAGES)
 PROGRAM, FOLDER, *ONLY = sys.argv[1:]
-KILLS = int(os.environ.get("LEIBRIX_KILLS", "1"))
+KILLS = int(os.environ.get("TEST_KILLS", "1"))
 os.makedirs(FOLDER, exist_ok=True)
 running = contextlib.ExitStack()
 

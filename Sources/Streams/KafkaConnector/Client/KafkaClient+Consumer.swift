@@ -84,15 +84,17 @@ extension KafkaClient {
     }
 
     func start(_ partition: Int32, at offset: Int64) throws(LeibrixError) {
-        if unsafe rd_kafka_consume_start(topic, partition, offset) != 0 { try check(rd_kafka_last_error()) }
-        started.append(partition)
+        let queue = unsafe rd_kafka_queue_new(handle)
+        unsafe queues[partition] = queue
+        let status = unsafe rd_kafka_consume_start_queue(topic, partition, offset, queue)
+        if status != 0 { try check(rd_kafka_last_error()) }
     }
 
     /// Passes the partition's next record to `body`, if one comes in time.
     func fetch(_ partition: Int32, waitMS: Int32, _ body: (KafkaRecord) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Fetched
     {
-        guard let message = unsafe rd_kafka_consume(topic, partition, waitMS) else { return .nothing }
+        guard let message = unsafe rd_kafka_consume_queue(queues[partition], waitMS) else { return .nothing }
         defer { unsafe rd_kafka_message_destroy(message) }
         let code = unsafe message.pointee.err
         if code == RD_KAFKA_RESP_ERR__PARTITION_EOF { return .end(unsafe message.pointee.offset) }

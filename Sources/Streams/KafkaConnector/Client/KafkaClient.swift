@@ -27,8 +27,8 @@ final class KafkaClient {
     let handle: OpaquePointer
     let topic: OpaquePointer
     let topicName: String
-    /// Partitions that are being fetched.
-    var started: [Int32] = []
+    /// By partition. With the library's default queues, destroying the handle hangs once the topic is deleted.
+    var queues: [Int32: OpaquePointer] = unsafe [:]
     private let callbacks: Callbacks
 
     init(_ options: KafkaOptions, isProducer: Bool = false, _ properties: [String: String] = [:]) throws(LeibrixError) {
@@ -62,7 +62,10 @@ final class KafkaClient {
     }
 
     deinit {
-        for partition in started { unsafe rd_kafka_consume_stop(topic, partition) }
+        while let entry = unsafe queues.popFirst() {
+            unsafe rd_kafka_consume_stop(topic, entry.key)
+            unsafe rd_kafka_queue_destroy(entry.value)
+        }
         unsafe rd_kafka_topic_destroy(topic)
         unsafe rd_kafka_destroy_flags(handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE)
     }

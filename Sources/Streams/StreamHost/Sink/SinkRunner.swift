@@ -168,7 +168,8 @@ final class SinkRunner: Sendable {
         let bell = Doorbell()
         pool.start { [self] in
             // No later checkpoint would write what a dropped sink has collected.
-            if isDropped, writer.preferredRows != nil, state.withLock({ $0.isOpen }) {
+            let collects = writer.preferredRows != nil || writer.batching != nil && !isInOutage
+            if isDropped, collects, state.withLock({ $0.isOpen }) {
                 do throws(LeibrixError) { _ = try step() } catch {
                     Log.warning("streams.sink", .text("error", error.message))
                 }
