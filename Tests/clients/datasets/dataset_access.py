@@ -21,6 +21,7 @@ duckdb.sql(f"""
             if(i % 3 = 0, '7', 'hidden') AS note, if(i % 3 = 0, md5('')::uuid::text, 'hidden') AS token,
             (timestamp '2024-01-01' + i * interval '1 day')::timestamp_ns AS seen
           FROM range(60) r(i)) TO '{folder}/lake/deals.parquet';
+    COPY (SELECT region, note FROM '{folder}/lake/deals.parquet', range(1000)) TO '{folder}/lake/many.parquet';
     COPY (FROM (VALUES ('ana', 'eu'), ('ana', 'us'), ('bob', 'asia')) v(who, area)) TO '{folder}/lake/areas.parquet'""")
 COUNT = "SELECT count(*) FROM deals"
 
@@ -171,6 +172,34 @@ def other_readers():
     admin.execute("REVOKE SELECT ON deals FROM bob; REFRESH DATASET deals")
 
 
+def rollups():
+    """partial aggregates and rollups give each user their rows, and fail on no others"""
+    admin.execute("""CREATE DATASET many FROM lake.many WITH (dialect = 'postgres'); REFRESH DATASET many;
+        CREATE ROLLUP notes ON many AS SELECT region, note, count(*) FROM many GROUP BY 1, 2;
+        CREATE POLICY eu ON many TO ana USING (region = 'eu');
+        CREATE POLICY listed ON many TO bob USING (region IN (SELECT min(area) FROM areas WHERE who = 'ana'))""")
+    sql = "SELECT count(*) FROM many WHERE note <> ''"
+    equal(dict(rows(ana, f"EXPLAIN ROUTE {sql}"))["route"], "rollup")
+    equal([value(user, sql) for user in (admin, ana, bob)], [60000, 20000, 20000])
+    for user in ana, bob:
+        equal(value(user, f"{sql} AND note::int = 7"), 20000)
+        equal(value(user, "SELECT sum(note::int) FROM many"), 140000)
+    denied(ana, "CREATE ROLLUP own ON many AS SELECT note, count(*) FROM many GROUP BY 1")
+
+
+def redefined():
+    """grants, policies and the dialect stay with a dataset that is replaced or renamed"""
+    admin.execute("CREATE SCHEMA crm; GRANT USAGE ON SCHEMA crm TO PUBLIC")
+    admin.execute("""CREATE DATASET crm.deals FROM lake.deals WITH (dialect = 'postgres');
+        CREATE POLICY eu ON crm.deals USING (region = 'eu'); REVOKE SELECT ON crm.deals FROM bob""")
+    if in_memory:
+        admin.execute("CREATE OR REPLACE DATASET crm.deals FROM lake.deals")
+    equal(counts(), [60, 60, 60])
+    admin.execute("ALTER DATASET crm.deals RENAME TO won")
+    equal(value(ana, "SELECT count(*) / 3 FROM crm.won"), 6)
+    denied(bob, "SELECT count(*) FROM crm.won")
+
+
 def queued():
     """statements beyond a catalog's concurrency wait their turn"""
     with ThreadPoolExecutor(5) as pool:
@@ -208,8 +237,8 @@ for in_memory, place, options in (True, "memory", []), (False, "fallback", ["--d
             CREATE ROLE staff; CREATE USER ana PASSWORD 'p' IN ROLE staff; CREATE USER bob PASSWORD 'p'""")
         if in_memory:
             admin.execute("REFRESH DATASET areas")
-        common = [grants, columns, views, policies, claims, errors, nanoseconds]
-        for story in common + ([blocks, other_readers] if in_memory else [queued]):
+        common = [grants, columns, views, policies, claims, errors, nanoseconds, redefined]
+        for story in common + ([blocks, rollups, other_readers] if in_memory else [queued]):
             anew()
             with admin.connect("ana") as ana, admin.connect("bob") as bob:
                 check(f"{place}: {story.__doc__}", story)
