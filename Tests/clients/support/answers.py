@@ -2,12 +2,14 @@
 from check import equal
 
 FLOATS = (700, 701)
+# From here on, types have other numbers in each server.
+EXTENSION = 10000
 
 
 def answer(connection, sql):
     """The columns' names and types, then the rows as text. Floats have ten digits: sums differ by their order."""
     result = connection.execute(sql, prepare=False).pgresult
-    columns = [(result.fname(place), result.ftype(place)) for place in range(result.nfields)]
+    columns = [(result.fname(place), min(result.ftype(place), EXTENSION)) for place in range(result.nfields)]
 
     def cell(row, place):
         text = result.get_value(row, place)
