@@ -19,6 +19,8 @@ struct FileLayout: Sendable, Hashable {
 
     private(set) var columns: [Column] = []
     private(set) var delimiter: Unicode.Scalar?
+    /// Columns whose values are the names of folders.
+    private(set) var partitions: [String] = []
     private var function = ""
     private var arguments = ""
     /// What follows the call of the function.
@@ -35,7 +37,7 @@ struct FileLayout: Sendable, Hashable {
                 .limitExceeded, "it has \(columns.count) columns", hint: "The limit is \(TextFileLimits.columnsMax).")
         }
         let own = Set(columns.map { ColumnDefinition.folded($0.name) })
-        let partitions = file.partitions.filter { !own.isEmpty && !own.contains($0) }
+        partitions = file.partitions.filter { !own.isEmpty && !own.contains($0) }
         columns += partitions.map { Column(name: $0, sql: "f." + sqlIdentifier($0)) }
         arguments += ", hive_partitioning = \(!partitions.isEmpty), hive_types_autocast = false"
     }

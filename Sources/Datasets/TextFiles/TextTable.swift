@@ -43,6 +43,9 @@ public struct TextTable: Sendable {
 
     public func rows(of path: String) -> Int64 { profiles[path]?.rows ?? 0 }
 
+    /// Folded names of the columns that a file has from its folders alone.
+    public func partitions(of path: String) -> [String] { profiles[path]?.layout.partitions ?? [] }
+
     /// Changes when a file is read differently, which another file's values may cause.
     public func interpretation(of path: String) -> String {
         profiles[path].map { $0.layout.scan([]) + (selections[$0.layout] ?? "") } ?? ""

@@ -56,6 +56,7 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
     write_deltalake(blobs := pathlib.Path(folder, "azure/box/changes"), ids(4))
     for file in filter(pathlib.Path.is_file, blobs.rglob("*")):
         put(f"mine/changes/{file.relative_to(blobs)}", file.read_bytes())
+    put("mine/t/chart1.png", "an image, not a table")
     for key, content in {"t/a.parquet": ids(10), "t/000000_0": ids(5), "t/NOTES": "words", "c.csv": "a\n1\n"}.items():
         put("mine/" + key, content)
     rest = cloud.RESTCatalog(tables)

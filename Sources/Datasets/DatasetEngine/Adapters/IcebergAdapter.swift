@@ -39,6 +39,14 @@ struct IcebergAdapter: SourceAdapter {
         }
     }
 
+    /// The path of a file with this metadata, which is there until the request is done.
+    static func copy(_ metadata: JSON, _ connection: Connection) throws(LeibrixError) -> String {
+        let text = metadata.text()
+        let path = "\(try LoaderDatabase.notes(of: connection))/\(MarkHash.of([text])).metadata.json"
+        try SourceFiles.write(Array(text.utf8), to: path)
+        return path
+    }
+
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
         let metadata = try JSON.parse(SourceFiles.read(poll.location, connection))
         let snapshots = metadata["snapshots"]?.array ?? []
@@ -52,7 +60,15 @@ struct IcebergAdapter: SourceAdapter {
         let list = try IcebergManifestList(of: entry, connection)
         try IcebergManifestGuard.check(entry, list, connection)
         let isPinned = poll.snapshotID != nil
-        var manifests = IcebergManifests(location: poll.location, snapshot: snapshot, isPinned: isPinned)
+        var location = poll.location
+        // The extension reads a list by the table's version, and an upgraded table still has lists of version 1.
+        if list?.hasAllFields == false, entry["sequence-number"]?.integer ?? 0 == 0,
+            metadata["format-version"]?.integer != 1
+        {
+            let members = (metadata.members ?? []).filter { $0.name != "format-version" }
+            location = try Self.copy(.object(members + [JSON.Member("format-version", .integer(1))]), connection)
+        }
+        var manifests = IcebergManifests(location: location, snapshot: snapshot, isPinned: isPinned)
         let extract = IcebergExtract(metadata, snapshot: entry, list, isPinned: isPinned, connection)
         if let extract { manifests.footprints = try IcebergFootprints(extract, schema: IcebergSchema.number(metadata, snapshot: poll.snapshotID), connection) }
         var table = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)

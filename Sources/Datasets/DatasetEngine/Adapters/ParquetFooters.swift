@@ -115,7 +115,7 @@ struct ParquetFooters {
     }
 
     /// Of a column that is a folder's name (`day=2024-02-29`): with a day to both sides, whatever the value's time zone.
-    private static func partition(_ path: String, _ column: String) -> Bounds? {
+    static func partition(_ path: String, _ column: String) -> Bounds? {
         let prefix = ColumnDefinition.folded(column) + "="
         guard let folder = path.split(separator: "/").dropLast().last(where: { ColumnDefinition.folded(String($0)).hasPrefix(prefix) }),
             let instant = Instant.parse(String(folder.dropFirst(prefix.count)))
@@ -123,7 +123,7 @@ struct ParquetFooters {
         return (TimeBounds(minMS: instant - 86_400_000, maxMS: instant + 86_400_000), nil, false)
     }
 
-    private typealias Bounds = (bounds: TimeBounds, times: ClosedRange<Int64>?, nulls: Bool)
+    typealias Bounds = (bounds: TimeBounds, times: ClosedRange<Int64>?, nulls: Bool)
 
     /// A file whose row groups do not all have statistics has none, which is to say all time.
     private func bounds(_ column: String) throws(LeibrixError) -> [String: Bounds] {

@@ -112,9 +112,7 @@ struct RESTAdapter: SourceAdapter {
         try own.install(at: location, connection)
         for (prefix, store) in credentials { try store.install(at: prefix, isDefault: false, connection) }
 
-        let text = metadata.text()
-        let path = "\(try LoaderDatabase.notes(of: connection))/\(MarkHash.of([text])).metadata.json"
-        try SourceFiles.write(Array(text.utf8), to: path)
+        let path = try IcebergAdapter.copy(metadata, connection)
         // A snapshot that is named is read with its own schema.
         let copy = SourcePoll(mark: poll.mark, snapshotID: poll.hasNewerSchema ? nil : poll.snapshotID, location: path)
         return try IcebergAdapter(catalog: catalog).describe(table, copy, for: use, connection)

@@ -68,6 +68,12 @@ struct ServerAdapter: SourceAdapter {
     }
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
+        // duckdb_tables() asks every server that is attached, with this one's settings, and fails if any does.
+        let servers = try connection.rows(
+            "SELECT database_name FROM duckdb_databases() WHERE type IN ('mysql', 'postgres')")
+        for case let name? in servers.map({ $0[0].text }) where name != attached {
+            try connection.execute("DETACH \(sqlIdentifier(name))")
+        }
         let rows = try connection.rows(
             """
             SELECT schema_name, table_name FROM duckdb_tables() WHERE database_name = \(sqlString(attached))

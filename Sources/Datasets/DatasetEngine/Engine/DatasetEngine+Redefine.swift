@@ -149,7 +149,9 @@ extension DatasetEngine {
         // A snapshot has its dataset's identity, which includes the name.
         let ready = new.epochs.filter { $0.value.machine.state == .ready }
         let renamed = old.published == nil ? nil : try makeSnapshot(new.record, Array(ready.values))
-        state.withLock { for version in ready.keys where renamed != nil { $0.datasets[key]?.epochs[version]?.pins += 1 } }
+        state.withLock {
+            for version in ready.keys where renamed != nil { $0.datasets[key]?.epochs[version]?.pins += 1 }
+        }
         defer { withExtendedLifetime((old, renamed)) { updateAccelerator() } }
         try store.commit(writes)
         let result = publishing.withLock { _ in

@@ -43,12 +43,19 @@ struct DataFileName {
     /// where the name does not.
     static func dataFiles(_ files: [SourceFile], _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
         var found: [SourceFile] = []
+        var bySuffix: [String: Bool] = [:]
         for var file in files {
             let name = DataFileName(file.name)
             if let format = name.format {
                 file.format = format
             } else {
-                guard !name.isIgnored, file.bytes != 0, try isParquet(file, connection) else { continue }
+                guard !name.isIgnored, file.bytes != 0 else { continue }
+                // A bucket may have a million images: one file stands for all with its suffix.
+                let suffix = SourceAdapters.isLocal(file.uri) ? nil : name.stem.parts(between: ".").dropFirst().last
+                let isData =
+                    if let known = suffix.flatMap({ bySuffix[$0] }) { known } else { try isParquet(file, connection) }
+                if let suffix { bySuffix[suffix] = isData }
+                guard isData else { continue }
             }
             found.append(file)
         }
@@ -56,10 +63,14 @@ struct DataFileName {
     }
 
     private static func isParquet(_ file: SourceFile, _ connection: Connection) throws(LeibrixError) -> Bool {
-        if SourceAdapters.isLocal(file.uri) { return try File(file.uri, .read).read(4, at: 0) == Array("PAR1".utf8) }
+        if SourceAdapters.isLocal(file.uri) {
+            // One that cannot be read may have rows, which the load reports.
+            guard let magic = try? File(file.uri, .read).read(4, at: 0) else { return !file.name.contains(".") }
+            return magic == Array("PAR1".utf8)
+        }
         // A request for each numbered file is too slow for a poll. One that is not Parquet fails the load.
         let isNumbered = file.name.prefix { $0 != "." }.contains(where: \.isNumber)
-        if isNumbered, !DataFileName(file.name).stem.contains(".") || file.name.last?.isNumber == true { return true }
+        if isNumbered, !DataFileName(file.name).stem.contains(".") || file.name.contains(".c0") { return true }
         do throws(LeibrixError) {
             _ = try ParquetFooters.rows([file.uri], connection)
             return true

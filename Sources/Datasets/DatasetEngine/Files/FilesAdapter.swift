@@ -176,6 +176,11 @@ struct FilesAdapter: SourceAdapter {
             var file = file
             file.rows = text.rows(of: file.uri)
             file.mark += MarkHash.of([text.interpretation(of: file.uri)])
+            if let time = use.timeColumn.map(ColumnDefinition.folded), text.partitions(of: file.uri).contains(time),
+                let found = ParquetFooters.partition(file.uri, time)
+            {
+                (file.timeBounds, file.mayHaveNullTimes) = (found.bounds, found.nulls)
+            }
             return file
         }
         return SourceTable(
