@@ -1,4 +1,5 @@
 # Prometheus alert rules. Scrape /metrics of every process in a job whose name begins with "leibrix".
+# LeibrixRefreshFailing needs an administrator's basic_auth in that job.
 groups:
   - name: leibrix
     rules:
@@ -23,6 +24,19 @@ groups:
         annotations:
           summary: "{{ $value }} datasets on {{ $labels.instance }} have no READY epoch"
           description: GET /ready names them, and leibrix.loads shows their progress or error.
+      - alert: LeibrixRefreshFailing
+        expr: leibrix_dataset_failed == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Dataset {{ $labels.dataset }} of {{ $labels.tenant }} is going stale"
+          description: Its READY epochs keep serving. leibrix.datasets has the reason.
+      - alert: LeibrixTenantCrashed
+        expr: increase(leibrix_tenant_crashes_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A tenant's process ended unexpectedly on {{ $labels.instance }}"
+          description: It restarts by itself. The server's log names the tenant.
       - alert: LeibrixStatementsFailing
         expr: |
           sum without (outcome) (rate(leibrix_statements_total{outcome="failed"}[5m]))

@@ -6,6 +6,10 @@ tests:
       - { series: 'up{job="leibrix",instance="well"}', values: 1x30 }
       - { series: 'leibrix_datasets_not_ready{instance="sick"}', values: 1x30 }
       - { series: 'leibrix_datasets_not_ready{instance="well"}', values: 0x25 1x5 }
+      - { series: 'leibrix_dataset_failed{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_dataset_failed{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_tenant_crashes_total{instance="sick"}', values: 0x25 1x5 }
+      - { series: 'leibrix_tenant_crashes_total{instance="well"}', values: 1x30 }
       - { series: 'leibrix_store_away{instance="sick"}', values: 1x30 }
       - { series: 'leibrix_store_away{instance="well"}', values: 0x30 }
       - { series: 'leibrix_statements_waiting{instance="sick"}', values: 4x30 }
@@ -21,4 +25,4 @@ tests:
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
-        exp_samples: [{ labels: '{instance="sick"}', value: 6 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 8 }]

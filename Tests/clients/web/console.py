@@ -91,11 +91,7 @@ def is_running(sql):
 
 
 def add_dataset(table, fields):
-    shows("Refresh every", "dialog")
-    if page.get_by_role("checkbox").count():
-        page.get_by_role("checkbox", name=table).check()
-    else:
-        fill({"Table": table})
+    page.get_by_role("checkbox", name=table).check()
     fill(fields)
     look("add-dataset")
     press("Add 1 dataset")
@@ -142,8 +138,13 @@ with (
             add_dataset("products", fields)
         shows("3 of 3", card("Ready"))
         shows("6 in memory", card("Epochs of visits"))
+        tile = "SELECT page, count(*) FROM visits GROUP BY page"
+        for sql in f'CREATE ROLLUP "{MARKUP}" ON visits AS {tile}', tile:
+            server.execute(sql)
+        shows(MARKUP, card("Rollups"))
         look("datasets")
-        for button in MARKUP, "Drop", "Drop dataset":
+        server.execute("IMPORT DATASETS FROM lake LIMIT TO (products) INTO shop")
+        for button in MARKUP, "Drop", "Drop dataset", "shop.products", "Drop", "Drop dataset":
             press(button)
         shows("2 of 2", card("Ready"))
 

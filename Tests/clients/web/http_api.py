@@ -107,6 +107,11 @@ with Server(program, folder, *certificate(folder)) as server:
         equal([epoch["state"] for epoch in api(acme, "GET", f"{path}/epochs")], ["READY"])
         equal(api(admin, "GET", "datasets"), [])
         api(acme, "DELETE", path)
+        acme.rows("CREATE SCHEMA shop")
+        api(acme, "POST", "datasets", {"name": "shop.t", "source": "lake.t"})
+        api(acme, "POST", "datasets/shop.t/refresh")
+        equal(acme.rows("SELECT count(*) FROM shop.t"), [[api(acme, "GET", "datasets/shop.t")["rows"]]])
+        api(acme, "DELETE", "datasets/shop.t")
         api(acme, "DELETE", "catalogs/lake")
         equal(api(acme, "GET", "catalogs"), [])
 

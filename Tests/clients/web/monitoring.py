@@ -9,7 +9,7 @@ import urllib.parse
 
 from check import checked, done
 from lakes import root
-from own_server import Server
+from own_server import Server, parquet_lake
 from web import Client, SmallCluster, eventually, free_address, running
 
 program, folder = sys.argv[1:]
@@ -31,10 +31,14 @@ def _():
 
 
 with Server(program, folder) as server, SmallCluster(program, folder) as cluster:
+    server.execute(parquet_lake(f"{folder}/lake"))
     targets = [f"127.0.0.1:{process.http_port}" for process in (server, cluster)]
     pathlib.Path(folder, "prometheus.yml").write_text(json.dumps({
         "rule_files": [f"{root}/monitoring/alerts.yml"],
-        "scrape_configs": [{"job_name": "leibrix", "scrape_interval": "1s", "static_configs": [{"targets": targets}]}],
+        "scrape_configs": [{
+            "job_name": "leibrix", "scrape_interval": "1s", "static_configs": [{"targets": targets}],
+            "basic_auth": {"username": "admin", "password": "p"},
+        }],
     }))
     flags = [f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/tsdb"]
     with running([f"{tools}/prometheus", *flags, f"--web.listen-address={address}"], f"{folder}/tsdb.log", address):

@@ -6,12 +6,14 @@ import sys
 import time
 
 from check import check, checked, done, equal
-from own_server import Server, psycopg, refusal
-from web import Client, Issuer, SmallCluster, certificate, check_live_tail, eventually, log_in
+from own_server import Server, parquet_lake, psycopg, refusal
+from web import Client, Issuer, SmallCluster, certificate, check_live_tail, eventually, free_address, log_in
 
 program, folder = sys.argv[1:]
 issuer = Issuer()
 FLAGS = [*certificate(folder), *issuer.flags, "--jwt-tenant-claim", "org"]
+flight_address, mysql_address = free_address(), free_address()
+FLAGS += ["--flight", flight_address, "--mysql", mysql_address]
 WHO = "SELECT current_user, current_setting('request.jwt.claims')::json ->> 'region'"
 SETUP = """CREATE USER ana; CREATE USER bo PASSWORD 'p'; CREATE ROLE readers; CREATE TABLE notes (n int PRIMARY KEY);
     INSERT INTO notes VALUES (1); GRANT SELECT ON notes TO readers, bo;
@@ -103,11 +105,40 @@ def read_only(server):
     return False
 
 
+def flight_count(token):
+    from pyarrow import flight
+
+    with flight.connect(f"grpc+tls://{flight_address}", disable_server_verification=True) as client:
+        options = flight.FlightCallOptions(headers=[(b"authorization", f"Bearer {token}".encode())])
+        info = client.get_flight_info(flight.FlightDescriptor.for_command("SELECT count(*) FROM t"), options)
+        return client.do_get(info.endpoints[0].ticket, options).read_all()[0][0].as_py()
+
+
+def mysql_count(token):
+    command = f"mariadb --no-defaults --ssl -N -h 127.0.0.1 -P {mysql_address.split(':')[1]} -u token -p{token} -e"
+    return int(subprocess.check_output([*command.split(), "SELECT count(*) FROM t"]))
+
+
+def policies(server):
+    """a row policy follows each token's claims and roles, in every protocol"""
+    for sql in [
+        *parquet_lake(f"{folder}/lake").split(";"),
+        "CREATE POLICY own ON t USING (i < (current_setting('request.jwt.claims', true)::json ->> 'below')::int)",
+        "CREATE POLICY more ON t TO readers USING (i < 100)",
+    ]:
+        log_in(server).execute(sql)
+    for claims, want in 2 * [({"below": 3}, 3), ({"below": 7}, 7), ({"access": {"roles": ["readers"]}}, 100), ({}, 0)]:
+        token = issuer.token(**claims)
+        equal(Client(server, token=token).rows("SELECT count(*) FROM t"), [[want]])
+        equal(log_in(server, "ana", token).execute("SELECT count(*) FROM t").fetchone(), (want,))
+        equal((flight_count(token), mysql_count(token)), (want, want))
+
+
 def check_logins(server, place):
     for sql in SETUP.split(";"):
         log_in(server).execute(sql)
     eventually(lambda: status(server, issuer.token(sub="cy", org="acme")) == 200)
-    for case in accepted, refused, roles, read_only:
+    for case in accepted, refused, roles, read_only, policies:
         check(f"{place}: {case.__doc__}", lambda: case(server))
 
 
