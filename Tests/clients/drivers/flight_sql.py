@@ -137,10 +137,16 @@ def transactions():
             equal(rows("SELECT id FROM child WHERE id = ?", (number,)), [])
             end()
         failure(cursor.execute, "INSERT INTO child (id) VALUES (1)")
-        refused("aborted", own.commit)
         own.rollback()
         cursor.execute("INSERT INTO child (id) VALUES (4)")
     server.execute("INSERT INTO child (id) VALUES (4)")
+    with server.adbc(autocommit=False) as own, own.cursor() as cursor:
+        insert = "INSERT INTO child (id) VALUES (?)"
+        cursor.execute(insert, (5,))
+        own.rollback()
+        refused("duplicate", cursor.execute, insert, (1,))
+        refused("rolled back", own.commit)
+        refused("rolled back", cursor.execute, insert, (6,))
     equal(rows("SELECT id FROM child ORDER BY 1"), [(1,), (3,), (4,)])
 
 

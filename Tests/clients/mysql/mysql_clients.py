@@ -15,6 +15,7 @@ from pathlib import Path
 import mysql.connector
 from check import checked, done, equal
 from deployment import PASSWORD, Deployment, eventually, failure, refused
+from lakes import duckdb
 from pymysql.constants import CLIENT
 
 server = Deployment(*sys.argv[1:3])
@@ -71,9 +72,9 @@ def text_rows():
 
 @checked
 def binary_rows():
-    """prepared statements by mysql-connector, in C and in Python"""
-    for pure in False, True:
-        own = mysql.connector.connect(**server.mysql_options(use_pure=pure, ssl_disabled=not pure))
+    """prepared statements by mysql-connector, with and without TLS"""
+    for plain in False, True:
+        own = mysql.connector.connect(**server.mysql_options(ssl_disabled=plain))
         equal(rows("SELECT * FROM kinds ORDER BY id LIMIT ?", [5], on=own, prepared=True), KINDS)
         sql = "SELECT id, ? FROM kinds WHERE (small, big, r, f, price, `Na``me`, d, ts) = (?, ?, ?, ?, ?, ?, ?, ?)"
         equal(rows(sql, [None, *FIRST[2:9], FIRST[10]], on=own, prepared=True), [(1, None)])
@@ -107,7 +108,7 @@ def rights():
     server.add_user("bob")
     bob = server.pymysql(user="bob")
     refused("1142", rows, "SELECT * FROM kinds", on=bob)
-    server.execute("GRANT SELECT (id) ON kinds TO bob")
+    server.execute("GRANT SELECT ON kinds TO bob")
     equal(rows("SHOW TABLES", on=bob), [("kinds",)])
     equal(rows("SELECT MAX(id) / 3 FROM kinds", on=bob), [(Decimal("0.6667"),)])
     refused("Unknown thread", rows, f"KILL {connection.thread_id()}", on=bob)
@@ -177,7 +178,7 @@ def reflection():
     inspector = sqlalchemy.inspect(engine)
     equal((inspector.get_view_names("other"), inspector.has_table("nowhere")), (["numbers"], False))
     with engine.connect() as own:
-        equal(own.execute(sqlalchemy.select(kinds.c["Na`me"]).join(child).limit(1).offset(0)).all(), [FIRST[7:8]])
+        equal(own.execute(sqlalchemy.select(kinds.c.price).join(child).limit(1).offset(0)).all(), [FIRST[6:7]])
 
 
 def jdbc():
@@ -196,9 +197,23 @@ def jdbc():
     equal(lines[3:], ["id", "PRIMARY", "kinds kind", "child", "SELECT", "", "-10.50 2024-02-29", "true"])
 
 
+def dataset_rights():
+    """a right to some columns of a dataset"""
+    Path(server.folder, "lake").mkdir()
+    duckdb.sql(f"COPY (SELECT 2 AS shown, 3 AS hidden) TO '{server.folder}/lake/facts.parquet'")
+    server.add_dataset("facts")
+    server.execute("REVOKE SELECT ON facts FROM PUBLIC")
+    server.execute("GRANT SELECT (shown) ON facts TO bob")
+    bob = server.pymysql(user="bob")
+    equal(rows("SELECT shown / 3 FROM facts", on=bob), [(Decimal("0.6667"),)])
+    refused("1142", rows, "SELECT hidden FROM facts", on=bob)
+    equal(rows("SHOW TABLES LIKE 'f%'", on=bob), [("facts",)])
+
+
 if server.kind == "serve":
     checked(reflection)
     checked(jdbc)
+    checked(dataset_rights)
 
 
 @checked

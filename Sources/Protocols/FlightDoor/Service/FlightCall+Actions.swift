@@ -77,6 +77,10 @@ extension FlightCall {
             try await link.sql.query("BEGIN")
             link.transaction = id
         }
+        // Drivers keep a statement over a commit, and expect it to run in their next transaction.
+        for (handle, statement) in session.statements where statement.hasOutlivedTransaction {
+            session.statements[handle]?.transaction = statement.transaction ?? id
+        }
         return FlightCommand.pack("ActionBeginTransactionResult", [1: .text(id)])
     }
 
@@ -90,12 +94,18 @@ extension FlightCall {
 
     private func endTransaction(_ request: ProtoMessage) async throws(LeibrixError) {
         let (id, commits) = (request.text(1) ?? "", try Self.keeps(request))
-        // After a commit that failed, drivers roll back before they begin again.
-        guard commits || session.transactions.contains(id) else { return }
-        try await session.withLink(in: id, for: stream) { link async throws(LeibrixError) in
-            if commits, link.sql.status == .failed { throw .failedTransaction }
-            defer { link.transaction = nil }
-            try await link.sql.query(commits ? "COMMIT" : "ROLLBACK")
+        // One that is already gone has been rolled back.
+        if commits || session.transactions.contains(id) {
+            try await session.withLink(in: id, for: stream) { link async throws(LeibrixError) in
+                // Drivers forget a transaction whose commit has failed, so it ends either way.
+                defer { link.transaction = nil }
+                let hasFailed = link.sql.status == .failed
+                try await link.sql.query(commits ? "COMMIT" : "ROLLBACK")
+                guard commits, hasFailed else { return }
+                throw LeibrixError(
+                    .failedTransaction, "the transaction was rolled back: one of its statements failed",
+                    hint: "Roll back after an error, and run the transaction again.")
+            }
         }
         for (handle, statement) in session.statements where statement.transaction == id {
             session.statements[handle]?.transaction = nil

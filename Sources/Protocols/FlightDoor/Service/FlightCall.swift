@@ -49,13 +49,9 @@ struct FlightCall {
         case .text(let sql): return FlightStatement(sql, transaction: nil)
         case .statement(let sql, let transaction): return FlightStatement(sql, transaction: transaction)
         case .prepared(let handle), .preparedUpdate(let handle):
-            guard var statement = session.statements[handle] else {
+            guard let statement = session.statements[handle] else {
                 throw LeibrixError(
                     .undefinedStatement, "the prepared statement does not exist", hint: "Prepare it again.")
-            }
-            // Drivers keep a statement over a commit, and expect it to run in their next transaction.
-            if statement.hasOutlivedTransaction {
-                statement.transaction = session.transactions.last ?? statement.transaction
             }
             return statement
         default:

@@ -83,7 +83,14 @@ struct Handshake {
         guard scramble.count > 1 else { return nil }
         channel.output.packet([Self.moreData, Self.fullAuthentication])
         var sent = try await receive()
-        if !channel.socket.isEncrypted {
+        if !channel.socket.isEncrypted, sent.last == 0, sent.count != RSAKey.blockBytes {
+            // mysql-connector in pure Python has no RSA, and sends the password as it is.
+            guard channel.socket.peer.isLoopback else {
+                throw LeibrixError(
+                    .authenticationFailed, "the client sent its password unencrypted", hint: "Use TLS with this client."
+                )
+            }
+        } else if !channel.socket.isEncrypted {
             if sent == [Self.publicKeyRequest] {
                 channel.output.packet([Self.moreData] + key.publicPEM)
                 sent = try await receive()

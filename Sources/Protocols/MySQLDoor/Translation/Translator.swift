@@ -154,7 +154,9 @@ struct Translator {
                     name = "column \(labels.count)"
                     labels[name] = label
                 }
-                sql.append("\(value.rounded.sql) AS \(sqlIdentifier(name))")
+                // The engine would take a column that does not exist for its own alias.
+                let isBare = value.type == .other && value.sql == sqlIdentifier(name)
+                sql.append(isBare ? value.sql : "\(value.rounded.sql) AS \(sqlIdentifier(name))")
                 columns.append((label.lowercased(), value.type))
                 outputs[label.lowercased()] = (value, name, scope.aggregateCount > before)
             }
