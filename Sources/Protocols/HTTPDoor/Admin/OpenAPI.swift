@@ -90,7 +90,12 @@ enum OpenAPI {
                     media(anyObject, example: ["id": 1]), media(string, type: "application/x-ndjson"),
                     media(string, type: "text/csv"),
                 ],
-                status: 202, response: [media(object(["rows": integer, "ignored": array(string), "missing": array(string)], required: ["rows"]))]),
+                status: 202,
+                response: [
+                    media(
+                        object(
+                            ["rows": integer, "ignored": array(string), "missing": array(string)], required: ["rows"]))
+                ]),
         ]
     }
 

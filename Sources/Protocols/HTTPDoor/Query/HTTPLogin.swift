@@ -16,7 +16,8 @@ final class HTTPLogin {
     /// The last password that was right. It is not hashed again until the user's verifier changes.
     private var proved: (password: [UInt8], verifier: ScramVerifier)?
 
-    init(_ socket: Socket, _ options: HTTPOptions, passwords: BlockingPool, failed: @escaping (SessionOpening) -> Void) {
+    init(_ socket: Socket, _ options: HTTPOptions, passwords: BlockingPool, failed: @escaping (SessionOpening) -> Void)
+    {
         self.failed = failed
         self.socket = socket
         self.options = options
