@@ -82,7 +82,7 @@ def accessors():
 
 @checked
 def long_lists():
-    """long lists are planned as a shallow tree, or as one constant"""
+    """long lists are planned without deep chains, or as one constant"""
     db.run("CREATE TABLE grid AS SELECT g AS id, g::text AS v FROM generate_series(-1, 3000) g")
     pairs = "SELECT count(*) FROM grid WHERE " + " OR ".join(f"(id = {i} AND v = '{i | 1}')" for i in range(1000))
     db.gives(pairs, 500)

@@ -30,6 +30,9 @@ struct VectorWriter {
             put(duckdb_interval(months: months, days: days, micros: micros), row)
         case (.varchar, .string(let text)):
             unsafe duckdb_vector_assign_string_element_len(vector, idx_t(row), text, idx_t(text.utf8.count))
+        case (.blob, .blob(let bytes)):
+            let characters = bytes.map { CChar(truncatingIfNeeded: $0) }
+            unsafe duckdb_vector_assign_string_element_len(vector, idx_t(row), characters, idx_t(bytes.count))
         case (.list(let element), .list(let items)): try writeList(items, element, row)
         case (.structure(let fields), .structure(let values)) where fields.count == values.count:
             for (place, field) in fields.enumerated() {

@@ -122,9 +122,7 @@ void KeepCalls(LogicalOperator &plan, Binder &binder) {
 	if (plan.type == LogicalOperatorType::LOGICAL_MATERIALIZED_CTE && ContainsEffects(plan.children[0])) {
 		auto &cte = plan.Cast<LogicalMaterializedCTE>();
 		PutAbove(cte.children[0], FilterBarrier());
-		if (CountCTEReaders(cte, cte.table_index) > 1) {
-			cte.materialize = CTEMaterialize::CTE_MATERIALIZE_ALWAYS;
-		}
+		cte.materialize = CTEMaterialize::CTE_MATERIALIZE_ALWAYS;
 	}
 }
 

@@ -31,7 +31,7 @@ const Pass PASSES[] = {
 	{"far_places", nullptr, LimitTopNHeaps, nullptr},
 	{"row_policies", nullptr, GuardRowPolicies, nullptr},
 	{"kept_domains", nullptr, KeepSubqueryDomains, nullptr},
-	{"long_disjunctions", nullptr, BalanceDisjunctions, nullptr},
+	{"long_disjunctions", nullptr, FactorDisjunctions, nullptr},
 	// Last: it hides expressions from the other passes.
 	{"effects", nullptr, OrderSideEffects, nullptr},
 };

@@ -25,7 +25,7 @@ PlanPass KeepGuardOrder;
 PlanPass KeepRowOrder;
 PlanPass LimitTopNHeaps;
 PlanPass KeepSubqueryDomains;
-PlanPass BalanceDisjunctions;
+PlanPass FactorDisjunctions;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;
 

@@ -26,6 +26,9 @@ public:
 	}
 
 	Json Whole() {
+		if (text.size() > VALUES_MAX) {
+			RequireAtMost(CountValues(), VALUES_MAX, "values for this function");
+		}
 		auto value = Value(0);
 		RequireEnd();
 		return value;
@@ -51,6 +54,18 @@ private:
 			Fail("LBX-3006", "54000",
 			     "json has more than " + std::to_string(most) + " " + unit + "\nSplit the document into several rows.");
 		}
+	}
+
+	// By its punctuation, before any memory is spent. An empty array or object counts twice.
+	idx_t CountValues() const {
+		idx_t count = 1;
+		bool is_quoted = false, is_escaped = false;
+		for (auto letter : text) {
+			is_quoted ^= letter == '"' && !is_escaped;
+			is_escaped = letter == '\\' && !is_escaped;
+			count += !is_quoted && (letter == ',' || letter == '[' || letter == '{');
+		}
+		return count;
 	}
 
 	void RequireEnd() {
@@ -200,7 +215,7 @@ private:
 		at++;
 		Items('}', [&] {
 			json.keys.push_back(Key(json.keys.size()));
-			AddItem(json, depth);
+			json.items.push_back(Value(depth + 1));
 		});
 		return json;
 	}
@@ -209,13 +224,8 @@ private:
 		Json json;
 		json.kind = Json::ARRAY;
 		at++;
-		Items(']', [&] { AddItem(json, depth); });
+		Items(']', [&] { json.items.push_back(Value(depth + 1)); });
 		return json;
-	}
-
-	void AddItem(Json &json, idx_t depth) {
-		RequireAtMost(++values, VALUES_MAX, "values for this function");
-		json.items.push_back(Value(depth + 1));
 	}
 
 	idx_t Digits() {
@@ -314,7 +324,6 @@ private:
 
 	std::string_view text;
 	idx_t at = 0;
-	idx_t values = 0;
 	const bool names_fields;
 };
 
