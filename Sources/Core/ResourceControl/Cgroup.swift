@@ -71,7 +71,9 @@ public struct Cgroup: Sendable {
         } else {
             try KernelFile.write(String(Self.periodMicros), to: cpu + "/cpu.cfs_period_us")
             try KernelFile.write(quota ?? "-1", to: cpu + "/cpu.cfs_quota_us")
-            try KernelFile.write(String(weight * 1_024), to: cpu + "/cpu.shares")
+            // Here a group competes with each of the server's threads, not with the server as a whole.
+            let shares = weight * 1_024 * sysconf(Int32(_SC_NPROCESSORS_ONLN))
+            try KernelFile.write(String(shares), to: cpu + "/cpu.shares")
             try KernelFile.write(bytes ?? "-1", to: memory + "/memory.limit_in_bytes")
         }
     }
