@@ -31,6 +31,14 @@ struct NamesakeTests {
         #expect(worker.serving([(name, "of 2")]) == ["default/d": 7])
     }
 
+    @Test(arguments: [false, true]) func aLateEngineDoesNotBringTheOldOneBack(isMadeAgain: Bool) throws {
+        var worker = WorkerRecords()
+        let writes = worker.hear([path: record(1)])
+        #expect(try worker.reconciled(writes) == writes)
+        _ = worker.hear([path: isMadeAgain ? record(2) : nil])
+        #expect(throws: LeibrixError.self) { try worker.reconciled(writes) }
+    }
+
     @Test func tokensOfOneNameNeverRepeat() throws {
         var leader = LeaderRecords()
         var tokens: [Int64] = []

@@ -175,7 +175,7 @@ with Cluster(program, folder, gateways=2, options=tls) as cluster:
         a.execute("CREATE SOURCE events (n int)")
         a.execute("CREATE TABLE kept AS TABLE w")
         home, _ = cluster.home("a")
-        sql = "INSERT INTO kept SELECT 2 FROM pg_sleep(100)"
+        sql = "INSERT INTO kept SELECT length(pg_sleep(100)::text)"
         running = ThreadPoolExecutor().submit(failure, cluster.connect("a").execute, sql)
         until(lambda: one(admin, "SELECT count(*) FROM leibrix.cluster_queries WHERE query = %s", sql))
         os.kill(tenant_process(home.process.pid, "a"), signal.SIGKILL)

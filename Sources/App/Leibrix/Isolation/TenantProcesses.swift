@@ -144,7 +144,7 @@ final class TenantProcesses: Sendable {
         let made = try TenantProcess(
             start, program: program, lock: try store.shareLock(), home: home, principals, supervisor: self)
         slot.state.withLock { state in
-            state.process = made
+            state.process = made.isOver ? nil : made
             state.startedNanos = begun
         }
         let elapsed = (Clock.system.monotonicNanos() - begun) / 1_000_000
@@ -166,9 +166,11 @@ final class TenantProcesses: Sendable {
 
     /// A process that has ended by itself. One with datasets or streams goes on in another, after a pause where that has happened time after time.
     func ended(_ process: TenantProcess) {
+        // Read first: whoever starts its successor stops it once more.
+        let isAsked = process.isAsked
         let outcome = process.outcome
         worker?.detach(process)
-        resources.governor.remove(process: process.processID)
+        defer { resources.governor.remove(process: process.processID) }
         guard let slot = slots.withLock({ $0[process.tenant] }) else { return }
         let pauseMS = slot.state.withLock { state -> Int? in
             guard state.process === process, !state.isGone else { return nil }
@@ -177,7 +179,7 @@ final class TenantProcesses: Sendable {
             state.failures = lived > Self.healthyNanos ? 0 : state.failures + 1
             return state.failures < 2 ? 0 : min(Self.pauseMaxMS, 500 << min(state.failures, 8))
         }
-        guard let pauseMS, !process.isAsked, !isClosed.withLock({ $0 }) else { return }
+        guard let pauseMS, !isAsked, !isClosed.withLock({ $0 }) else { return }
         Log.error("tenant.ended", .text("tenant", process.tenant), .number("process", process.processID), .text("outcome", outcome))
         crashes.add()
         slot.state.withLock { $0.restartNanos = Clock.system.monotonicNanos() + UInt64(pauseMS) * 1_000_000 }
@@ -203,7 +205,7 @@ final class TenantProcesses: Sendable {
         guard principals.tenant(tenant) != nil, serves(tenant) else { return }
         let now = Clock.system.monotonicNanos()
         let isDue = slot(tenant).state.withLock { state in
-            guard state.process?.isOver ?? true, state.restartNanos <= now else { return false }
+            guard state.process == nil, state.restartNanos <= now else { return false }
             state.restartNanos = now + Self.idleNanos
             return true
         }

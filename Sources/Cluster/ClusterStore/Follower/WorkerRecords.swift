@@ -13,6 +13,8 @@ struct WorkerRecords: Sendable {
     /// This worker's changes of datasets that the leader has not answered yet. Engines must not hear them as news,
     /// which could reach a tenant's process after its next change.
     var pending: [LeaderRequest.Definition] = []
+    /// By path, the creation time of the dataset whose record another worker last changed or deleted.
+    private var superseded: [String: Int64] = [:]
     private(set) var datasets: [TenantName: DatasetRecord] = [:]
     private var epochs: [TenantName: [EpochKey: EpochRecord]] = [:]
     /// The READY set that was known when a refresh began.
@@ -43,6 +45,22 @@ struct WorkerRecords: Sendable {
     }
 
     // MARK: - This worker's writes
+
+    /// An engine writes a dataset's whole record when it loads or unloads epochs, and hears of other workers' changes a
+    /// moment after this store. Such a write must undo neither an ALTER nor a DROP.
+    func reconciled(_ writes: [ControlWrite]) throws(LeibrixError) -> [ControlWrite] {
+        let changesEpochs = writes.contains { if case .put(.epoch) = $0 { true } else { false } }
+        return try writes.map { (write) throws(LeibrixError) in
+            guard case .put(.dataset(var record)) = write else { return write }
+            let current = known[write.key.path].flatMap { ControlRecord(etcdValue: $0) }
+            guard case .dataset(let defined)? = current, defined.createdMicros == record.createdMicros else {
+                guard superseded[write.key.path] == record.createdMicros else { return write }
+                throw LeibrixError(.cancelled, "dataset \"\(record.spec.name)\" was dropped meanwhile")
+            }
+            if changesEpochs, record.spec.revision == defined.spec.revision { record.spec = defined.spec }
+            return .put(.dataset(record))
+        }
+    }
 
     /// What only the leader may write. A definition that the cluster has already is none.
     func definitions(in writes: [ControlWrite]) -> [LeaderRequest.Definition] {
@@ -129,6 +147,7 @@ struct WorkerRecords: Sendable {
                 continue
             }
             let old = known[path].flatMap { ControlRecord(etcdValue: $0) }
+            if case .dataset(let dataset)? = old { superseded[path] = dataset.createdMicros }
             guard let value else {
                 known[path] = nil
                 if let old { writes.append(.delete(old.key)) }

@@ -102,8 +102,11 @@ public final class WorkerStore: ControlStore, ClusterMember {
 
     /// Throws what the leader refuses, and `notReady` while there is none.
     @discardableResult
-    public func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
-        let definitions = state.withLock { $0.definitions(in: writes) }
+    public func commit(_ wanted: [ControlWrite]) throws(LeibrixError) -> Int64 {
+        let (writes, definitions) = try state.withLock { (state) throws(LeibrixError) in
+            let reconciled = try state.reconciled(wanted)
+            return (reconciled, state.definitions(in: reconciled))
+        }
         if !definitions.isEmpty { try define(definitions) }
         if let proposal = state.withLock({ $0.proposal(in: writes) }) {
             guard mayLoad(proposal.dataset) else {

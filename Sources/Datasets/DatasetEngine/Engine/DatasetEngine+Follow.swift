@@ -8,14 +8,14 @@ internal import Platform
 extension DatasetEngine {
     /// Brings the engine to records that others changed and that are in the store already. Blocks.
     public func follow(_ writes: [ControlWrite]) {
-        var replaced: Set<TenantName> = []
-        for case .put(.dataset(let record)) in writes { replaced.insert(record.spec.key) }
         for write in writes {
             switch write {
             case .put(.catalog(let spec)): follow(spec.key, spec)
             case .delete(.catalog(let key)): follow(key, nil)
             case .put(.dataset(let record)): follow(record)
             case .delete(.dataset(let key)):
+                // The records are gone already, and the names may be those of newer datasets by now.
+                let replaced = Set([key] + (record(key)?.spec.shards.map(\.key) ?? []))
                 // Its own DROP may have been faster.
                 _ = Self.caught { () throws(LeibrixError) in try drop(key, replaced: replaced) }
             default: break
