@@ -75,9 +75,14 @@ extension ScalarProgram {
     }
 
     /// Code point by code point, as DuckDB does: one never becomes two.
-    static func lowered(_ text: String) -> String { mapped(text) { $0.properties.lowercaseMapping } }
+    static func lowered(_ text: String) -> String {
+        mapped(text) { $0 == "\u{130}" ? "i" : $0.properties.lowercaseMapping }
+    }
     static func raised(_ text: String) -> String {
-        mapped(text) { $0 == "\u{DF}" ? "\u{1E9E}" : $0.properties.uppercaseMapping }
+        mapped(text) { scalar in
+            let upper = scalar == "\u{DF}" ? "\u{1E9E}" : scalar.properties.uppercaseMapping
+            return upper.unicodeScalars.count == 1 ? upper : scalar.properties.titlecaseMapping
+        }
     }
 
     private static func mapped(_ text: String, _ mapping: (Unicode.Scalar) -> String) -> String {

@@ -43,7 +43,9 @@ extension ShowHandler {
         var rows = (columns ?? []).map { column -> [String?] in
             let isTime = column.name == object.eventTime?.column
             let delay = object.eventTime.map { "watermark \($0.delayMicros / 1_000) ms behind" }
-            return [column.name, "\(column.type)", "YES", nil, nil, isTime ? delay : nil]
+            let type = column.type == .numeric ? "NUMERIC" : "\(column.type)"
+            let isNullable = !object.rules.required.contains(column.name)
+            return [column.name, type, isNullable ? "YES" : "NO", nil, nil, isTime ? delay : nil]
         }
         if isExtended { rows += details(object, streams).map { ["# \($0.0)", $0.1, nil, nil, nil, nil] } }
         let values = rows.map { "(" + $0.map { $0.map(sqlString) ?? "NULL" }.joined(separator: ", ") + ")" }

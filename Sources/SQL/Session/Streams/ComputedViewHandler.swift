@@ -50,7 +50,11 @@ struct ComputedViewHandler: StatementWork {
     func computed(
         _ create: CreateStream, _ object: StreamObject, _ parsed: ParsedQuery, _ host: StreamHost, instead refusal: LeibrixError
     ) async throws(LeibrixError) -> [LeibrixError] {
-        guard create.isView, create.emission == EmissionClauses(), Self.concernsQuery(refusal.code), host.object(object.name) == nil else { throw refusal }
+        // A SELECT may name columns that depend on a grouped primary key.
+        let mayBeSelect = Self.concernsQuery(refusal.code) || refusal.sqlState == "42803"
+        guard create.isView, create.emission == EmissionClauses(), mayBeSelect, host.object(object.name) == nil else {
+            throw refusal
+        }
         let inputs = try? await host.pool.run { () throws(LeibrixError) in try host.relations(in: object) }
         guard !(inputs ?? []).contains(where: { host.object($0).map { $0.kind != .view } ?? false }) else { throw refusal }
         do throws(LeibrixError) { return try await defineComputed(create, parsed) } catch {
@@ -62,7 +66,7 @@ struct ComputedViewHandler: StatementWork {
     private static func concernsQuery(_ code: ErrorCode) -> Bool {
         [
             .streamNotSupported, .streamUnbounded, .streamUnboundedJoin, .streamJoin, .streamOverChanges, .streamName, .streamSyntax, .undefinedColumn,
-            .syntax, .notSupported, .typeMismatch, .undefinedFunction, .grouping,
+            .syntax, .notSupported, .typeMismatch, .undefinedFunction,
         ].contains(code)
     }
 

@@ -103,8 +103,13 @@ extension Program {
         guard isSimple else { return scratch.text(upper ? text.string.uppercased() : text.string.lowercased()) }
         var mapped = String.UnicodeScalarView()
         for scalar in text.string.unicodeScalars {
-            let full = (upper ? scalar.properties.uppercaseMapping : scalar.properties.lowercaseMapping).unicodeScalars
-            if full.count == 1 { mapped += full } else { mapped.append(scalar == "ß" ? "ẞ" : scalar) }
+            var image = upper ? scalar.properties.uppercaseMapping : scalar.properties.lowercaseMapping
+            if image.unicodeScalars.count > 1 {
+                image = scalar == "ß" ? "ẞ" : scalar == "İ" ? "i" : scalar.properties.titlecaseMapping
+            }
+            // DuckDB's tables are those of Unicode 15.
+            let isKnown = scalar.isASCII || image.unicodeScalars.allSatisfy { $0.properties.age?.major ?? 0 <= 15 }
+            mapped += (image.unicodeScalars.count == 1 && isKnown ? image : String(scalar)).unicodeScalars
         }
         return scratch.text(String(mapped))
     }

@@ -24,7 +24,9 @@ extension StreamHost {
         }
     }
 
-    func shown(_ columns: [DataType.Field]) -> String { columns.map { "\($0.name) \($0.type)" }.joined(separator: ", ") }
+    func shown(_ columns: [DataType.Field]) -> String {
+        columns.map { "\($0.name) \($0.type == .numeric ? "NUMERIC" : $0.type.description)" }.joined(separator: ", ")
+    }
 
     private var sourcesTable: SystemTable {
         let columns: [DataType.Field] = [
