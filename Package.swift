@@ -50,6 +50,7 @@ let rooms: [Room] = [
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
+    Room(0, "Native/CJOSE", .c, links: ["cjose", "crypto"]),
     Room(0, "Native/CSQLite", .c, links: ["sqlite3"]),
     Room(0, "Native/CXXHash", .c),
     Room(0, "Native/CKafka", .c, links: ["rdkafka"]),
@@ -60,6 +61,7 @@ let rooms: [Room] = [
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
+    Room(0, "Native/CRSA", .c, links: ["crypto"]),
     Room(0, "Native/CPostgresGrammar", .c, links: ["pg_query"], headers: ["postgres/include"]),
     // Floor 1: no engine yet.
     Room(1, "Core/Base"),
@@ -69,6 +71,7 @@ let rooms: [Room] = [
     Room(1, "Core/ResourceControl", uses: ["CAffinity", "Base", "Platform"]),
     Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
     Room(1, "Core/HTTPClient", uses: ["Base", "Reactor"]),
+    Room(1, "Core/Tracing", uses: ["Base", "Platform", "HTTPClient"]),
     Room(1, "SQL/SQLSyntax", uses: ["Base"]),
     Room(1, "SQL/PostgresInput", uses: ["Base", "Platform", "Columnar"]),
     Room(1, "Protocols/Doorway", uses: ["Base", "Columnar", "Reactor"]),
@@ -78,6 +81,7 @@ let rooms: [Room] = [
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
+    Room(2, "Protocols/TokenAuth", uses: ["CJOSE", "Base", "Platform", "HTTPClient", "Doorway", "Catalog"]),
     Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Cluster/Coordination", uses: ["Base"]),
     Room(2, "Storage/Audit", uses: ["Base", "Platform", "Columnar", "Catalog"]),
@@ -119,11 +123,13 @@ let rooms: [Room] = [
     ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
+        "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Doorway", "DuckDBKit", "Acceleration"]),
     Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
     Room(4, "SQL/Session", uses: [
+        "Tracing",
         "Acceleration", "QueryRouter", "QueryExecution", "Audit",
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
@@ -131,22 +137,42 @@ let rooms: [Room] = [
     Room(4, "Cluster/ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
     // Floor 5: doors.
-    Room(5, "Protocols/PostgresDoor", uses: ["Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog"]),
+    Room(5, "Protocols/ValueFormats", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog",
+    ]),
+    Room(5, "Protocols/PostgresDoor", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "ValueFormats",
+    ]),
     Room(5, "Protocols/HTTPDoor", uses: [
-        "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "PostgresDoor",
+        "TokenAuth", "Tracing",
+        "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "ValueFormats",
     ]),
     Room(5, "Protocols/PostgresClient", uses: ["Base", "Platform", "Reactor"]),
     Room(5, "Protocols/RPCDoor", uses: ["CHTTP2", "Base", "Platform", "Reactor"]),
+    Room(5, "Protocols/SessionLink", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "Doorway", "Catalog", "ValueFormats", "PostgresDoor",
+    ]),
+    Room(5, "Protocols/FlightDoor", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "Catalog", "ValueFormats", "RPCDoor",
+        "SessionLink",
+    ]),
+    Room(5, "Protocols/MySQLDoor", uses: [
+        "CRSA", "Base", "Platform", "Reactor", "Doorway", "ValueFormats", "SessionLink",
+    ]),
     Room(5, "Cluster/Gateway", uses: [
+        "TokenAuth", "Tracing",
+        "SessionLink",
         "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Session", "PostgresDoor", "HTTPDoor", "PostgresClient",
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
+        "HTTPClient", "TokenAuth", "Tracing",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "ResourceControl",
         "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
+        "SessionLink", "FlightDoor", "MySQLDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
     ]),
     Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),
@@ -156,6 +182,7 @@ let rooms: [Room] = [
 ]
 
 /// Tests: the path below Tests, what it tests.
+// swift-format-ignore
 let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
@@ -192,7 +219,11 @@ let tests: [(path: String, uses: [String])] = [
         "CAllocations", "StreamHost", "StreamEngine", "TableEngine", "WriteAheadLog", "DuckDBKit", "ControlStore", "Catalog", "Columnar", "Base", "Platform",
     ]),
     ("SQL/SessionTests", ["Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
+    ("Protocols/ValueFormatsTests", [
+        "ValueFormats", "Reactor", "PostgresInput", "Doorway", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
+    ]),
     ("Protocols/PostgresDoorTests", [
+        "ValueFormats",
         "PostgresDoor", "Session", "SQLSyntax", "Reactor", "PostgresInput", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
     ]),
     ("Protocols/DoorwayTests", ["Doorway", "Reactor", "Base", "Platform"]),
@@ -232,7 +263,9 @@ let swiftSettings: [SwiftSetting] = [
 ]
 /// Targets whose generic or small functions are compiled again for their users elsewhere: a door for its one service, say. It doubles what the
 /// compiler does for every user, so only what statements pass through a million times a second is here.
-let specialized: Set = ["Base", "Platform", "Columnar", "Reactor", "Doorway", "PostgresDoor", "LearnedIndex"]
+let specialized: Set = [
+    "Base", "Platform", "Columnar", "Reactor", "Doorway", "ValueFormats", "PostgresDoor", "LearnedIndex",
+]
 let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
 /// Small targets that simulations run for hours of their own time. Assertions stay.
 let simulated: Set = ["Platform", "Coordination"]

@@ -3,6 +3,7 @@
 public import Base
 internal import Platform
 internal import SQLSyntax
+internal import TokenAuth
 
 /// Where a setting's value came from.
 public enum SettingOrigin: Sendable, Hashable, CustomStringConvertible {
@@ -48,17 +49,15 @@ extension Configuration {
     fileprivate static func unknown(_ name: String, _ place: String) -> LeibrixError {
         LeibrixError(
             .configuration, "there is no setting \(name)", detail: place,
-            hint: later[name] ?? suggestion(for: name, among: Setting.table.map(\.name), what: "settings"))
+            hint: suggestion(for: name, among: Setting.table.map(\.name), what: "settings"))
     }
-
-    /// Settings of parts that are not in this version, so that nobody looks for a typing mistake.
-    static let later = ["mysql": "The MySQL protocol is not served yet."]
 
     private func validate() throws(LeibrixError) {
         guard (tlsCertificate == nil) == (tlsKey == nil) else {
             let missing = tlsCertificate == nil ? "tls.cert" : "tls.key"
             throw LeibrixError(.configuration, "\(missing) is not set", hint: "tls.cert and tls.key are given together.")
         }
+        try integrations.tokens.validate()
     }
 }
 

@@ -13,12 +13,14 @@ public struct Configuration: Sendable {
     /// Where gRPC is served; nil: nowhere.
     public var rpc: ListenAddress?
     public var flight: ListenAddress?
+    public var mysql: ListenAddress?
     /// Origins whose pages may send statements over HTTP.
     public var httpOrigins: [String] = []
     public var readyFile: String?
     public var tlsCertificate: String?
     public var tlsKey: String?
     public var allowPlaintext = false
+    public var integrations = IntegrationSettings()
     public var threads = Machine.processors
     public var streamCores = 1
     public var reactors = max(min(2, Machine.processors), Machine.processors / 2)

@@ -10,6 +10,8 @@ internal import PostgresDoor
 internal import RPCDoor
 internal import Reactor
 internal import Session
+internal import SessionLink
+internal import TokenAuth
 
 public final class Server: Sendable {
     /// Where it listens, with the ports the system picked.
@@ -22,6 +24,7 @@ public final class Server: Sendable {
     private let httpServer: HTTPServer<ServerState>
     private let rpc: RPCServer?
     private let flight: RPCServer?
+    private let mysql: MySQLListener?
     private let state: ServerState
 
     /// Opens the data directory, maps what is READY, and listens. Sources are asked only after that. Throws
@@ -31,6 +34,8 @@ public final class Server: Sendable {
     static func start(_ configuration: Configuration, cluster: WorkerStore?) async throws(LeibrixError) -> Server {
         let styles: [LogFormat: Log.Style] = [.text: .text, .json: .json]
         Log.configure(level: configuration.logLevel, style: styles[configuration.logFormat])
+        configuration.integrations.startTracing(
+            role: cluster == nil ? "server" : "worker", instance: configuration.cluster.name)
         let begun = Clock.system.monotonicNanos()
         let pool = BlockingPool(name: "server", threads: 1)
         let parts = try await pool.run { () throws(LeibrixError) in try ServerParts(configuration, cluster: cluster) }
@@ -46,7 +51,10 @@ public final class Server: Sendable {
 
     private init(_ configuration: Configuration, _ parts: ServerParts) throws(LeibrixError) {
         // A worker asks everybody for the cluster's secret, and must run before a first password can be set.
-        try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || parts.principals.allHavePasswords)
+        let canAuthenticate = ListenPolicy.canAuthenticate(parts.principals.users, configuration)
+        try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || canAuthenticate)
+        let tokens = try JWTVerifier(configuration.integrations.tokens) { [users = parts.principals] in users.user($0) }
+        parts.servers.tokens = tokens
         self.configuration = configuration
         self.parts = parts
         let group = try EventLoopGroup(loops: configuration.reactors)
@@ -54,16 +62,21 @@ public final class Server: Sendable {
         let state = ServerState(allowedOrigins: configuration.httpOrigins) { parts.metrics.prometheusText() }
         self.state = state
         postgresDoor = try PostgresDoor(Self.door(configuration), service: parts.servers, group: group)
-        httpServer = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
+        httpServer = try HTTPServer(
+            host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state,
+            options: try HTTPOptions(configuration, tokens: tokens))
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(postgresDoor.localPort))
         http = ListenAddress(host: configuration.http.host, port: Int(httpServer.localPort))
         rpc = try RPCListener.make(
             configuration.rpc, configuration, group, [ManagementService(StatementDoor(postgres, isEncrypted: configuration.tlsCertificate != nil))])
-        flight = try RPCListener.flight(configuration, group, postgres: postgres)
-        // Passwords do not go over a network in plain text unless told so; the rest of the door tells nothing of tenants.
-        let takesStatements = configuration.http.isLoopback || configuration.allowPlaintext
-        state.started(takesStatements ? parts.servers : nil) { parts.reasonsNotReady() }
-        if takesStatements { state.serve(TenantMetrics(parts)) }
+        let sessions = ServerSessions(parts.servers, door: postgresDoor)
+        flight = try RPCListener.flight(configuration, group, sessions: sessions)
+        mysql = try MySQLListener(configuration, group, sessions: sessions)
+        state.started(parts.servers) { parts.reasonsNotReady() }
+        parts.metrics.computed("leibrix_datasets_not_ready", "Datasets without a READY epoch.") {
+            parts.reasonsNotReady().count
+        }
+        state.serve(TenantMetrics(parts))
         parts.metrics.computed("leibrix_connections", "Connections open on all doors.") { group.connections }
         try writeReadyFile()
     }
@@ -84,6 +97,7 @@ public final class Server: Sendable {
         guard let path = configuration.readyFile else { return }
         var addresses: [JSON.Member] = [.init("pg", .string(postgres.description)), .init("http", .string(http.description))]
         addresses += RPCListener.member("rpc", rpc, configuration.rpc) + RPCListener.member("flight", flight, configuration.flight)
+        if let mysql { addresses.append(mysql.member) }
         try Files.replace(Files.absolute(path), with: Array((JSON.object(addresses).text(indent: true) + "\n").utf8))
     }
 
@@ -96,7 +110,9 @@ public final class Server: Sendable {
         let (parts, drainMS) = (parts, configuration.drainTimeoutMS)
         // Those whose bytes are relayed end with the tenants' processes.
         async let others: Void? = try? BlockingPool(name: "stop-tenants", threads: 1).run { () throws(LeibrixError) in parts.closeProcesses(deadlineMS: drainMS) }
+        async let mysqlClients: Void? = mysql?.shutdown(deadlineMS: drainMS)
         await postgresDoor.shutdown(deadlineMS: drainMS)
+        await mysqlClients
         _ = await others
         flight?.stop()
         parts.sql.cancelAll()

@@ -218,6 +218,7 @@ final class ServerParts: Sendable {
         home.close()
         tenants.close()
         store?.close()
+        IntegrationSettings.flushTraces()
     }
 
     private func publishGauges() {

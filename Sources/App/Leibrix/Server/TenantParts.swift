@@ -98,14 +98,20 @@ final class TenantParts: Sendable {
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)
         if name == nil { try datasets.attach(relations, tenant: tenant.name) }
-        try tables.attach(relations) { tables, token in catalog.overlay(token: token) { description.snapshot(tables) } }
+        try tables.attach(relations) { tables, token, hidden in
+            catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
+        }
         if let cluster, name == nil {
             try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
         }
         // Streams are made again with the functions that CREATE had: all are installed by now.
+        if let streams {
+            StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
+        }
         try streams?.open()
         try streams?.attach(relations)
         sql.renewViews()
+        if let streams { ViewMaintenance(streams).recover() }
         tables.startMaintenance()
         streams?.start()
         mirrors?.start()
@@ -221,6 +227,9 @@ final class TenantParts: Sendable {
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory, database: database)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? defaults.threads
         tables.memoryMax = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.tableMemory, database: database)
+        if let streams {
+            StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
+        }
         sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
         try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")
     }

@@ -14,7 +14,9 @@ struct RowsRequest {
     private let body: [UInt8]
 
     init(_ request: HTTPRequest) throws(LeibrixError) {
-        guard let name = Self.unescaped(request.path.dropFirst(HTTPRoutes.sources.count)), !name.isEmpty, !name.utf8.contains(0) else {
+        guard let name = HTTPPaths.unescaped(request.path.dropFirst(HTTPPaths.sources.count)), !name.isEmpty,
+            !name.utf8.contains(0)
+        else {
             throw LeibrixError(.protocolViolation, "the path names no source", hint: "POST /sources/NAME")
         }
         self.name = name
@@ -63,27 +65,15 @@ struct RowsRequest {
         LeibrixError(.protocolViolation, "\(name) of the Content-Type is \(values)", hint: "For example text/csv; \(name)=\(values.prefix { $0 != " " }).")
     }
 
-    /// Percent-encoding (RFC 3986); nil where it is broken.
-    private static func unescaped(_ text: Substring) -> String? {
-        var bytes: [UInt8] = []
-        var rest = Array(text.utf8)[...]
-        while let byte = rest.popFirst() {
-            if byte != UInt8(ascii: "%") {
-                bytes.append(byte)
-                continue
-            }
-            guard rest.count >= 2, let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) else { return nil }
-            bytes.append(code)
-            rest = rest.dropFirst(2)
-        }
-        return String(validating: bytes, as: UTF8.self)
-    }
-
-    /// Pushes the rows; they are durable when it returns their number, and the names that are no column.
-    func push<Session: DoorSession>(into session: Session) async throws(LeibrixError) -> (rows: Int, ignored: [String]) {
+    /// Pushes the rows; they are durable when it returns their number, with the names that are no column
+    /// ("ignored") and the columns that a CSV header lacks ("missing"), if there are any.
+    func push<Session: DoorSession>(into session: Session) async throws(LeibrixError) -> (
+        rows: Int, names: [JSON.Member]
+    ) {
         let statement = try await session.prepare(StatementText(sql: "COPY \(sqlIdentifier(name)) FROM STDIN"), parameterTypes: [])
         guard case .copyIn(_, let columns) = statement.outcome else { throw LeibrixError(.notSupported, "\"\(name)\" takes no rows") }
-        let (batches, ignored) = try rows(columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) })
+        let (batches, names) = try rows(
+            columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) })
         let execution = try await session.execute(statement, parameters: []).finished()
         do throws(LeibrixError) {
             for batch in batches { try await execution.copy(try Self.values(batch, columns)) }
@@ -94,7 +84,7 @@ struct RowsRequest {
         }
         await execution.close().finished()
         try await session.endImplicitTransaction(failed: false).finished()
-        return (batches.reduce(0) { $0 + $1.rowCount }, ignored)
+        return (batches.reduce(0) { $0 + $1.rowCount }, names)
     }
 
     /// Tables have more types than sources. Those were read as texts, and are now what they would be as parameters.
@@ -110,7 +100,7 @@ struct RowsRequest {
         return rows
     }
 
-    private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (batches: [Batch], ignored: [String]) {
+    private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (batches: [Batch], names: [JSON.Member]) {
         let decoder = try RecordDecoder(format, columns, ignoresUnknown: ignoresUnknown)
         let builder = try BatchBuilder(columns.map(\.type))
         var batches: [Batch] = []
@@ -129,6 +119,7 @@ struct RowsRequest {
                 .invalidValue, "records of the body do not read, and none was taken", detail: bad.joined(separator: "\n"),
                 hint: "Mend or leave out those records, and send the rest again.")
         }
-        return (batches, decoder.extra)
+        let names = [("ignored", decoder.extra), ("missing", decoder.missing)].filter { !$1.isEmpty }
+        return (batches, names.map { JSON.Member($0, .array($1.map(JSON.string))) })
     }
 }

@@ -1,6 +1,7 @@
 internal import Base
 internal import Columnar
 internal import Doorway
+internal import ValueFormats
 
 /// A statement bound to its parameters, and how far its rows have been sent.
 final class Portal<Session: DoorSession> {
@@ -9,6 +10,8 @@ final class Portal<Session: DoorSession> {
     /// One format a result column.
     let formats: [WireFormat]
 
+    /// The rows are sent as Arrow messages instead.
+    var arrow: CopyFormat.Arrow?
     var execution: Session.Execution?
     var encoder: RowEncoder?
     /// The batch that is being sent, and its next row.

@@ -4,6 +4,7 @@ internal import Catalog
 internal import Columnar
 internal import Doorway
 internal import Reactor
+internal import ValueFormats
 
 extension PostgresConnection {
     /// One message's work. After what it throws, all that follows is skipped until Sync.
@@ -88,8 +89,11 @@ extension PostgresConnection {
         guard portals.count < DoorLimits.portalsMax else {
             throw LeibrixError(.limitExceeded, "too many open portals: \(portals.count)", hint: "Close those that are no longer used, or send Sync.")
         }
-        let formats = try WireFormat.expand(bind.resultFormats, count: statement.columns.count, of: "result")
+        let arrow = CopyFormat.Arrow(formatCodes: bind.resultFormats)
+        let formats = try WireFormat.expand(
+            arrow == nil ? bind.resultFormats : [], count: statement.columns.count, of: "result")
         portals[bind.portal] = Portal(statement: statement, parameters: parameters, formats: formats)
+        if arrow != nil { portals[bind.portal]?.arrow = arrow }
         if !bind.portal.isEmpty { session?.note(portal: bind.portal, statement) }
         output.bindComplete()
     }

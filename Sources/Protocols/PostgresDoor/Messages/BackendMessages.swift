@@ -4,6 +4,7 @@ internal import Catalog
 internal import Columnar
 package import Doorway
 package import Reactor
+internal import ValueFormats
 
 /// The severities of ErrorResponse and NoticeResponse.
 package enum Severity: String, Sendable {
@@ -34,6 +35,8 @@ extension ByteBuffer {
     func report(notices: [LeibrixError]) { for notice in notices { report(notice, Severity(rawValue: notice.level.rawValue.uppercased()) ?? .notice) } }
 
     package func authenticationOK() { message("R") { $0.append(integer: Int32(0)) } }
+
+    package func authenticationCleartextPassword() { message("R") { $0.append(integer: Int32(3)) } }
 
     package func authenticationSASL(_ mechanisms: [String]) {
         message("R") { out in

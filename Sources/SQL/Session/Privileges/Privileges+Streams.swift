@@ -2,6 +2,7 @@
 // it reads by the right of who made it, as a view does.
 internal import Base
 internal import Catalog
+internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
 internal import StreamHost
@@ -25,6 +26,10 @@ extension Privileges {
     }
 
     func requireReadable(stream name: String, _ host: StreamHost) throws(LeibrixError) {
+        if let view = host.object(name)?.backedView.flatMap(context.tableCatalog.view) {
+            try require(.select, on: view)
+            return context.user.isAdministrator ? () : try requireOwnersRights(behind: view, AskedNames())
+        }
         if let object = host.object(name) ?? host.object(name.lowercased()) { try require(.select, on: object) }
     }
 

@@ -1,6 +1,7 @@
 internal import Base
 internal import DatasetEngine
 internal import SQLSyntax
+internal import Tracing
 
 extension SQLSession {
     /// Starts a query where it can be answered. `routed` hears of every route but the local one.
@@ -30,6 +31,8 @@ extension SQLSession {
             reads.datasets.allSatisfy(datasets.hasFallback)
         else { return nil }
         routed("source")
+        let span = tracer?.sourceSpan(datasets: reads.datasets.sorted())
+        defer { span?.end() }
         transaction.hasRead = true
         var request = request
         request.isRepeatable = plan.description.isCacheable

@@ -64,11 +64,15 @@ extension SQLSession {
         let isDurableWrite = tables?.hasWritten == true && derived.isSynchronous && !derived.commitsLocally
         let cluster = server.configuration.cluster
         let needsStandby = isDurableWrite || !work.pendingRows.isEmpty
+        var views: MaterializedViewHandler.Commit?
         do throws(LeibrixError) {
             if !work.deferred.values.isEmpty, tables != nil { try await ConstraintChecks(context).checkDeferred() }
             if !work.onCommit.isEmpty, tables != nil { try await TemporaryRelations(context).applyOnCommit() }
             if !work.notifications.sent.isEmpty { try server.notifications.requireRoom(work.notifications.sent) }
             if let cluster { try await cluster.willCommit(tables, needsStandby: needsStandby) }
+            if !work.views.isEmpty || tables?.hasDefined == true {
+                views = try await MaterializedViewHandler(context).prepareCommit()
+            }
         } catch {
             work.pendingRows = []
             rollBackTables()
@@ -90,10 +94,12 @@ extension SQLSession {
         } catch {
             rollBackTables()
             if let drafted { await EngineNames(context).withdraw(drafted) }
+            await views?.finish(isCommitted: false)
             throw error
         }
         endTransactionLocks()
         let accessChanges = exchange(&work.accessChanges, with: [])
+        await views?.finish(isCommitted: true)
         try await SourceInsertHandler(context).pushPending()
         announceNotifications()
         if !accessChanges.isEmpty { try await AccessHandler(context).store(accessChanges) }
@@ -104,6 +110,7 @@ extension SQLSession {
         work.pendingRows = []
         work.userChanges = []
         work.accessChanges = []
+        work.views = ViewChanges()
         work.drafts = nil
         work.notifications = PendingNotifications()
         endTransactionLocks()

@@ -14,6 +14,9 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// Whether sums and products of decimals get room for all the digits that they may have.
     var provesDigits: Bool { get }
 
+    /// The rules that the stream is planned by.
+    var planVersion: StreamPlanVersion { get }
+
     /// Whether `doc->'$.a'` is a path and `list[-1]` the last element, as in DuckDB. nil keeps a stored plan, in
     /// which only the engine's own instructions read paths.
     var hasDuckDBAccessors: Bool? { get }
@@ -30,6 +33,7 @@ extension FunctionLibrary {
     public var hasDuckDBAccessors: Bool? { nil }
     public var isExact: Bool { false }
     public var provesDigits: Bool { false }
+    public var planVersion: StreamPlanVersion { .current }
 }
 
 /// One expression of a library. Several threads may evaluate it.

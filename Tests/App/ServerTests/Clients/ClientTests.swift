@@ -28,6 +28,13 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-clients"), ["\(Self.folder)/drivers/rest_client.py", "\(server.httpPort)"])
     }
 
+    /// Each starts servers of its own.
+    @Test(arguments: ["http_api", "tokens", "tracing"]) func web(script: String) throws {
+        let folder = TemporaryFolder("web")
+        let arguments = ["\(Self.folder)/web/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-http"), arguments, seconds: 900)
+    }
+
     /// Tables as others write them, and what becomes of them in a year, each held to what its writer reads.
     @Test(arguments: ["sources/lake_kinds.py", "sources/lake_rare.py", "sources/lake_year.py"]) func lakes(script: String) throws {
         let folder = TemporaryFolder("lakes")
@@ -44,6 +51,13 @@ import Testing
     @Test(arguments: ["sources/lake_outages.py", "sources/saved_files.py"]) func sources(script: String) throws {
         let folder = TemporaryFolder("sources")
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
+    }
+
+    @Test(arguments: ["stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output"])
+    func streams(script: String) throws {
+        let folder = TemporaryFolder("streams")
+        let arguments = ["\(Self.folder)/streams/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
     /// Each starts a server of its own, and the systems that it connects to.

@@ -1,0 +1,82 @@
+// A client's parameters into values of the types the statement wants.
+package import Base
+package import Columnar
+internal import PostgresInput
+
+package struct ParameterDecoder {
+    let context: FormatContext
+
+    package init(context: FormatContext) { self.context = context }
+
+    /// Parameters of a Bind, one value a type. Format codes are none, one for all, or one each.
+    package func values(_ raw: [[UInt8]?], formats: [Int16], types: [DataType]) throws(LeibrixError) -> [Value] {
+        guard raw.count == types.count else {
+            throw .violation("bind message supplies \(raw.count) parameters, but the prepared statement requires \(types.count)")
+        }
+        let formats = try WireFormat.expand(formats, count: raw.count, of: "parameter")
+        var values: [Value] = []
+        values.reserveCapacity(raw.count)
+        for index in raw.indices {
+            guard let bytes = raw[index] else {
+                values.append(.null)
+                continue
+            }
+            do throws(LeibrixError) {
+                values.append(try value(bytes, formats[index], types[index]))
+            } catch {
+                var named = error
+                named.detail = named.detail ?? "This is the value of parameter $\(index + 1)."
+                throw named
+            }
+        }
+        return values
+    }
+
+    package func value(_ bytes: [UInt8], _ format: WireFormat, _ type: DataType) throws(LeibrixError) -> Value {
+        switch format {
+        case .text:
+            if let limit = PlainInteger.limit(type), let number = PlainInteger.value(bytes.span, limit: limit) { return .integer(number) }
+            guard let text = String(validating: bytes, as: UTF8.self), !text.utf8.contains(0) else {
+                throw LeibrixError(.invalidValue, "invalid byte sequence for encoding \"UTF8\"", sqlState: "22021")
+            }
+            return try ValueInput(zone: context.zone).value(text, type)
+        case .binary: return try ParameterBinary().value(bytes, type, depth: 0)
+        }
+    }
+}
+
+extension WireFormat {
+    /// Format codes of a Bind or Execute as one a column.
+    package static func expand(_ codes: [Int16], count: Int, of what: String) throws(LeibrixError) -> [WireFormat] {
+        var formats: [WireFormat] = []
+        for code in codes {
+            guard let format = WireFormat(rawValue: code) else { throw LeibrixError(.invalidOption, "unsupported format code: \(code)") }
+            formats.append(format)
+        }
+        if formats.isEmpty { return Array(repeating: .text, count: count) }
+        if formats.count == 1 { return Array(repeating: formats[0], count: count) }
+        guard formats.count == count else {
+            throw .violation("bind message has \(formats.count) \(what) formats but \(count) \(what)s", hint: "Give none, one for all, or one each.")
+        }
+        return formats
+    }
+}
+
+extension LeibrixError {
+    package static func violation(_ message: String, hint: String? = nil) -> LeibrixError {
+        LeibrixError(.protocolViolation, message, hint: hint)
+    }
+
+    static func invalidBinary(_ type: String, _ reason: String) -> LeibrixError {
+        LeibrixError(.invalidValue, "incorrect binary data for type \(type): \(reason)", sqlState: "22P03")
+    }
+}
+
+extension DataType {
+    /// The same with as many dimensions as the array has, where those are more.
+    package func holding(_ value: Value) -> DataType {
+        guard case .list(let element) = self, case .list(let items) = value, let first = items.first, case .list = first else { return self }
+        if case .list = element { return .list(element.holding(first)) }
+        return .list(holding(first))
+    }
+}
