@@ -109,6 +109,8 @@ def updates():
         refused("duplicate", cursor.executemany, "INSERT INTO parent (id) VALUES (?)", [(9,), (1,)])
         cursor.execute("INSERT INTO parent VALUES (3, 'c')")
         cursor.execute("INSERT INTO parent VALUES (?, 'd') RETURNING id", (4,))
+    for sql in "COPY parent FROM STDIN", "COPY parent TO STDOUT":
+        refused("COPY has no client", rows, sql)
     equal(rows("DELETE FROM parent WHERE id = 2 RETURNING id"), [(2,)])
     equal(rows("SELECT id FROM parent ORDER BY 1"), [(1,), (3,), (4,)])
 

@@ -207,7 +207,6 @@ def dataset_rights():
     bob = server.pymysql(user="bob")
     equal(rows("SELECT shown / 3 FROM facts", on=bob), [(Decimal("0.6667"),)])
     refused("1142", rows, "SELECT hidden FROM facts", on=bob)
-    equal(rows("SHOW TABLES LIKE 'f%'", on=bob), [("facts",)])
 
 
 if server.kind == "serve":

@@ -59,6 +59,11 @@ extension FlightCall {
 
     /// Runs a statement with its bound values: how many rows it changed, and the record batches that it returned.
     func change(_ statement: FlightStatement) async throws(LeibrixError) -> (count: Int, batches: [[UInt8]]) {
+        let words = statement.words
+        guard words.first != "copy" || !(words.contains("stdin") || words.contains("stdout")) else {
+            throw LeibrixError(
+                .notSupported, "COPY has no client to copy with here", hint: "Use a query, or bulk ingest.")
+        }
         var (count, batches, bytes) = (0, [[UInt8]](), 0)
         func run(_ sql: RelayedSession) async throws(LeibrixError) {
             for values in statement.rows {
@@ -80,7 +85,7 @@ extension FlightCall {
             }
             try await run(link.sql)
             if ["SET", "RESET", "DISCARD ALL"].contains(link.sql.tags.last),
-                !statement.words.prefix(2).contains(where: ["local", "transaction"].contains)
+                !words.prefix(2).contains(where: ["local", "transaction"].contains)
             {
                 try session.record(setting: statement.sql, on: link)
             }

@@ -38,10 +38,12 @@ final class FlightSession: @unchecked Sendable {
 
     var loop: EventLoop { client.loop }
     var user: String { login.opening.user }
-    var transactions: [String] { links.compactMap(\.transaction) }
+    var transactions: [String] { links.filter(\.sql.isOpen).compactMap(\.transaction) }
 
     /// The transaction whose tables catalog calls should see. They cannot name one themselves.
-    var catalogTransaction: String? { links.first { $0.user == nil && $0.sql.status == .active }?.transaction }
+    var catalogTransaction: String? {
+        links.first { $0.user == nil && $0.sql.isOpen && $0.sql.status == .active }?.transaction
+    }
 
     /// Closes the SQL sessions, which rolls their transactions back. From any thread.
     func release() {
@@ -145,6 +147,7 @@ final class FlightSession: @unchecked Sendable {
     }
 
     private func addLink(_ stream: RPCStream) async throws(LeibrixError) -> Link {
+        links.removeAll { !$0.sql.isOpen && $0.user == nil }
         guard links.count + connecting < FlightLimits.linksMax else {
             throw LeibrixError(
                 .tooManyConnections, "the session has \(FlightLimits.linksMax) running calls and open transactions",
