@@ -62,9 +62,10 @@ extension KafkaClient {
 
     /// The offsets that the partition holds.
     func offsets(of partition: Int32) throws(LeibrixError) -> Range<Int64> {
-        var (low, high): (Int64, Int64) = (0, 0)
-        try check(
-            unsafe rd_kafka_query_watermark_offsets(handle, topicName, partition, &low, &high, KafkaLimits.requestMS))
+        // The protocol's times for the two ends. rd_kafka_query_watermark_offsets ignores its timeout in version 2.0.
+        guard let low = try offset(of: partition, atMS: -2), let high = try offset(of: partition, atMS: -1) else {
+            throw unavailable("partition \(partition) has no offsets yet")
+        }
         return low..<max(low, high)
     }
 

@@ -122,7 +122,7 @@ final class KafkaSource: SourceConnector {
             let reader = readers[(turn + step) % readers.count]
             if reader.isEmpty, !reader.isCaughtUp, output.count == 0 {
                 // A fetcher whose queue was full sleeps for up to a second, unless a request wakes it.
-                _ = try client.offsets(of: reader.partition)
+                _ = try client.offset(of: reader.partition, atMS: -1)
                 try refill(reader, client, waitMS: 50)
             }
             if reader.isEmpty {
