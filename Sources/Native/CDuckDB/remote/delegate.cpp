@@ -207,12 +207,14 @@ void lbx_remote_install(duckdb_connection connection) {
 void lbx_remote_set(duckdb_connection connection, lbx_remote_read read, void *context) {
 	auto &client = *reinterpret_cast<duckdb::Connection *>(connection)->context;
 	auto reader = client.registered_state->GetOrCreate<lbx::remote::Reader>(lbx::remote::FUNCTION_NAME);
-	// This pass gives wrong answers for EXISTS with an inequality once unused columns were removed before it.
+	// Once unused columns were removed, these passes go wrong: for EXISTS with an inequality, and a lateral unnest.
 	auto &disabled = duckdb::DBConfig::GetConfig(client).options.disabled_optimizers;
-	if (read) {
-		disabled.insert(duckdb::OptimizerType::DELIMINATOR);
-	} else {
-		disabled.erase(duckdb::OptimizerType::DELIMINATOR);
+	for (auto pass : {duckdb::OptimizerType::DELIMINATOR, duckdb::OptimizerType::UNNEST_REWRITER}) {
+		if (read) {
+			disabled.insert(pass);
+		} else {
+			disabled.erase(pass);
+		}
 	}
 	reader->read = read;
 	reader->context = context;
