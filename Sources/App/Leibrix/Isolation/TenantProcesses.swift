@@ -39,6 +39,8 @@ final class TenantProcesses: Sendable {
 
     /// As `TenantService`'s for tenants in this process.
     private static let idleNanos: UInt64 = 5_000_000_000
+    /// A gateway that gave up on a slow start tries the other workers, and must find the process when it comes back.
+    private static let workerIdleNanos: UInt64 = 60_000_000_000
     /// A process that takes memory without end gets some hundred megabytes in this time.
     private static let lookMS = 100
     private static let healthyNanos: UInt64 = 30_000_000_000
@@ -278,10 +280,11 @@ final class TenantProcesses: Sendable {
 
     /// Gives up those that nobody needs, and ends those that take too much.
     private func look() {
+        let idleNanos = worker == nil ? Self.idleNanos : Self.workerIdleNanos
         for slot in slots.withLock({ Array($0.values) }) {
             guard let process = slot.process, !process.isOver else { continue }
             process.checkMemory()
-            guard worker?.needs(process.tenant) != true, process.retires(idleNanos: Self.idleNanos) else { continue }
+            guard worker?.needs(process.tenant) != true, process.retires(idleNanos: idleNanos) else { continue }
             // Whoever connects now waits for its end.
             slot.starts.start {
                 process.stop(deadlineMS: 0)

@@ -114,6 +114,8 @@ public final class ShardKeeper: Sendable {
                 try await client.ask(.refresh, version, of: record.spec.shards.indices.dropFirst())
                 for _ in 0..<ShardLimits.catchUpNanos / ShardLimits.pollNanos {
                     if datasets.published.contains(where: { $0.dataset == key && $0.mark == wanted }) { return }
+                    // It went to other workers meanwhile, and will never be published here.
+                    if !store.mayLoad(key), wanted != nil, store.readyMark(key) == wanted { return }
                     tick()
                     await pause()
                 }
