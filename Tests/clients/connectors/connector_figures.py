@@ -1,4 +1,4 @@
-"""Connectors beside their peers. LEIBRIX_SCALE=0.01 is a dry run.
+"""Connectors beside their peers. TEST_SCALE=0.01 is a dry run.
 
 usage: connector_figures.py LEIBRIX FOLDER [kafka|mirror]
 """
@@ -6,11 +6,13 @@ import os
 import subprocess
 import time
 
-import psycopg
 from check import done
 from peers import Broker, Leibrix, Postgres, checked, eventually, running
 
-SCALE = float(os.environ.get("LEIBRIX_SCALE", "1"))
+# isort: split
+import psycopg
+
+SCALE = float(os.environ.get("TEST_SCALE", "1"))
 
 
 def seconds_until(read, wanted):
