@@ -149,7 +149,8 @@ class Leibrix(own_server.Server):
     def reports(self, kind, name, state, words=""):
         """Waits until a source, sink or mirror is in a state, with these words in its error."""
         error = f"CASE WHEN strpos(coalesce(error, ''), '{words}') = 0 THEN coalesce(error, '') END"
-        self.expect(f"SELECT {kind}, state, {error} FROM leibrix.{kind}s WHERE {kind} = '{name}'", [(name, state, None)])
+        query = f"SELECT {kind}, state, {error} FROM leibrix.{kind}s WHERE {kind} = '{name}'"
+        self.expect(query, [(name, state, None)])
 
     def sink_identity(self):
         """The name of the only sink at its target."""

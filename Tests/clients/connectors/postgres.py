@@ -219,6 +219,7 @@ with running:
         tenant = server.tenant("acme", f"hosts = ['127.0.0.1:{source.port}']")
         tenant.execute(f"CREATE CATALOG shop WITH (type = 'postgres', uri = '{source.uri}')")
         tenant.execute("CREATE MIRROR owned FROM shop.owned")
+        tenant.execute("CREATE STREAM owned_changes AS SELECT id FROM owned")
         server.process.terminate()
         equal(server.process.wait(60), 0)
         source.execute("INSERT INTO owned VALUES (1)")
