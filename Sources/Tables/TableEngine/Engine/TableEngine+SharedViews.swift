@@ -1,6 +1,7 @@
 // For an engine without tables whose views and schemas are a copy of definitions that several engines share.
 package import Base
 package import Catalog
+internal import Platform
 
 extension TableEngine {
     /// Commits whatever makes the views and schemas those of `wanted`. Blocks.
@@ -43,7 +44,16 @@ extension TableTransaction {
         return catalog
     }
 
+    /// `commit` for a thread that may block. It waits for room in the log, which has none before its first commit.
     package func commitBlocking() throws(LeibrixError) {
-        if let durability = engine.durability { try commitBlocking(durability) } else { try commitInMemory() }
+        let done = Doorbell()
+        final class Outcome: Sendable { let failure = Lock<LeibrixError?>(nil) }
+        let outcome = Outcome()
+        Task {
+            do throws(LeibrixError) { try await commit() } catch { outcome.failure.withLock { $0 = error } }
+            done.ring()
+        }
+        done.wait()
+        if let error = outcome.failure.withLock({ $0 }) { throw error }
     }
 }
