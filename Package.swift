@@ -91,10 +91,11 @@ let rooms: [Room] = [
     // Floor 3: engines.
     Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
+    Room(3, "Datasets/Residency"),
     Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
     Room(3, "Datasets/DatasetEngine", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
-        "Coordination", "ControlStore", "TextFiles", "Acceleration",
+        "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency",
     ]),
     Room(3, "Tables/TableEngine", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
@@ -186,6 +187,7 @@ let rooms: [Room] = [
 let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
+    ("Datasets/ResidencyTests", ["Residency"]),
     ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),
     ("Core/ResourceControlTests", ["ResourceControl", "Base", "Platform"]),
     ("Storage/WriteAheadLogTests", ["WriteAheadLog", "Base", "Platform"]),

@@ -64,6 +64,7 @@ bool ShapeFits(const LogicalType &type, const lbx_column &column) {
 	bool code = column.width == 1 || column.width == 2 || column.width == 4;
 	switch (column.encoding) {
 	case LBX_ALL_NULL:
+	case LBX_ABSENT:
 		return true;
 	case LBX_PLAIN:
 		return !IsNested(physical) && physical != PhysicalType::VARCHAR && column.data &&
@@ -118,6 +119,7 @@ shared_ptr<Snapshot> Snapshot::Make(const lbx_relation &relation) {
 			}
 		}
 		result->groups.push_back(group);
+		result->is_partial |= result->IsAbsent(g);
 		result->starts.push_back(result->starts.back() + group->rows);
 	}
 	result->dictionaries.reset(new DictionarySlot[result->groups.size() * relation.column_count]);
@@ -147,7 +149,9 @@ void Snapshot::SumStatistics() {
 		for (auto group : groups) {
 			auto lengths = group->verify ? Lengths::KNOWN : Lengths::READ;
 			sum.Merge(StatisticsOf(types[i], group->columns[i], group->rows, lengths));
-			samples.push_back(SampleOf(group->columns[i], group->rows));
+			if (group->columns[i].encoding != LBX_ABSENT) {
+				samples.push_back(SampleOf(group->columns[i], group->rows));
+			}
 		}
 		if (groups.empty()) {
 			sum.Copy(BaseStatistics::CreateUnknown(types[i]));

@@ -50,6 +50,9 @@ public:
 	idx_t RowCount() const {
 		return groups.empty() ? facts_rows : starts.back();
 	}
+	// Whether some group is absent.
+	bool is_partial = false;
+	bool IsAbsent(idx_t group) const { return !types.empty() && groups[group]->columns[0].encoding == LBX_ABSENT; }
 	const lbx_row_group &Group(idx_t group) const {
 		return *groups[group];
 	}

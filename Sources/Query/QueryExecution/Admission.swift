@@ -1,4 +1,4 @@
-// Who may use the engine now: at most `running` pieces of work at a time, the rest in one FIFO queue with a bound.
+// Who may use the engine now: at most `running` pieces of work at a time, the rest in one queue with a bound, short work first.
 //
 // A piece of work is a hop: a statement's start with its first rows, or a group of further batches of a large result. A
 // session has at most one at a time (and one ahead), so first come, first served is a fair share between sessions, and a
@@ -17,7 +17,7 @@ package final class Admission: Sendable {
     private struct State {
         var running = 0
         /// What has left it is freed by who took it: a statement's end may want to start work here.
-        var queue = FIFO<Waiter>()
+        var queue = ShortFirstQueue<Waiter>()
         var next: UInt64 = 0
     }
 
@@ -71,7 +71,7 @@ package final class Admission: Sendable {
             }
             if isBounded && state.queue.count >= queueMax { return .full }
             state.next += 1
-            state.queue.append(Waiter(number: state.next, run: run, fail: fail, control: control))
+            state.queue.append(Waiter(number: state.next, run: run, fail: fail, control: control), isLong: control?.isLong ?? true)
             return .wait(state.next)
         }
         switch decision {

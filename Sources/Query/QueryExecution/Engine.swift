@@ -178,7 +178,10 @@ package final class Engine: Sendable {
     {
         let facts = try plan.bind(request.parameters, on: executor.connection)
         guard let routed = request.routed else { return try plan.execute() }
-        guard facts.map(routed.bound) ?? !routed.isDryRun else { return nil }
+        guard facts.map(routed.bound) ?? !routed.isDryRun else {
+            if let refusal = routed.refusal, !routed.isDryRun { throw refusal }
+            return nil
+        }
         var late: QueryFacts?
         defer { if facts == nil || late != nil { routed.boundLate(late) } }
         return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.execute() }

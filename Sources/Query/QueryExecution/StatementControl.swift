@@ -9,6 +9,7 @@ package final class StatementControl: Sendable {
     package enum Stop: Sendable, Equatable {
         case cancelled
         case timeout(milliseconds: Int)
+        case cpuLimit(milliseconds: Int)
         case closed
 
         package var error: LeibrixError {
@@ -18,6 +19,10 @@ package final class StatementControl: Sendable {
                 LeibrixError(
                     .statementTimeout, "canceling statement due to statement timeout",
                     hint: "It ran longer than statement_timeout, \(milliseconds) ms.")
+            case .cpuLimit(let milliseconds):
+                LeibrixError(
+                    .limitExceeded, "the statement uses more than \(milliseconds) ms of CPU, the tenant's max_cpu_time",
+                    hint: "Read fewer rows, or ask an administrator to raise the limit.")
             case .closed: LeibrixError(.cancelled, "the statement was closed")
             }
         }
@@ -26,6 +31,9 @@ package final class StatementControl: Sendable {
     private struct State {
         var connection: Connection?
         var stop: Stop?
+        var cpu = CPUMeter()
+        var cpuLimitMS: Int?
+        var isCPUWatched = false
         var abandon: (@Sendable () -> Void)?
     }
 
@@ -33,7 +41,35 @@ package final class StatementControl: Sendable {
     private let memoryBefore = Atomic<Int>(-1)
     private let memoryMost = Atomic<Int>(0)
 
-    package init() {}
+    /// It waits behind short statements.
+    package let isLong: Bool
+
+    package init(isLong: Bool = false, measuresCPU: Bool = false) {
+        self.isLong = isLong
+        if measuresCPU { state.withLock { $0.cpu.usedNanos = 0 } }
+    }
+
+    package var cpuNanos: Int? { state.withLock { $0.cpu.usedNanos } }
+
+    /// While the statement is not running. nil lifts the limit, also from a statement that it has stopped.
+    package func limitCPU(milliseconds: Int?) {
+        state.withLock { state in
+            (state.cpuLimitMS, state.cpu.usedNanos) = (milliseconds, state.cpu.usedNanos ?? 0)
+            if case .cpuLimit = state.stop { state.stop = nil }
+        }
+    }
+
+    private func watchCPU() {
+        _ = Self.reminders.arm(milliseconds: Self.reminderMS) { [self] in
+            let (exceeded, goesOn) = state.withLock { state -> (Int?, Bool) in
+                state.isCPUWatched = state.connection != nil
+                if state.isCPUWatched { state.cpu.sample() }
+                let usedMS = (state.cpu.usedNanos ?? 0) / 1_000_000
+                return (state.cpuLimitMS.flatMap { usedMS > $0 ? $0 : nil }, state.isCPUWatched)
+            }
+            if let exceeded { stop(.cpuLimit(milliseconds: exceeded)) } else if goesOn { watchCPU() }
+        }
+    }
 
     /// Greatest growth of the engine's working memory that was seen while the statement ran, in bytes; nil if it never came to
     /// the engine. Statements beside it count as well: an upper bound of its own.
@@ -58,11 +94,14 @@ package final class StatementControl: Sendable {
 
     /// From here to `leave`, stopping interrupts this connection.
     package func enter(_ connection: Connection) throws(LeibrixError) {
-        let stop = state.withLock { state in
-            if state.stop == nil { state.connection = connection }
-            return state.stop
+        let (stop, startsWatch) = state.withLock { state -> (Stop?, Bool) in
+            guard state.stop == nil else { return (state.stop, false) }
+            if state.connection == nil { state.cpu.start() }
+            state.connection = connection
+            return (nil, state.cpuLimitMS != nil && !exchange(&state.isCPUWatched, with: true))
         }
         if let stop { throw stop.error }
+        if startsWatch { watchCPU() }
     }
 
     /// How far the connection is with the statement, 0 to 1; nil when it does not work now or cannot tell.
@@ -70,7 +109,10 @@ package final class StatementControl: Sendable {
 
     package func leave() {
         // Freed after the lock.
-        _ = state.withLock { $0.connection.take() }
+        _ = state.withLock { state in
+            if state.connection != nil { state.cpu.stop() }
+            return state.connection.take()
+        }
     }
 
     /// While waiting for a place: what takes the statement out of the queue. False if it was stopped already.
@@ -116,6 +158,7 @@ package final class StatementControl: Sendable {
     private func remind() {
         _ = Self.reminders.arm(milliseconds: Self.reminderMS) { [self] in
             let works = state.withLock { state in
+                guard state.stop != nil else { return false }
                 state.connection?.interrupt()
                 return state.connection != nil
             }

@@ -11,7 +11,7 @@ package final class TenantGates: Sendable {
 
     private struct Gate {
         var running = 0
-        var queue: [Waiter] = []
+        var queue = ShortFirstQueue<Waiter>()
     }
 
     private struct State {
@@ -36,7 +36,7 @@ package final class TenantGates: Sendable {
                 }
                 guard state.gates[tenant, default: Gate()].queue.count < queueMax else { return .full }
                 state.next += 1
-                state.gates[tenant, default: Gate()].queue.append(Waiter(number: state.next, continuation: continuation))
+                state.gates[tenant, default: Gate()].queue.append(Waiter(number: state.next, continuation: continuation), isLong: control.isLong)
                 return .wait(state.next)
             }
             switch decision {
@@ -53,25 +53,22 @@ package final class TenantGates: Sendable {
         _ = control.wait(nil)
     }
 
-    /// Gives a place back; the one who waited longest takes it. Harmless for a tenant without a bound.
+    /// Gives a place back; the next in the queue takes it. Harmless for a tenant without a bound.
     package func leave(_ tenant: String) {
         let next = state.withLock { state -> Waiter? in
             guard var gate = state.gates[tenant], gate.running > 0 else { return nil }
-            defer { state.gates[tenant] = gate.running == 0 && gate.queue.isEmpty ? nil : gate }
-            guard !gate.queue.isEmpty else {
+            defer { state.gates[tenant] = gate.running == 0 && gate.queue.count == 0 ? nil : gate }
+            guard let next = gate.queue.popFirst() else {
                 gate.running -= 1
                 return nil
             }
-            return gate.queue.removeFirst()
+            return next
         }
         next?.continuation.resume(returning: nil)
     }
 
     private func abandon(_ tenant: String, _ number: UInt64, _ control: StatementControl) {
-        let waiter = state.withLock { state -> Waiter? in
-            guard let index = state.gates[tenant]?.queue.firstIndex(where: { $0.number == number }) else { return nil }
-            return state.gates[tenant]?.queue.remove(at: index)
-        }
+        let waiter = state.withLock { $0.gates[tenant]?.queue.remove { $0.number == number } }
         guard let waiter else { return }
         do throws(LeibrixError) { try control.check() } catch { return waiter.continuation.resume(returning: error) }
         waiter.continuation.resume(returning: StatementControl.Stop.cancelled.error)

@@ -13,6 +13,8 @@ package enum Route: String, Sendable, CaseIterable {
     case local
     /// The workers that hold a dataset's shards.
     case stages
+    /// Resident epochs from memory and the others from the source, at one snapshot.
+    case split
     case source
 }
 
@@ -29,6 +31,7 @@ package struct RouteFacts: Sendable {
     package var isSharded = false
     /// Why the datasets cannot answer, if their sources may.
     package var sourceReason: String?
+    package var isSplit = false
     package var cache = Cache.miss
     /// nil if no aggregate is computed per epoch; `declined` may say why.
     package var providers: ProviderSummary?
@@ -51,7 +54,7 @@ package func decide(_ facts: RouteFacts) -> RouteDecision {
     if facts.isPoint { return RouteDecision(route: .point, reason: "an index or a few rows answer it") }
     if let reason = facts.sourceReason {
         let skipped = skipping([.cache, .rollup, .partials, .local], "it needs rows from the source")
-        return RouteDecision(route: .source, reason: reason, skipped: skipped)
+        return RouteDecision(route: facts.isSplit ? .split : .source, reason: reason, skipped: skipped)
     }
     guard facts.accelerates else { return scan(facts, skipping([.cache, .rollup, .partials], "acceleration is off")) }
     var skipped: [(route: Route, reason: String)]

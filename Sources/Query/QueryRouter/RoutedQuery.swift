@@ -6,7 +6,7 @@
 // 3. `ended`, before the executor is given back: computed partials go to their cache.
 // 4. `store`: the result is cached under the versions that were read, which need not be the current ones any more.
 package import Acceleration
-internal import Base
+package import Base
 package import Columnar
 package import Doorway
 package import DuckDBKit
@@ -32,6 +32,12 @@ package final class RoutedQuery: @unchecked Sendable {
     package let isDryRun: Bool
     package var caching: Caching?
     package var waitsForWholeResult = true
+    /// The tenant's max_scan_rows.
+    package var scanRowsMax = Int.max
+    /// Why the query is not even started here.
+    package private(set) var refusal: LeibrixError?
+    /// For the client.
+    package private(set) var notice: LeibrixError?
     /// Those of the bind for this execution.
     package private(set) var query: QueryFacts?
     package private(set) var cached: CachedResult?
@@ -71,17 +77,36 @@ package final class RoutedQuery: @unchecked Sendable {
     /// Returns whether the plan is to be executed.
     package func bound(_ query: QueryFacts) -> Bool {
         finishAggregates()
-        self.query = query
+        (self.query, refusal) = (query, nil)
         (facts.isSharded, facts.declined) = (query.isSharded, abandoned ?? query.declined)
         byPlan = planKey(query)
         if cached != nil || byPlan.map(find) == true { return false }
         let plans = accelerator.map { query.aggregates.map($0.plan) } ?? []
         facts.providers = plans.isEmpty ? nil : plans.reduce(into: ProviderSummary()) { $0.add($1.summary) }
         estimatedRows = query.relations.reduce(facts.providers?.rows ?? 0) { $0 + $1.scanRows.upperBound }
-        guard !isDryRun else { return false }
+        refusal = refusal(of: query)
+        guard !isDryRun, refusal == nil else { return false }
         running = plans
         for plan in plans { accelerator?.start(plan) }
         return true
+    }
+
+    /// Only for what is certain. A query that may stop early is started, and checked while it runs.
+    private func refusal(of query: QueryFacts) -> LeibrixError? {
+        let needsEvicted = facts.providers?.readsEvicted == true
+        if let partial = query.relations.first(where: { $0.readsEvicted.certainly || $0.isPartial && needsEvicted }) {
+            return .evicted(dataset: partial.shownName)
+        }
+        let rows = query.relations.reduce(facts.providers?.certainRows ?? 0) { $0 + $1.scanRows.lowerBound }
+        guard waitsForWholeResult, rows > scanRowsMax else { return nil }
+        return LeibrixError(
+            .limitExceeded, "the statement reads more than \(scanRowsMax) rows, the tenant's max_scan_rows",
+            detail: "It would read at least \(rows) rows, and was not started.")
+    }
+
+    /// The error that the query may still meet after its first rows, when it is too late to ask the source.
+    package var lateRefusal: LeibrixError? {
+        query?.relations.first(where: \.readsEvicted.possibly).map { .evicted(dataset: $0.shownName) }
     }
 
     private func planKey(_ query: QueryFacts) -> ResultKey? {
@@ -108,6 +133,14 @@ package final class RoutedQuery: @unchecked Sendable {
 
     package func abandonAcceleration(after sqlState: String) {
         abandoned = "an expression failed with SQLSTATE \(sqlState) when it was computed per epoch"
+    }
+
+    package func noteNewerSnapshot(ofDataset name: String) {
+        let reason = "the source of dataset \"\(name)\" no longer has the snapshot of its epochs"
+        (facts.isSplit, facts.sourceReason) = (false, reason)
+        notice = LeibrixError(
+            .notReady, reason, hint: "The whole answer is from its current snapshot. REFRESH DATASET catches up.",
+            sqlState: "01000")
     }
 
     package func ended(scannedRows: Int) {

@@ -23,6 +23,7 @@ enum QuotaSource: Sendable {
         let columns: [DataType.Field] = [
             .init("cpu_reserved", .bigInt), .init("dataset_memory_bytes", .bigInt), .init("enforcement", .varchar),
             .init("processors", .varchar), .init("memory_limit_bytes", .bigInt),
+            .init("max_cpu_time_ms", .bigInt), .init("on_limit", .varchar),
         ]
         return SystemTable(schema: table.schema, name: table.name, columns: table.columns + columns) {
             () throws(LeibrixError) in
@@ -33,6 +34,7 @@ enum QuotaSource: Sendable {
                 let quotas: [Value] = [.optional(tenant.cpuReserved), .optional(tenant.datasetMemoryBytes)]
                 let enforced: [Value] = [
                     .optional(status[0].string), .optional(status[1].string), .optional(status[2].integer),
+                    .optional(tenant.maxCPUTimeMS), .string((tenant.onLimit ?? .error).rawValue),
                 ]
                 return row + quotas + enforced
             }

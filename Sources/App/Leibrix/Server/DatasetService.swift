@@ -161,6 +161,13 @@ final class DatasetService: DatasetDefinitions {
         try await engine.setRollup(rollup, named: name, on: TenantName(tenant, dataset))
     }
 
+    func recentRows(_ name: String, rowsMax: Int) -> String? {
+        engine.recentRows(of: TenantName(tenant, name), rowsMax: Int64(rowsMax))
+    }
+    func limitAction(_ name: String) -> LimitAction? { engine.record(TenantName(tenant, name))?.spec.onLimit }
+    func places(_ name: String, in micros: ClosedRange<Int64>, heats: Bool) -> EpochPlaces? {
+        engine.places(of: TenantName(tenant, name), in: micros, heats: heats)
+    }
     func hasEngine(_ name: String) -> Bool { engine.hasEngine(tenant: tenant, name: name) }
     func hasFallback(_ name: String) -> Bool { engine.hasFallback(tenant: tenant, name: name) }
 

@@ -43,6 +43,12 @@ public enum DatasetLimits {
     /// By what factor a load's size may differ from what the source's statistics suggest, and from what a sample does.
     static let roughBytesError: Int64 = 2
     static let sampledBytesError = 1.2
+    /// The part of its memory that a partial dataset fills. The rest is for refreshes, rollups and other datasets.
+    static let residentShare = 0.85
+    /// A partial dataset rests this many times as long as its last load took before heat moves its epochs again.
+    static let rebalancePause: Int64 = 4
+    static let evictionWaitMS = 5_000
+    static let reclaimPauseMS: Int64 = 30_000
     /// Places that such a sample is taken at, and its rows and bytes over all of them.
     static let samplePlaces: Int64 = 8
     static let sampleRowsMax: Int64 = 1_966_080

@@ -1,6 +1,7 @@
 public import Base
 internal import Catalog
 internal import DuckDBKit
+internal import Residency
 
 /// A dataset in this process.
 struct DatasetState: Sendable {
@@ -20,6 +21,8 @@ struct DatasetState: Sendable {
     var isReread = false
     /// When it may be read anew, by the steady clock.
     var rereadDueMS: Int64 = 0
+    var residency = ResidencyPolicy()
+    var rebalanceDueMS: Int64 = 0
     /// A READY set whose files were damaged or missing: nothing is served until a load has made it whole.
     var needsReload = false
     /// The definition that CREATE OR REPLACE is loading. It is stored by the flip that makes its epochs READY.

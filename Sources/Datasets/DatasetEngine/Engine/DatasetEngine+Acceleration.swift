@@ -93,6 +93,9 @@ extension DatasetRecord {
     /// By content, so an epoch that is loaded again with the same bytes keeps what was derived from it.
     func contentIDs(of epochs: [EpochRecord]) -> [UInt64] {
         let schema = stableDigest(columns.map { "\($0.name) \($0.type)" })
-        return epochs.map { stableHash([schema, $0.epochID] + $0.segments.map { String($0.checksum) }) }
+        return epochs.map { epoch in
+            let checksums = epoch.eviction?.checksums ?? epoch.segments.map(\.checksum)
+            return stableHash([schema, epoch.epochID] + checksums.map { String($0) })
+        }
     }
 }

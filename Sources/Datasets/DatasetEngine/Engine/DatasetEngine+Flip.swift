@@ -12,31 +12,30 @@ extension DatasetEngine {
     /// 1. Everything that can fail comes first: the files are mapped and the snapshot is made.
     /// 2. The commit is the flip: after it a restart serves the new set, before it the old one.
     /// 3. Memory and the attached instances follow. Statements that run keep the snapshot they have.
-    func flip(_ load: EpochLoad) throws(LeibrixError) {
-        let key = load.plan.dataset
-        let dataset = try requireDataset(key, generation: load.plan.generation)
-        let fresh = load.resident()
-        let kept = load.plan.kept.compactMap { dataset.epochs[$0] }
-        guard kept.count == load.plan.kept.count else {
+    func flip(_ plan: LoadOutline, fresh: [ResidentEpoch], committed: () -> Void) throws(LeibrixError) {
+        let key = plan.dataset
+        let dataset = try requireDataset(key, generation: plan.generation)
+        let kept = plan.kept.compactMap { dataset.epochs[$0] }
+        guard kept.count == plan.kept.count else {
             throw LeibrixError(.internal, "an epoch of dataset \"\(key.name)\" that was to be kept is gone")
         }
-        let record = flipped(dataset.record, load.plan)
+        let record = flipped(dataset.record, plan)
         let snapshot = try makeSnapshot(record, kept + fresh)
         var writes: [ControlWrite] = [.put(.dataset(record))]
         writes += fresh.map { .put(.epoch($0.record)) }
-        writes += load.plan.retired.compactMap { gone in
+        writes += plan.retired.compactMap { gone in
             dataset.epochs[gone.version].map { .put(.epoch(Self.retired($0.record, gone.reason))) }
         }
         writes += Self.failures(dataset).map { .delete($0) }
         try commitUnlessDropped(key, dataset, writes)
         faults.reach(.afterFlip)
-        load.handOver()
-        guard show(load.plan, record, snapshot, fresh) else {
+        committed()
+        guard show(plan, record, snapshot, fresh) else {
             throw LeibrixError(.cancelled, "dataset \"\(key.name)\" was dropped while it loaded")
         }
         Log.info(
             "dataset.ready", .text("tenant", key.tenant), .text("dataset", key.name), .number("epochs", fresh.count), .number("kept", kept.count),
-            .number("retired", load.plan.retired.count), .number("rows", load.plan.rows), .text("snapshot", record.snapshotID ?? ""))
+            .number("retired", plan.retired.count), .number("rows", plan.rows), .text("snapshot", record.snapshotID ?? ""))
     }
 
     /// The source moved on without a change to any epoch.

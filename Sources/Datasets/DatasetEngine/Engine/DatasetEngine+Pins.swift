@@ -18,6 +18,7 @@ extension DatasetEngine {
         for (epoch, id) in zip(sorted, record.contentIDs(of: sorted.map(\.record))) {
             let before = groups.count
             for segment in epoch.segments { groups += try segment.rowGroups(for: relation) }
+            groups += epoch.record.absentGroups(in: record)
             identity.epochs.append((id, groups.count - before))
         }
         let (key, versions) = (record.spec.key, epochs.map(\.record.versionKey))

@@ -12,6 +12,7 @@ extension DatasetEngine {
         updateAccelerator()
         releaseEarlierShards()
         renewBudget(onlyIfDue: true)
+        rebalance()
         let now = steadyMS
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
             let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)
@@ -93,7 +94,7 @@ extension DatasetEngine {
         }
     }
 
-    private func ended(_ key: TenantName, _ generation: Int64, _ result: Result<Void, LeibrixError>) {
+    func ended(_ key: TenantName, _ generation: Int64, _ result: Result<Void, LeibrixError>) {
         let now = steadyMS
         let jitter = Double(UInt32(truncatingIfNeeded: Random.integer(UInt64.self))) / Double(UInt32.max)
         let next = state.withLock { state -> (waiters: [RefreshLane.Waiter], startsNext: Bool, isForced: Bool)? in

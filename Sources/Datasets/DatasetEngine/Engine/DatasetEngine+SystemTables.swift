@@ -35,7 +35,7 @@ extension DatasetEngine {
             .init("replicas", .bigInt), .init("fallback", .boolean), .init("epochs", .bigInt), .init("rows", .bigInt),
             .init("bytes", .bigInt), .init("snapshot_id", .varchar), .init("created_at", .timestampTZ),
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
-            .init("dialect", .varchar),
+            .init("dialect", .varchar), .init("on_limit", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
             let found = shown { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
@@ -56,7 +56,7 @@ extension DatasetEngine {
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
             .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()), .optional(dataset.failure?.message),
             .boolean(dataset.isReread), .optional(spec.sharding?.column), .optional(spec.sharding.map { Int64($0.count) }),
-            .string((spec.dialect ?? .duckDB).rawValue),
+            .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
         ]
     }
 
@@ -67,9 +67,15 @@ extension DatasetEngine {
             .init("version", .bigInt), .init("range_start", .timestampTZ), .init("range_end", .timestampTZ),
             .init("min_time", .timestampTZ), .init("max_time", .timestampTZ), .init("dimension_values", .varchar),
             .init("created_at", .timestampTZ), .init("ready_at", .timestampTZ),
+            .init("resident", .boolean), .init("score", .double),
         ]
         return SystemTable(schema: "leibrix", name: "epochs", columns: columns) { [self] () throws(LeibrixError) in
-            epochRecords { tenant == nil || $0.tenant == tenant }.map(Self.row)
+            let scores = state.withLock { $0.datasets.mapValues(\.scores) }
+            return epochRecords { tenant == nil || $0.tenant == tenant }.map { epoch in
+                let score = epoch.range.flatMap { scores[epoch.datasetKey]?[$0.startMS] }
+                let isResident = epoch.state == .ready && epoch.eviction == nil
+                return Self.row(epoch) + [.boolean(isResident), score.map(Value.double) ?? .null]
+            }
         }
     }
 

@@ -63,7 +63,8 @@ final class EpochLoad {
             load.rowsTotal = plan.rows
         }
         if plan.rows > 0 { try Files.createDirectory(directory) }
-        try loader.send(["do": "write", "folder": .string(directory)])
+        let only: JSON = plan.isPartial ? .array(plan.loads.map { .integer($0.key) }) : .null
+        try loader.send(["do": "write", "folder": .string(directory), "only": only])
         while true {
             let message = try loader.receive()
             if let rows = message["rows"]?.integer { engine.updateLoad(loadID) { $0.rowsDone += rows } }
@@ -156,6 +157,18 @@ final class EpochLoad {
             epoch.record.readyMicros = engine.nowMicros
             _ = epoch.machine.handle(.flipped)
             return ResidentEpoch(record: epoch.record, machine: epoch.machine, segments: epoch.segments)
+        }
+    }
+
+    /// The epochs that stay at the source, as READY.
+    func skipped() -> [ResidentEpoch] {
+        plan.skipped.map { planned, bytes in
+            var stub = record(planned)
+            let times = planned.expected.minMicros.flatMap { low in planned.expected.maxMicros.map { low...$0 } }
+            (stub.state, stub.readyMicros, stub.rows) = (.ready, engine.nowMicros, planned.expected.rows)
+            stub.timeBounds = times.map(TimeBounds.init(micros:))
+            stub.eviction = Eviction(bytes: bytes, timesMicros: times)
+            return ResidentEpoch(record: stub, machine: EpochMachine(recovered: .ready))
         }
     }
 

@@ -23,6 +23,7 @@ struct RefreshRun: Sendable {
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
         if replacement != nil || dataset.record.isOutdated { return true }
+        if engine.wantedEvictions(dataset) != dataset.evictedStarts { return true }
         let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog, wanted: wantedMark(dataset)) }
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
         let isSame = dataset.spec.recordedMark(poll.mark) == dataset.record.sourceMark && dataset.published != nil
@@ -36,6 +37,10 @@ struct RefreshRun: Sendable {
     }
 
     private func wantedMark(_ dataset: DatasetState) -> String? {
+        // Moving epochs in and out of memory is no reason to leave the snapshot.
+        if !isForced, dataset.spec.refreshMS == nil, dataset.failure == nil, dataset.isPartial {
+            return dataset.record.polledMark
+        }
         guard let whole = dataset.spec.wholeKey else { return nil }
         return ShardRule.wanted(
             isFirst: key == whole.shard(0), first: engine.configuration.readyMark(whole.shard(0)), whole: engine.configuration.readyMark(whole),
@@ -54,7 +59,7 @@ struct RefreshRun: Sendable {
     }
 
     func load() throws(LeibrixError) {
-        var dataset = try engine.requireDataset(key, generation: generation)
+        var dataset = try unpinnedDataset()
         // A new definition keeps neither the columns nor the epochs of the old one.
         let isRedefined = replacement != nil || dataset.record.isOutdated
         if isRedefined {
@@ -67,6 +72,8 @@ struct RefreshRun: Sendable {
         defer {
             let now = engine.steadyMS
             engine.state.withLock { $0.datasets[key]?.rereadDueMS = now + (now - begun) * Int64(DatasetLimits.rereadPause) }
+            let rested = now + (now - begun) * DatasetLimits.rebalancePause
+            engine.state.withLock { $0.datasets[key]?.rebalanceDueMS = rested }
         }
         var planned: [PlannedEpoch] = []
         do throws(LeibrixError) {
@@ -84,9 +91,28 @@ struct RefreshRun: Sendable {
     private func load(
         _ dataset: DatasetState, _ loadID: Int64, reloadsAll: Bool, _ planned: inout [PlannedEpoch]
     ) throws(LeibrixError) -> Bool {
+        do throws(LeibrixError) {
+            return try load(dataset.record, loadID, reloadsAll: reloadsAll, refusal: nil, &planned)
+        } catch where error.code == .memoryBudget && !dataset.isPartial {
+            guard dataset.spec.fallback, dataset.spec.sharding == nil, dataset.spec.timeColumn != nil else { throw error }
+            return try load(dataset.record, loadID, reloadsAll: reloadsAll, refusal: error, &planned)
+        }
+    }
+
+    /// With a `refusal` of the whole plan, only the epochs that fit are loaded.
+    private func load(
+        _ record: DatasetRecord, _ loadID: Int64, reloadsAll: Bool, refusal: LeibrixError?,
+        _ planned: inout [PlannedEpoch]
+    ) throws(LeibrixError) -> Bool {
+        var dataset = try unpinnedDataset()
+        dataset.record = record
+        let (isPartial, evictions) = (refusal != nil || dataset.isPartial, engine.wantedEvictions(dataset))
+        // An evicted epoch that the loader is not told of is planned as a new one.
+        let ready = dataset.ready.filter { $0.eviction == nil || evictions.containsStart(of: $0.range) }
         let request: JSON = [
+            "partial": .bool(isPartial),
             "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
-            "ready": .array(dataset.ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
+            "ready": .array(ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
         ]
         try engine.configuration.check(catalog)
         return try engine.loader.use(key.tenant, dataset: key.name) { loader throws(LeibrixError) in
@@ -101,6 +127,11 @@ struct RefreshRun: Sendable {
             try checkEpochs(plan)
             let epochs = plan.loads.count + plan.kept.count
             if epochs > dataset.ready.count { try engine.configuration.admitEpochs?(key, epochs) }
+            if isPartial {
+                try fit(&plan, loader, refusal: refusal)
+                let gone = Set(try unpinnedDataset().ready.map(\.versionKey)).subtracting(plan.kept)
+                plan.retired = gone.map { ($0, "replaced by a newer load, or gone from the source") }
+            }
             return try perform(plan, loadID, loader)
         }
     }
@@ -120,6 +151,11 @@ struct RefreshRun: Sendable {
 
     /// Refuses what will not fit. A load near the budget is begun: its row groups are counted as they come, which is exact.
     private func checkBudget(_ plan: LoadOutline, _ loader: LoaderWorker) throws(LeibrixError) {
+        if plan.isPartial { return engine.reclaim(plan.bytes, for: key) }
+        // A dataset that cannot fit anyway takes nothing from the others before it knows its share.
+        if plan.bytes / DatasetLimits.roughBytesError < engine.room(for: key, takingAll: true) {
+            engine.reclaim(plan.bytes * DatasetLimits.roughBytesError, for: key)
+        }
         guard !engine.state.withLock({ $0.hasRoom(for: plan.bytes * DatasetLimits.roughBytesError) }) else { return }
         let bytes = try loader.ask(["do": "estimate"])["bytes"]?.integer ?? plan.bytes
         try engine.state.withLock { state throws(LeibrixError) in
@@ -144,11 +180,14 @@ struct RefreshRun: Sendable {
                 try load.forget()
                 return false
             }
-            try engine.revising { () throws(LeibrixError) in try engine.flip(load) }
+            try engine.revising { () throws(LeibrixError) in
+                try engine.flip(plan, fresh: load.resident() + load.skipped(), committed: load.handOver)
+            }
         } catch {
             // Nothing may write there any more.
             loader.interrupt()
-            load.abandon()
+            // After this error another plan may follow, which would not know of these records.
+            if error.code == .memoryBudget { try load.forget() } else { load.abandon() }
             throw error
         }
         engine.endLoad(loadID, phase: .done)

@@ -22,17 +22,22 @@ struct LoadWork {
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
         var found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
         if let remote = found.remote { found.relation = try remote.copy(of: record.spec, nowMS: nowMS, connection) }
-        let planner = LoadPlanner(
+        var planner = LoadPlanner(
             record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
-        let plan = try planner.plan(found, connection)
+        planner.mayAppend = request["partial"]?.bool != true
+        var plan = try planner.plan(found, connection)
         try service.link.send(["plan": plan.outline.json])
         let isConfined = service.database.isConfined(record.spec.tenant)
         var answer = try service.link.receive()
-        if answer?["do"]?.string == "estimate" {
+        while answer?["do"]?.string == "estimate" {
             try service.link.send(["bytes": .integer(SizeSample(plan: plan, isConfined: isConfined, connection: connection).estimatedBytes())])
             answer = try service.link.receive()
         }
         guard let answer, answer["do"]?.string == "write", let folder = answer["folder"]?.string else { return [:] }
+        if let only = answer["only"]?.all(\.integer).map(Set.init) {
+            // The files of kept epochs may have been evicted meanwhile.
+            (plan.loads, plan.kept, plan.isPartial) = (plan.loads.filter { only.contains($0.key) }, [], true)
+        }
         let writer = EpochWriter(
             plan: plan, threads: service.configuration.loaderThreads, directory: folder, isConfined: isConfined,
             engine: EngineLine(service.link))

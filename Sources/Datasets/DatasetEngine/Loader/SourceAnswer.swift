@@ -2,7 +2,9 @@
 //
 // It runs in a database of its own that holds one view a dataset, each over one snapshot of its source. The view is made from the same plan as a
 // load is: the same columns, the same rows (filter, dimensions, retention), and the survey has compared the source's rows with its metadata.
-// So the answer is what the dataset would give were it READY now, or an error; never a mixture of epochs and source. An engine for large queries is not
+// So the answer is what the dataset would give were it READY now, or an error. Resident epochs stand in only
+// for the very snapshot that they were made of (see SplitRead).
+// An engine for large queries is not
 // surveyed: it gets as much of the statement as it can run.
 internal import Base
 internal import Catalog
@@ -17,6 +19,8 @@ struct SourceAnswer {
         let adapter: any SourceAdapter
         let table: [String]
         let record: DatasetRecord
+        /// Of a partial dataset.
+        let epochs: JSON?
 
         init(_ json: JSON, _ configuration: DatasetEngineConfiguration) throws(LeibrixError) {
             guard let catalog = json["catalog"].flatMap({ CatalogSpec(json: $0) }), let record = json["dataset"].flatMap({ DatasetRecord(json: $0) }) else {
@@ -25,6 +29,13 @@ struct SourceAnswer {
             adapter = SourceAdapters.make(catalog, configuration)
             table = (json["table"]?.array ?? []).compactMap(\.string)
             self.record = record
+            epochs = json["epochs"]?.members == nil ? nil : json["epochs"]
+        }
+
+        /// A partial dataset asks for the snapshot of its epochs, and gets the newest if that is gone.
+        func poll(_ connection: Connection) throws(LeibrixError) -> SourcePoll {
+            let wanted = epochs == nil ? nil : record.polledMark
+            return try adapter.poll(table, pinned: record.spec.snapshot, wanted: wanted, connection)
         }
 
         func key(_ poll: SourcePoll) -> SourceQueries.Key {
@@ -93,10 +104,19 @@ struct SourceAnswer {
             try? connection.execute("DETACH DATABASE IF EXISTS leibrix")
         }
         var (marks, remote, datasets): ([String], [RemoteTable], [RelationChange]) = ([], [], [])
+        let relations = try RelationCatalog(attachingTo: connection, name: "leibrix")
+        var newer: [String] = []
         for (place, read) in reads.enumerated() {
             let (view, path) = ("temp.main.lbx_source_\(place)", read.record.spec.relationPath)
             try asking(read) { () throws(LeibrixError) in
-                let found = try self.query(read, delegates)
+                var found = try self.query(read, delegates)
+                if let epochs = read.epochs, read.adapter.marksAreExact {
+                    if found.mark != read.record.polledMark {
+                        newer.append("\(read.record.spec.qualifiedName)")
+                    } else if scope.splits {
+                        found.sql = try split(found.sql, read.record, epochs, relations)
+                    }
+                }
                 try connection.execute("CREATE OR REPLACE TEMPORARY VIEW \(view) AS \(found.sql)")
                 marks.append(found.mark)
                 if let table = found.remote { remote.append(table) }
@@ -107,11 +127,23 @@ struct SourceAnswer {
             let query = "SELECT * FROM \(view) AS \(sqlIdentifier(path.name))" + (policy ?? SQLDialect.duckDB.viewMark)
             datasets.append(.view(schema: path.schema, name: path.name, query: query))
         }
-        try scope.install(datasets, into: RelationCatalog(attachingTo: connection, name: "leibrix"), connection)
+        try scope.install(datasets, into: relations, connection)
         try connection.execute("SET TimeZone = \(sqlString(request["time_zone"]?.string ?? "UTC"))")
         let answer = try write(sql, in: scope, over: remote, folder)
         for (read, mark) in zip(reads, marks) where read.adapter.mayChangeWhileReading { try check(read, mark) }
-        return answer
+        return .object((answer.members ?? []) + [JSON.Member("newer", JSON(names: newer))])
+    }
+
+    /// The same rows as `sql`, with those of resident epochs read from their segments.
+    private func split(_ sql: String, _ record: DatasetRecord, _ epochs: JSON, _ relations: RelationCatalog)
+        throws(LeibrixError) -> String
+    {
+        guard let read = try? SplitRead(epochs, of: record, dataDirectory: service.configuration.dataDirectory)
+        else { return sql }
+        // No statement can guess the name, and so get around a row policy.
+        let name = "resident_\(Random.integer(UInt64.self))"
+        try relations.publish([.put(schema: "public", name: name, read.resident)])
+        return read.query(resident: "leibrix.public." + name, source: sql)
     }
 
     private func asking<T>(_ read: Read, _ body: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
@@ -125,7 +157,7 @@ struct SourceAnswer {
         sql: String, mark: String, remote: RemoteTable?
     ) {
         try service.database.prepare(connection, for: read.adapter, table: read.table)
-        let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
+        let poll = try read.poll(connection)
         if let known = service.queries[read.key(poll)] { return (known.sql, poll.mark, nil) }
         let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: delegates), connection)
         let planner = LoadPlanner(record: read.record, ready: [], nowMS: service.configuration.clock.wallMicros() / 1_000, reloadsAll: false)
@@ -179,7 +211,7 @@ struct SourceAnswer {
     }
 
     private func check(_ read: Read, _ mark: String) throws(LeibrixError) {
-        guard try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection).mark == mark else {
+        guard try read.poll(connection).mark == mark else {
             throw LeibrixError(
                 .validationFailed, "the source's files of dataset \"\(read.record.spec.name)\" changed while they were read", hint: "Run the statement again.")
         }

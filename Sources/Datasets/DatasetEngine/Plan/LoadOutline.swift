@@ -24,10 +24,14 @@ struct LoadOutline: Sendable {
     var bytes: Int64
     /// Some of the rows to be served were read by an earlier load.
     var reusesRows: Bool
+    /// Not all of the dataset will be in memory.
+    var isPartial = false
+    /// Epochs that become READY without being loaded, with the bytes that they would take.
+    var skipped: [(epoch: PlannedEpoch, bytes: Int64)] = []
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
-    var isEmpty: Bool { loads.isEmpty && retired.isEmpty }
+    var isEmpty: Bool { loads.isEmpty && retired.isEmpty && skipped.isEmpty }
 }
 
 extension LoadPlan {

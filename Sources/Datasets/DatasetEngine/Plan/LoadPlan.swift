@@ -17,6 +17,8 @@ struct LoadPlan: Sendable {
     var retired: [(record: EpochRecord, reason: String)]
     /// Set where only new files are read.
     var append: Append?
+    /// The source has epochs that are neither in `loads` nor in `kept`.
+    var isPartial = false
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
@@ -133,7 +135,7 @@ extension LoadPlan {
 
     /// Skips files and row groups by time. What is left of rows outside the group has a key that the router does not know.
     private func predicate(_ group: [PlannedEpoch]) -> String {
-        let isAll = group.count == loads.count && kept.isEmpty && keys.filter.isOpen
+        let isAll = group.count == loads.count && kept.isEmpty && !isPartial && keys.filter.isOpen
         let ranges = group.compactMap(\.slot.range)
         guard !isAll, keys.timeColumn != nil, let start = ranges.map(\.startMS).min(), let end = ranges.map(\.endMS).max() else {
             return "true"

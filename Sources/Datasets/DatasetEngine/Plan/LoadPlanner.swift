@@ -12,6 +12,8 @@ struct LoadPlanner {
     let reloadsAll: Bool
     /// Where the segments of `ready` are.
     var dataDirectory = ""
+    /// False where the rows of `ready` may not be in their segments.
+    var mayAppend = true
 
     private var spec: DatasetSpec { record.spec }
 
@@ -19,7 +21,7 @@ struct LoadPlanner {
         let (columns, widened) = try columns(source)
         var keys = try EpochKeys(spec: spec, filter: spec.filter, columns: source.columns)
         let table = keys.encodedTime == nil ? source : source.withoutTimeBounds
-        let append = reloadsAll || widened ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
+        let append = reloadsAll || widened || !mayAppend ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
         let survey =
             if let append { try append.survey(keys, connection) } else { try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection) }
         try survey.check(against: table)

@@ -18,14 +18,18 @@ extension DatasetEngine {
     /// The way to these datasets as their sources have them now, for one description or one answer. Throws
     /// `undefinedDataset`, `queueFull` while a catalog is at its limits, and `sourceUnavailable`.
     public func openSource(tenant: String, datasets names: [String]) async throws(LeibrixError) -> SourceLease {
-        let records = try names.map { (name) throws(LeibrixError) in try requireDataset(TenantName(tenant, name)).record
-        }
+        let found = try names.map { (name) throws(LeibrixError) in try requireDataset(TenantName(tenant, name)) }
+        let records = found.map(\.record)
+        let epochs = found.map { $0.isPartial && $0.published != nil ? SplitRead.message($0.ready) : .null }
         let catalogs = try records.map { (record) throws(LeibrixError) in try requireCatalog(record.spec.catalog) }
         let permit = try loader.gates.enter(Set(catalogs), configuration.clock)
         return try await ddlPool.run { [self] () throws(LeibrixError) in
             for catalog in Set(catalogs) { try configuration.check(catalog) }
-            let reads: [JSON] = zip(records, catalogs).map {
-                ["catalog": $1.json, "table": Loader.table($0.spec), "dataset": $0.json]
+            let reads: [JSON] = records.indices.map {
+                [
+                    "catalog": catalogs[$0].json, "table": Loader.table(records[$0].spec), "dataset": records[$0].json,
+                    "epochs": epochs[$0],
+                ]
             }
             return try SourceLease(loader, datasets: records.map(\.spec), reads: .array(reads), permit, ddlPool)
         }

@@ -20,6 +20,7 @@ public final class SourceLease: Sendable {
     private let pool: BlockingPool
     private let heldScope = Lock(SourceScope())
     private let running = Lock<(loader: LoaderWorker?, isStopped: Bool)>((nil, false))
+    private let newer = Lock<[String]>([])
     private let seat = SharedAnswers<SourceRows>.Seat()
 
     init(_ loader: Loader, datasets: [DatasetSpec], reads: JSON, _ permit: SourceGates.Permit, _ pool: BlockingPool)
@@ -45,6 +46,9 @@ public final class SourceLease: Sendable {
         get { heldScope.withLock { $0 } }
         set { heldScope.withLock { $0 = newValue } }
     }
+
+    /// After `answer`: the partial datasets whose source no longer had the snapshot of their epochs.
+    package var newerDatasets: [String] { newer.withLock { $0 } }
 
     /// Asks the sources for their columns, so that a statement can be described on `connection`.
     package func declareRelations() async throws(LeibrixError) {
@@ -80,6 +84,7 @@ public final class SourceLease: Sendable {
                 try loader.answers.answer(tenant + "\u{1}" + JSON.object(question).text(), seat) { () throws(LeibrixError) in try ask(question) }
             } else { try ask(question) }
         }
+        newer.withLock { $0 = rows.newer }
         try relations.publish([.put(schema: "answer", name: "rows", RelationSnapshot(columns: rows.places, rowGroups: rows.groups))])
         let list = zip(rows.places, rows.names).map { "\($0.name) AS \(sqlIdentifier($1))" }
         return "SELECT \(list.joined(separator: ", ")) FROM leibrix.answer.rows"
@@ -109,7 +114,7 @@ public final class SourceLease: Sendable {
         let places = columns.enumerated().map { RelationColumn("c\($0)", $1.type) }
         var groups: [RowGroup] = []
         for file in files { groups += try SegmentFile.map(file.path, writtenAs: file.checksum).rowGroups(for: places) }
-        return SourceRows(names: columns.map(\.name), places: places, groups: groups)
+        return SourceRows(names: columns.map(\.name), places: places, groups: groups, newer: answer["newer"]?.names ?? [])
     }
 
     private static let stopped = LeibrixError(.cancelled, "the statement was stopped")
@@ -130,4 +135,5 @@ struct SourceRows: Sendable {
     var names: [String]
     var places: [RelationColumn]
     var groups: [RowGroup]
+    var newer: [String]
 }

@@ -12,6 +12,9 @@ package struct SourceScope: Sendable {
     /// Conditions by the names of their datasets.
     package var policies: [String: String] = [:]
 
+    /// Whether resident epochs stand in for their part of the source.
+    package var splits = false
+
     package init() {}
 
     /// Publishes the views beside the datasets, and has the connection find both.
@@ -27,6 +30,7 @@ package struct SourceScope: Sendable {
     var json: JSON {
         [
             "dialect": .string(dialect.rawValue), "days": .string(dayOrder.rawValue), "path": JSON(names: searchPath),
+            "splits": .bool(splits),
             "views": .array(views.map { JSON(names: [$0.schema, $0.name, $0.query]) }),
             "policies": .object(policies.sorted { $0.key < $1.key }.map { JSON.Member($0, .string($1)) }),
         ]
@@ -39,6 +43,7 @@ package struct SourceScope: Sendable {
             let policies = json["policies"]?.members
         else { return nil }
         (self.dialect, dayOrder, searchPath, self.views) = (dialect, days, path, views.map { ($0[0], $0[1], $0[2]) })
+        splits = json["splits"]?.bool ?? false
         for policy in policies { self.policies[policy.name] = policy.value.string ?? "false" }
     }
 }

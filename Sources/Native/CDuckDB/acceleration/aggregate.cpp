@@ -101,6 +101,10 @@ shared_ptr<Assignment> EpochAggregate::Assigned() {
 bool IsInStatistics(const EpochAggregate &aggregate, const lbx_row_group &group) {
 	return std::all_of(aggregate.terms.begin(), aggregate.terms.end(), [&](const Term &term) {
 		auto column = ColumnOf(*term.expression);
+		if (column && term.role != LBX_COLUMN &&
+			group.columns[column->binding.column_index].statistics.null_count == LBX_NULLS_UNKNOWN) {
+			return false;
+		}
 		if (term.role == LBX_COUNT) {
 			return column || (ConstantOf(*term.expression) && !ConstantOf(*term.expression)->IsNull());
 		}
@@ -130,13 +134,14 @@ void EpochAggregate::Finish() {
 	for (auto [epoch, groups] : rows->dataset.epochs) {
 		for (idx_t i = 0; i < groups; i++, next++) {
 			if (i % SLICE_GROUPS == 0) {
-				slices.push_back({epoch, rows->GroupStart(next), 0, INT64_MAX, INT64_MIN, false, true, true});
+				slices.push_back({epoch, rows->GroupStart(next), 0, INT64_MAX, INT64_MIN, false, true, true, false});
 			}
 			auto &slice = slices.back();
 			auto &group = rows->Group(next);
 			auto zone = time_column.IsValid() ? ZoneOf(group, time_column.GetIndex()) : Zone{0, 0, false};
 			auto excludes = [&](auto &bound) { return !ZoneOf(group, bound.first).Overlaps(bound.second); };
 			slice.rows += group.rows;
+			slice.is_absent |= rows->IsAbsent(next);
 			slice.time_min = MinValue(slice.time_min, zone.min);
 			slice.time_max = MaxValue(slice.time_max, zone.max);
 			slice.has_null_times |= zone.has_nulls;

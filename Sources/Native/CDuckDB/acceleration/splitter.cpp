@@ -14,8 +14,9 @@ static constexpr idx_t FEW_VALUES = 256;
 TermSplitter::TermSplitter(ClientContext &context, EpochAggregate &aggregate, idx_t dataset_table, idx_t partial_table)
 	: context(context), aggregate(aggregate), dataset(aggregate.Dataset()), dataset_table(dataset_table),
 	  partial_table(partial_table) {
+	auto rows = [&](idx_t group) { return dataset->IsAbsent(group) ? 0 : dataset->Group(group).rows; };
 	for (idx_t group = 0; group < dataset->GroupCount(); group++) {
-		sample = dataset->Group(group).rows > dataset->Group(sample).rows ? group : sample;
+		sample = rows(group) > rows(sample) ? group : sample;
 	}
 }
 
@@ -226,15 +227,19 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 	auto column = ColumnOf(argument)->binding.column_index;
 	auto &type = argument.return_type;
 	int64_t min = INT64_MAX, max = INT64_MIN;
-	idx_t encoded_rows = 0;
+	idx_t encoded_rows = 0, absent_rows = 0;
 	for (idx_t index = 0; index < dataset->GroupCount(); index++) {
 		auto &group = dataset->Group(index);
+		if (dataset->IsAbsent(index)) {
+			absent_rows += group.rows;
+			continue;
+		}
 		min = MinValue(min, ZoneOf(group, column).min);
 		max = MaxValue(max, ZoneOf(group, column).max);
 		encoded_rows += group.columns[column].encoding == LBX_STRINGS ? 0 : group.rows;
 	}
 	if (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias()) {
-		return encoded_rows * 2 > dataset->RowCount() &&
+		return encoded_rows * 2 > dataset->RowCount() - absent_rows &&
 		       dataset->ColumnStatistics(column)->GetDistinctCount() <= StringIds::COUNT_MAX;
 	}
 	return type.IsIntegral() && Measure::Supports(type) && __int128(max) - min <= UINT32_MAX;
@@ -276,7 +281,7 @@ double TermSplitter::EstimateValues(const Term &key) const {
 	if (auto column = ColumnOf(*key.expression); column && !key.is_bucket) {
 		return Distinct(column->binding.column_index);
 	}
-	if (dataset->GroupCount() == 0) {
+	if (dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
 		return SAMPLE_ROWS;
 	}
 	auto &group = dataset->Group(sample);

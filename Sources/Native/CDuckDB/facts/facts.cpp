@@ -78,6 +78,7 @@ static void AddRelations(LogicalOperator &plan, QueryFacts &facts) {
 	} else {
 		numbers.kind = relation.live ? LBX_LIVE : LBX_SYSTEM;
 	}
+	numbers.is_partial = relation.columns->is_partial;
 	numbers.version = relation.columns->serial;
 	numbers.loaded_micros = relation.columns->dataset.loaded_micros;
 	numbers.time_low = INT64_MAX;
@@ -130,11 +131,18 @@ void NoteScan(ClientContext &context, LogicalGet &get, bool may_stop) {
 	auto time = snapshot->dataset.time_column;
 	AddTimeRange(*relation, *snapshot,
 	             time.IsValid() && ranges.count(time.GetIndex()) ? ranges[time.GetIndex()] : ALL_TIMES);
+	// Only a filter on time can skip an absent group.
+	bool is_certain = !may_stop && !get.dynamic_filters;
+	if (auto &filters = get.table_filters.filters; time.IsValid() && filters.count(time.GetIndex())) {
+		NarrowByFilter(*filters[time.GetIndex()], ranges[time.GetIndex()], is_certain);
+	}
 	relation->scan_rows_max += snapshot->sharding ? snapshot->RowCount() : 0;
 	for (idx_t group = 0; group < snapshot->GroupCount(); group++) {
 		auto &rows = snapshot->Group(group);
 		auto overlaps = [&](auto &entry) { return ZoneOf(rows, entry.first).Overlaps(entry.second); };
 		if (std::all_of(ranges.begin(), ranges.end(), overlaps)) {
+			relation->may_read_absent |= snapshot->IsAbsent(group);
+			relation->reads_absent |= snapshot->IsAbsent(group) && is_certain;
 			relation->scan_rows_max += rows.rows;
 			relation->scan_rows_min += is_exact ? rows.rows : 0;
 		}

@@ -45,6 +45,7 @@ typedef struct lbx_slice {
 	bool has_null_times;
 	bool is_pruned;        // zone maps show that no row passes the other filters
 	bool is_in_statistics; // zone maps answer it, if the time range covers it
+	bool is_absent;        // its values are not in memory
 } lbx_slice;
 
 // Inclusive bounds of the time column. The least and greatest integer mean no bound, but exclude NULL.

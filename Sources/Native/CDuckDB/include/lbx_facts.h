@@ -40,6 +40,8 @@ typedef struct lbx_relation_facts {
 	int64_t time_low, time_high;
 	// Rows that its plain scans read: the least when the query runs to its end, and the most.
 	uint64_t scan_rows_min, scan_rows_max;
+	// Some of its row groups are absent; a plain scan may need one; one that cannot stop early does.
+	bool is_partial, may_read_absent, reads_absent;
 } lbx_relation_facts;
 
 typedef struct lbx_facts_view {

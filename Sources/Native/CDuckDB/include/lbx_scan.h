@@ -37,7 +37,9 @@ typedef enum lbx_encoding {
     // ARRAY of fixed size: children[0] has rows * size values. `data` is NULL.
     LBX_ARRAY = 7,
     // Every row is NULL. No data, no validity needed.
-    LBX_ALL_NULL = 8
+    LBX_ALL_NULL = 8,
+    // The values are not in memory: there are only statistics, and the group's `verify` fails. All columns or none.
+    LBX_ABSENT = 9
 } lbx_encoding;
 
 typedef enum lbx_bound_kind {

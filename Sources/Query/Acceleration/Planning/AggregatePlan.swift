@@ -11,6 +11,9 @@ package struct ProviderSummary: Sendable, Equatable {
     package var scannedSlices = 0
     /// The most rows that are read, from the dataset and from rollups.
     package var rows = 0
+    /// Those of them that no filter and no join can spare.
+    package var certainRows = 0
+    package var readsEvicted = false
     /// Why no rollup is used.
     package var withoutRollup: String?
 
@@ -23,6 +26,8 @@ package struct ProviderSummary: Sendable, Equatable {
         statisticsSlices += other.statisticsSlices
         scannedSlices += other.scannedSlices
         rows += other.rows
+        certainRows += other.certainRows
+        readsEvicted = readsEvicted || other.readsEvicted
         withoutRollup = withoutRollup ?? other.withoutRollup
     }
 }
@@ -67,6 +72,8 @@ package struct AggregatePlan: Sendable {
         summary.rollups = uses.map(\.rollup.name)
         if uses.isEmpty { summary.withoutRollup = reason(covering.first, hasRollups: !rollups.isEmpty) }
     }
+
+    private var readsWholeSlices: Bool { !aggregate.hasJoins && !aggregate.terms.contains { $0.role == .filter } }
 
     private func reason(_ covering: Rollup?, hasRollups: Bool) -> String {
         if plainRows == 0 { return "statistics answer it" }
@@ -119,14 +126,19 @@ package struct AggregatePlan: Sendable {
             let (slice, range) = (epoch[index], range?.clipped(to: epoch[index...index]))
             let time = range == nil ? nil : aggregate.timeTerm.map { aggregate.terms[$0].signature }
             let key = PartialCache.Key(epoch: slice.epoch, slice: index - epoch.startIndex, range: range, time: time)
-            if let partial = cached[key] {
+            // The slices of an evicted epoch are not those that it had in memory.
+            if !slice.isEvicted, let partial = cached[key] {
                 summary.cachedSlices += 1
                 steps.append(.cached(partial))
                 continue
             }
             if range == nil && slice.isInStatistics {
                 summary.statisticsSlices += 1
+            } else if slice.isEvicted {
+                summary.readsEvicted = true
+                summary.rows += slice.rows.count
             } else {
+                if range == nil && readsWholeSlices { summary.certainRows += slice.rows.count }
                 summary.scannedSlices += 1
                 summary.rows += slice.rows.count
                 scans.append((steps.count, key, slice.rows.count))

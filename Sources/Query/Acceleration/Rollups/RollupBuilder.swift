@@ -24,7 +24,7 @@ struct RollupBuilder {
     /// The rows of a rollup with these groups, judged by the largest epoch; nil if it would not reduce enough.
     func estimateRows(_ definition: RollupDefinition) -> Int? {
         guard let aggregate = try? bind(definition), case let epochs = aggregate.epochs,
-            let largest = epochs.max(by: { $0.rows.count < $1.rows.count })?.rows
+            let largest = epochs.filter(\.isResident).max(by: { $0.rows.count < $1.rows.count })?.rows
         else { return nil }
         guard !definition.terms.isEmpty else { return epochs.count }
         let sample = largest.prefix(AccelerationLimits.sampleRowsMax)
@@ -40,7 +40,7 @@ struct RollupBuilder {
         let (epochs, places) = (aggregate.epochs, rollup.places)
         let liveRows = epochs.reduce(0) { $0 + (places[$1.epoch]?.rows.count ?? 0) }
         let merges = rollup.parts.count >= AccelerationLimits.partsMax || liveRows * 3 < rollup.rows * 2
-        let wanted = epochs.filter { merges || places[$0.epoch] == nil }
+        let wanted = epochs.filter { places[$0.epoch] == nil ? $0.isResident : merges }
         var parts = merges ? [] : rollup.parts
         if !wanted.isEmpty {
             let room = parts.reduce(bytesMax) { $0 - $1.bytes }
@@ -62,7 +62,7 @@ struct RollupBuilder {
             guard let alone = try? bind(RollupDefinition(settings: definition.settings, measures: [term])) else {
                 return true
             }
-            return alone.slices.contains { (try? rows(.scan(rows: $0.rows, nil), of: alone)) == nil }
+            return alone.slices.contains { !$0.isEvicted && (try? rows(.scan(rows: $0.rows, nil), of: alone)) == nil }
         }
     }
 
@@ -75,4 +75,8 @@ struct RollupBuilder {
         }
         return partial.batch
     }
+}
+
+extension ArraySlice<EpochAggregate.Slice> {
+    fileprivate var isResident: Bool { first?.isEvicted != true }
 }

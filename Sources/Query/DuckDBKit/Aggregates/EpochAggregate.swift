@@ -32,6 +32,7 @@ package final class EpochAggregate: @unchecked Sendable {
         package let isPruned: Bool
         /// Statistics answer it, if the time range covers it.
         package let isInStatistics: Bool
+        package let isEvicted: Bool
     }
 
     package let dataset: String
@@ -70,7 +71,8 @@ package final class EpochAggregate: @unchecked Sendable {
             Slice(
                 epoch: slice.epoch, rows: Int(slice.first_row)..<Int(slice.first_row + slice.rows),
                 times: slice.time_min <= slice.time_max ? slice.time_min...slice.time_max : nil,
-                hasNullTimes: slice.has_null_times, isPruned: slice.is_pruned, isInStatistics: slice.is_in_statistics)
+                hasNullTimes: slice.has_null_times, isPruned: slice.is_pruned, isInStatistics: slice.is_in_statistics,
+                isEvicted: slice.is_absent)
         }
     }
 

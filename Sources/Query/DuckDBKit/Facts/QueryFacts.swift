@@ -25,6 +25,10 @@ package struct QueryFacts: Sendable {
         package let timeRangeMicros: ClosedRange<Int64>?
         /// Rows of a dataset that plain scans read when the query runs to its end.
         package let scanRows: ClosedRange<Int>
+        /// Some of its epochs are evicted.
+        package let isPartial: Bool
+        /// Whether a plain scan may need one of them, and whether it certainly does.
+        package let readsEvicted: (possibly: Bool, certainly: Bool)
 
         package var isDataset: Bool { kind == .dataset || kind == .shardedDataset }
         package var shownName: String { schema == "public" ? name : "\(schema).\(name)" }
@@ -79,6 +83,8 @@ extension QueryFacts.Relation {
         sourceSnapshot = unsafe String(cString: facts.source_snapshot)
         loadedMicros = unsafe facts.loaded_micros
         timeRangeMicros = unsafe facts.time_low <= facts.time_high ? facts.time_low...facts.time_high : nil
+        isPartial = unsafe facts.is_partial
+        readsEvicted = unsafe (facts.may_read_absent, facts.reads_absent)
         scanRows = unsafe Int(facts.scan_rows_min)...Int(facts.scan_rows_max)
     }
 }

@@ -15,6 +15,7 @@ final class QueryRecord: Sendable {
         var rows = 0
         var bytes = 0
         var peakMemoryBytes: Int?
+        var cpuNanos: Int?
         var route = "local"
         var report: RouteReport?
         var isPlanCached: Bool?
@@ -46,7 +47,8 @@ final class QueryRecord: Sendable {
 
     func note(_ routed: RoutedQuery) {
         let report = RouteReport(routed)
-        progress.withLock { $0.report = report }
+        let route = report.decision.route.rawValue
+        progress.withLock { ($0.report, $0.route) = (report, route) }
     }
 
     var current: Progress { progress.withLock { $0 } }
@@ -251,21 +253,22 @@ extension QueryRecord {
         .init("route", .varchar), .init("plan_cached", .boolean), .init("error", .varchar),
         .init("progress", .double), .init("tenant", .varchar), .init("peak_memory", .bigInt),
         .init("route_reason", .varchar), .init("snapshot", .varchar), .init("snapshot_age_ms", .bigInt),
-        .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt),
+        .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt), .init("cpu_ms", .double),
     ]
 
     /// `progress` is how far a running statement is, 0 to 1.
     func row(nowNanos: UInt64, progress: Double? = nil) -> [Value] {
         let now = current
         let nanos = now.outcome == .running ? nowNanos &- startedNanos : now.nanos
+        let cpu: Value = now.cpuNanos.map { .double(Double($0) / 1e6) } ?? .null
         return [
             .integer(Int64(id)), .integer(Int64(session)), .string(user), .string(door), .string(now.outcome.rawValue),
             .string(text), .string(fingerprint), .timestampTZ(startedMicros), .optional(micros: now.endedMicros),
             .double(Double(nanos) / 1e6), .integer(Int64(now.rows)), .integer(Int64(now.bytes)),
-            .string(now.report?.decision.route.rawValue ?? now.route),
+            .string(now.route),
             now.isPlanCached.map { .boolean($0) } ?? .null, .optional(now.error), progress.map { .double($0) } ?? .null, .string(tenant),
             .optional(now.peakMemoryBytes.map { Int64($0) }),
-        ] + routeValues(now.report)
+        ] + routeValues(now.report) + [cpu]
     }
 
     private func routeValues(_ report: RouteReport?) -> [Value] {

@@ -35,6 +35,11 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func hasFallback(_ name: String) -> Bool
     /// Whether its source runs queries itself.
     func hasEngine(_ name: String) -> Bool
+    /// A predicate on the time column that leaves the newest epochs, with at most so many rows if there are such.
+    func recentRows(_ name: String, rowsMax: Int) -> String?
+    func limitAction(_ name: String) -> LimitAction?
+    /// Of a partial dataset. `heats`: a query has needed the rows of this range of time.
+    func places(_ name: String, in micros: ClosedRange<Int64>, heats: Bool) -> EpochPlaces?
     /// Whether its rows are spread over workers. The name is only made where any can be.
     func isSharded(_ name: @autoclosure () -> String) -> Bool
     /// A connection on which these names read the sources.
@@ -62,6 +67,9 @@ extension DatasetAdministration {
 
     public func notReady(_ name: String) -> LeibrixError? { nil }
     public func hasFallback(_ name: String) -> Bool { false }
+    public func recentRows(_ name: String, rowsMax: Int) -> String? { nil }
+    public func limitAction(_ name: String) -> LimitAction? { nil }
+    public func places(_ name: String, in micros: ClosedRange<Int64>, heats: Bool) -> EpochPlaces? { nil }
     public func hasEngine(_ name: String) -> Bool { false }
     public func isSharded(_ name: @autoclosure () -> String) -> Bool { false }
     public func openSource(_ names: [String]) async throws(LeibrixError) -> SourceLease {

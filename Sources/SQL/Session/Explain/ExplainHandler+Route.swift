@@ -21,7 +21,7 @@ extension ExplainHandler {
             isSource
             ? plan.sourceNames.contains { context.server.datasets?.hasEngine($0) == true } : routed.facts.isSharded
         let stages = isStaged ? try await stages(plan, parameters) : []
-        let relations = isSource ? plan.sourceNames : plan.description.relations
+        let relations = isSource && !plan.sourceNames.isEmpty ? plan.sourceNames : plan.description.relations
         let epochs = try await readyEpochs(report.relations.filter(\.isDataset))
         let local =
             context.transaction.holdsSnapshot
@@ -33,6 +33,7 @@ extension ExplainHandler {
             ("epochs", epochs.isEmpty ? "none" : epochs.joined(separator: "; ")),
             ("snapshot", isSource ? "the sources' current ones" : local), ("result kept", kept),
         ]
+        if let refusal = routed.refusal, routed.facts.sourceReason == nil { rows.append(("refused", refusal.message)) }
         rows += stages.enumerated().map { ("stage \($0 + 1)", $1) }
         rows += report.details(atMicros: context.server.clock.wallMicros())
         let batch = Batch.rows(rows.map { [.string($0.0), .string($0.1)] }, Self.routeFields)

@@ -16,6 +16,7 @@ extension SQLSession {
         let routed = RoutedQuery(cache: server.results, accelerator: server.datasets?.accelerator, isDryRun: isDryRun)
         let profile = profile
         routed.facts.accelerates = profile.accelerates
+        routed.scanRowsMax = profile.scanRowsMax.map { Int($0) } ?? .max
         routed.facts.readsRelations = !plan.description.relations.isEmpty
         if let obstacle = cacheObstacle(plan, profile) {
             routed.disableCache(obstacle)
@@ -81,6 +82,11 @@ extension SQLSession {
         } else if plan.description.datasetFacts != nil {
             let request = request(plan, text, parameters, token, routed)
             _ = try await tracked { (control) async throws(LeibrixError) in try await start(request, control) }
+            if let refusal = routed.refusal {
+                _ = try await tracked { (control) async throws(LeibrixError) in
+                    try await divert(request, after: refusal, routed, control)
+                }
+            }
         }
         return routed
     }
@@ -103,4 +109,11 @@ extension SQLSession {
 extension SourceRoute {
     static let notReadyReason =
         "a dataset it names is not READY and has fallback = true: all it names are read from their sources"
+}
+
+extension EnginePlan {
+    /// About 10 ms of one processor.
+    private static let shortRowsMax: Int = 2_000_000
+
+    var isLong: Bool { description.datasetFacts?.relations.contains { $0.scanRows.upperBound > Self.shortRowsMax } == true }
 }

@@ -166,7 +166,7 @@ extension SQLSession {
             return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
         }
         let request = request(plan, text, parameters, token, routed)
-        let control = StatementControl()
+        let control = StatementControl(isLong: plan.isLong, measuresCPU: request.routed != nil)
         let deadline = arm(control)
         let finish: @Sendable (SQLExecution.End) -> Void = { [end = ending(record, deadline, control)] in
             if !$0.isPartial { record?.note(routed) }
@@ -185,15 +185,12 @@ extension SQLSession {
             var hasAsked = false
             let started = try await takingLocks(control) { () async throws(LeibrixError) in
                 defer { hasAsked = calls.withLock { $0.isUsed } }
-                return try await startOnRoute(plan, request, control) { route in
-                    if route == Route.source.rawValue { routed.facts.sourceReason = SourceRoute.notReadyReason }
-                    record?.update { $0.route = route }
-                }
+                return try await startOnRoute(plan, request, control, routed) { record?.note(routed) }
             }
             if !started.isOfSource { lastExecutor = started.stream.executorNumber }
             // A cursor's time is that of each FETCH, not of its life.
             if isCursor { deadline.map(server.deadlines.disarm) }
-            let notices = takeFunctionNotices()
+            let notices = takeFunctionNotices() + (routed.notice.map { [$0] } ?? [])
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
             if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }
@@ -272,6 +269,7 @@ extension SQLSession {
 
     /// Arms statement_timeout.
     func arm(_ control: StatementControl) -> UInt64? {
+        if let limit = tenant?.maxCPUTimeMS, limit > 0 { control.limitCPU(milliseconds: Int(limit)) }
         let milliseconds = timeoutMS
         guard milliseconds > 0 else { return nil }
         return server.deadlines.arm(milliseconds: milliseconds) { control.stop(.timeout(milliseconds: milliseconds)) }

@@ -59,12 +59,12 @@ extension SQLSession {
             }
             guard let record else { return }
             let micros = server.clock.wallMicros()
-            close(record, end, micros, control?.peakMemoryBytes)
+            close(record, end, micros, control)
             noteState(idleState, micros: micros)
         }
     }
 
-    private func close(_ record: QueryRecord, _ end: SQLExecution.End, _ micros: Int64, _ peakMemoryBytes: Int?) {
+    private func close(_ record: QueryRecord, _ end: SQLExecution.End, _ micros: Int64, _ control: StatementControl?) {
         guard server.queries.end(record) else { return }
         let nanos = server.clock.monotonicNanos() &- record.startedNanos
         let isCancelled = end.error.map { $0.code == .cancelled || $0.code == .statementTimeout } ?? false
@@ -74,12 +74,14 @@ extension SQLSession {
             progress.nanos = nanos
             progress.rows = end.rows
             progress.bytes = end.bytes
-            progress.peakMemoryBytes = peakMemoryBytes
+            (progress.peakMemoryBytes, progress.cpuNanos) = (control?.peakMemoryBytes, control?.cpuNanos)
         }
-        status.withLock { [route = record.current.route] in $0.route = route }
+        let progress = record.current
+        status.withLock { $0.route = progress.route }
         tracer?.ended(record, error: end.error)
         let counters = server.counters
         (end.error == nil ? counters.finished : isCancelled ? counters.cancelled : counters.failed).add()
+        if let route = Route(rawValue: progress.route) { counters.routes[route]?.add() }
         counters.rows.add(end.rows)
         counters.bytes.add(end.bytes)
         counters.seconds.record(nanos: nanos)

@@ -263,6 +263,7 @@ struct ServerCounters: Sendable {
     let rows: Counter
     let bytes: Counter
     let seconds: Histogram
+    let routes: [Route: Counter]
 
     init(_ metrics: MetricsRegistry) {
         opened = metrics.counter("leibrix_sessions_opened_total", "Sessions opened.")
@@ -270,6 +271,9 @@ struct ServerCounters: Sendable {
         finished = metrics.counter("leibrix_statements_total", help, labels: [("outcome", "finished")])
         failed = metrics.counter("leibrix_statements_total", help, labels: [("outcome", "failed")])
         cancelled = metrics.counter("leibrix_statements_total", help, labels: [("outcome", "cancelled")])
+        routes = Route.allCases.reduce(into: [:]) {
+            $0[$1] = metrics.counter("leibrix_routes_total", "Statements ended, by route.", labels: [("route", $1.rawValue)])
+        }
         let known = "Statements that were not planned because the same was planned before: the same text, or but for its constants."
         knownTexts = metrics.counter("leibrix_statement_cache_hits_total", known, labels: [("by", "text")])
         knownShapes = metrics.counter("leibrix_statement_cache_hits_total", known, labels: [("by", "shape")])

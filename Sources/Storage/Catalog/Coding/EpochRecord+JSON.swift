@@ -2,7 +2,7 @@ package import Base
 
 extension EpochRecord: ControlRecordCoding {
     package var json: JSON {
-        [
+        let common: JSON = [
             "tenant": .string(tenant), "dataset": .string(dataset), "epoch_id": .string(epochID), "version": .integer(version),
             "state": .string(state.rawValue), "start_ms": .optional(range?.startMS), "end_ms": .optional(range?.endMS),
             "dimension_values": .array(
@@ -13,12 +13,16 @@ extension EpochRecord: ControlRecordCoding {
             "max_ms": .optional(timeBounds?.maxMS), "reason": .optional(reason), "created_micros": .integer(createdMicros),
             "ready_micros": .optional(readyMicros),
         ]
+        guard let eviction, let members = common.members else { return common }
+        // A state that older releases do not know: they would serve a READY epoch without segments as empty.
+        let marked = members.map { $0.name == "state" && state == .ready ? JSON.Member("state", "EVICTED") : $0 }
+        return .object(marked + [JSON.Member("eviction", eviction.json)])
     }
 
     package init?(json: JSON) {
         guard let tenant = json["tenant"]?.string, let dataset = json["dataset"]?.string,
             let epochID = json["epoch_id"]?.string, let version = json["version"]?.integer,
-            let state = json["state"]?.string.flatMap({ EpochState(rawValue: $0) }),
+            let state = json["state"]?.string.flatMap({ $0 == "EVICTED" ? .ready : EpochState(rawValue: $0) }),
             let created = json["created_micros"]?.integer, let columns = json["columns"]?.array,
             let segments = json["segments"]?.array
         else { return nil }
@@ -27,6 +31,7 @@ extension EpochRecord: ControlRecordCoding {
         if let start = json["start_ms"]?.integer, let end = json["end_ms"]?.integer {
             range = TimeRange(startMS: start, endMS: end)
         }
+        eviction = json["eviction"].map(Eviction.init(json:))
         if let low = json["min_ms"]?.integer, let high = json["max_ms"]?.integer {
             timeBounds = TimeBounds(minMS: low, maxMS: high)
         }

@@ -54,6 +54,7 @@ extension CatalogSpec: ControlRecordCoding {
 extension TenantRecord: ControlRecordCoding {
     private static var counts: [(String, WritableKeyPath<TenantRecord, Int64?>)] {
         [
+            ("max_cpu_time_ms", \.maxCPUTimeMS),
             ("cpu_reserved", \.cpuReserved), ("dataset_memory_bytes", \.datasetMemoryBytes),
             ("memory_bytes", \.memoryBytes), ("cpu", \.cpu), ("concurrency", \.concurrency), ("queue", \.queue),
         ("statement_timeout_ms", \.statementTimeoutMS), ("max_scan_rows", \.maxScanRows),
@@ -72,6 +73,7 @@ extension TenantRecord: ControlRecordCoding {
             members.append(JSON.Member("places", .object(stored)))
         }
         if let isolation { members.append(JSON.Member("isolation", .string(isolation.rawValue))) }
+        if let onLimit { members.append(JSON.Member("on_limit", .string(onLimit.rawValue))) }
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
         return .object(members)
@@ -82,6 +84,7 @@ extension TenantRecord: ControlRecordCoding {
         self.init(name: name)
         for (member, path) in Self.counts { self[keyPath: path] = json[member]?.integer }
         isolation = json["isolation"]?.string.flatMap { Isolation(rawValue: $0) }
+        onLimit = json["on_limit"]?.string.flatMap { LimitAction(rawValue: $0) }
         dialect = json["dialect"]?.string.flatMap { DatasetDialect(rawValue: $0) }
         if let stored = json["places"] {
             var known = TenantPlaces()
@@ -158,6 +161,7 @@ extension DatasetSpec: ControlRecordCoding {
         var members = (unshardedJSON.members ?? []) + optionalMembers + rollupMembers
         if let sourceSchema { members.append(JSON.Member("source_schema", sourceSchema.json)) }
         if access != DatasetAccess() { members.append(JSON.Member("access", access.json)) }
+        if let onLimit { members.append(JSON.Member("on_limit", .string(onLimit.rawValue))) }
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         guard let sharding else { return .object(members) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
@@ -197,6 +201,7 @@ extension DatasetSpec: ControlRecordCoding {
             guard let known = DatasetAccess(json: stored) else { return nil }
             access = known
         }
+        onLimit = json["on_limit"]?.string.flatMap { LimitAction(rawValue: $0) }
         dialect = json["dialect"]?.string.flatMap { DatasetDialect(rawValue: $0) }
         filter = TimeFilter(startMS: json["start_ms"]?.integer, endMS: json["end_ms"]?.integer)
         snapshot = json["snapshot"]?.string

@@ -18,6 +18,7 @@ extension DatasetSpec {
         }
         if let sharding { options.append("shards = \(sharding.count)") }
         if replicas != 1 { options.append("replicas = \(replicas)") }
+        if let onLimit { options.append("on_limit = '\(onLimit.rawValue)'") }
         if !fallback { options.append("fallback = false") }
         func list(_ names: [String], _ separator: String) -> String {
             names.map(sqlIdentifierIfNeeded).joined(separator: separator)

@@ -4,10 +4,10 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect",
+        "dialect", "on_limit",
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
-    public static let alterableNames = ["refresh", "retain", "replicas", "fallback"]
+    public static let alterableNames = ["refresh", "retain", "replicas", "fallback", "on_limit"]
 
     /// The spec that a CREATE DATASET asks for. Throws `invalidOption` and `invalidName`.
     public static func make(
@@ -43,6 +43,7 @@ extension DatasetSpec {
         for option in options where option.value.isNull {
             switch option.name {
             case "refresh": spec.refreshMS = nil
+            case "on_limit": spec.onLimit = nil
             case "retain": spec.retain = nil
             default: throw OptionReader.invalid(option, takes: "a value")
             }
@@ -89,6 +90,11 @@ extension DatasetSpec {
             replicas = Int(count)
         }
         if let flag = try reader.boolean("fallback") { fallback = flag }
+        onLimit = try reader.limitAction() ?? onLimit
+        guard fallback || onLimit != .source else {
+            throw LeibrixError(
+                .invalidOption, "on_limit = 'source' needs fallback = true", hint: "Set on_limit = 'error' too.")
+        }
     }
 
     private func takeRefresh(_ reader: inout OptionReader) throws(LeibrixError) -> Int64? {

@@ -15,6 +15,8 @@ public struct DatasetSpec: Sendable, Hashable {
     public var rollups: [String: Rollup] = [:]
     /// Whether statements may be answered by the source while the dataset cannot.
     public var fallback: Bool
+    /// nil: as its tenant says.
+    public var onLimit: LimitAction?
     /// Fixed at creation, since it decides the types of columns. nil, where nobody chose one, means DuckDB's.
     public var dialect: DatasetDialect?
     /// Of a dataset in PostgreSQL's dialect.

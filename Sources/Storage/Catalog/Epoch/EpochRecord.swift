@@ -24,6 +24,8 @@ public struct EpochRecord: Sendable, Hashable {
     public var reason: String?
     public var createdMicros: Int64
     public var readyMicros: Int64?
+    /// Set for a READY epoch whose rows are not in memory. It has no segments then.
+    package var eviction: Eviction?
 
     public init(
         tenant: String, dataset: String, epochID: String, version: Int64, state: EpochState = .loading,

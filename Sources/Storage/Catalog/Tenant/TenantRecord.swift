@@ -20,6 +20,8 @@ public struct TenantRecord: Sendable, Hashable {
     public var queue: Int64?
     public var statementTimeoutMS: Int64?
     public var maxScanRows: Int64?
+    public var maxCPUTimeMS: Int64?
+    public var onLimit: LimitAction?
     public var maxResultRows: Int64?
     public var maxDatasets: Int64?
     public var maxEpochs: Int64?
@@ -37,7 +39,7 @@ public struct TenantRecord: Sendable, Hashable {
     public init(name: String) { self.name = name }
 
     public static let optionNames = [
-        "cpu_reserved", "dataset_memory", "dialect",
+        "cpu_reserved", "dataset_memory", "dialect", "max_cpu_time", "on_limit",
         "memory", "cpu", "concurrency", "queue", "statement_timeout", "max_scan_rows", "max_result_rows", "max_datasets",
         "max_epochs", "connections", "isolation",
     ]
@@ -93,6 +95,8 @@ public struct TenantRecord: Sendable, Hashable {
             if option.name == "memory" { record.memoryBytes = nil }
             if option.name == "statement_timeout" { record.statementTimeoutMS = nil }
             if option.name == "isolation" { record.isolation = nil }
+            if option.name == "max_cpu_time" { record.maxCPUTimeMS = nil }
+            if option.name == "on_limit" { record.onLimit = nil }
             if option.name == "dialect" { record.dialect = nil }
         }
         for (name, path) in counts where reader.has(name) {
@@ -100,9 +104,10 @@ public struct TenantRecord: Sendable, Hashable {
         }
         if reader.has("memory") { record.memoryBytes = try reader.size("memory") }
         if reader.has("dataset_memory") { record.datasetMemoryBytes = try reader.size("dataset_memory") }
-        if reader.has("statement_timeout") {
-            let duration = try reader.duration("statement_timeout")
-            record.statementTimeoutMS = duration.map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 }
+        for (name, path) in [("statement_timeout", \Self.statementTimeoutMS), ("max_cpu_time", \.maxCPUTimeMS)]
+        where reader.has(name) {
+            let duration = try reader.duration(name)
+            record[keyPath: path] = duration.map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 }
         }
         if let option = reader.take("isolation") {
             guard case .string(let word) = option.value, let isolation = Isolation(rawValue: word.lowercased()) else {
@@ -110,6 +115,7 @@ public struct TenantRecord: Sendable, Hashable {
             }
             record.isolation = isolation
         }
+        record.onLimit = try reader.limitAction() ?? record.onLimit
         record.dialect = try reader.dialect() ?? record.dialect
         try reader.finish(allowed: Self.optionNames + TenantPlaces.optionNames)
         return record

@@ -1,0 +1,35 @@
+internal import Glibc
+internal import Synchronization
+
+/// A statement's CPU time. DuckDB's threads serve all statements, so the process's time is divided equally among those
+/// that are running.
+struct CPUMeter {
+    private static let running = Atomic<Int>(0)
+
+    /// nil: the statement takes its share, but reads no clock.
+    var usedNanos: Int?
+    private var readAtNanos: Int = 0
+
+    mutating func start() {
+        Self.running.add(1, ordering: .relaxed)
+        if usedNanos != nil { readAtNanos = Self.processNanos() }
+    }
+
+    /// Between `start` and `stop`.
+    mutating func sample() {
+        guard let used = usedNanos else { return }
+        let now = Self.processNanos()
+        usedNanos = used + (now - exchange(&readAtNanos, with: now)) / max(Self.running.load(ordering: .relaxed), 1)
+    }
+
+    mutating func stop() {
+        sample()
+        Self.running.subtract(1, ordering: .relaxed)
+    }
+
+    private static func processNanos() -> Int {
+        var time = timespec()
+        unsafe clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
+        return time.tv_sec * 1_000_000_000 + time.tv_nsec
+    }
+}
