@@ -45,6 +45,7 @@ public struct BenchContext: Sendable {
 /// The benchmarks by name.
 public enum Bench {
     public static let all: [(name: String, summary: String, run: @Sendable (BenchContext) throws -> [BenchReport])] = [
+        ("residency", "a dataset with memory for a third of it, and fallback", { [try ResidencyBench.run($0)] }),
         ("dashboard", "tiles with new filters, beside DuckDB and ClickHouse", { [try DashboardBench.run($0)] }),
         ("load", "Parquet to READY, beside DuckDB's CREATE TABLE AS", { [try LoadBench.run($0)] }),
         ("engine", "loading and the 22 queries in-process, without a server, beside DuckDB in memory", { [try TPCHBench.runInProcess($0)] }),

@@ -63,6 +63,11 @@ vector<idx_t> ScanOrder(const Snapshot &snapshot, const ScanBindData &bind) {
 		}
 		return ascending ? best[a] < best[b] : best[b] < best[a];
 	});
+	// Once its boundary has been NULL, DuckDB's Top-N never tightens it.
+	if (bind.order->null_order == OrderByNullType::NULLS_LAST) {
+		std::stable_partition(order.begin(), order.end(),
+							  [&](idx_t group) { return snapshot.GroupStatistics(group, column).CanHaveNoNull(); });
+	}
 	return order;
 }
 

@@ -1,7 +1,7 @@
 internal import Platform
 
 /// Short work goes before long work, which still gets one turn in eight.
-package struct ShortFirstQueue<Element: Sendable>: Sendable {
+package struct ShortFirstQueue<Element> {
     private static var overtakesMax: Int { 7 }
 
     private var short = FIFO<Element>()

@@ -100,6 +100,15 @@ def change_data(admin):
         admin.execute(f"REFRESH DATASET {name}")
 
 
+def set_up_evictions(server):
+    """A tenant with memory for a third of `daily`. The queries' ranges move its epochs in and out."""
+    quota = visits.value(server, "SELECT bytes FROM leibrix.datasets WHERE dataset = 'daily'") * 2 // 5
+    small = server.tenant("small", f"dataset_memory = '{quota >> 10}KB', folders = ['{lake}']")
+    small.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{lake}')")
+    small.execute(f"CREATE DATASET daily FROM lake.visits WITH ({DATASETS['daily']})")
+    small.execute("REFRESH DATASET daily")
+
+
 def set_up(admin):
     visits.create_lake(admin, lake)
     for name, options in DATASETS.items():
@@ -114,11 +123,14 @@ def set_up(admin):
 
 def run(server, queries, tiles):
     sessions = [server.connect(), server.connect("ana")]
+    small, plain = server.connect("small"), server.connect()
+    plain.execute("SET acceleration = off")
     asked = []
     for _ in range(queries):
         session, event = dice.choice(sessions), dice.random()
         if event < 0.012:
             change_data(sessions[0])
+            small.execute("REFRESH DATASET daily")
         elif event < 0.03:
             server.execute(f"UPDATE products SET kind = 'kind {dice.randrange(4)}' WHERE product = {dice.randrange(11)}")
         elif event < 0.08:
@@ -131,6 +143,9 @@ def run(server, queries, tiles):
         repeats = asked and dice.random() < 0.15
         asked.append(dice.choice(asked[-8:]) if repeats else tile.replace("{range}", time_filter()).replace("{t}", time))
         routes[visits.judge(session, asked[-1])["route"]] += 1
+        if "FROM daily v  WHERE" in asked[-1]:
+            routes[visits.explain(small, asked[-1])["route"]] += 1
+            visits.assert_agree(visits.answer(small, asked[-1]), visits.answer(plain, asked[-1]), asked[-1])
     # Either would hide a wrong rewrite behind a right answer.
     equal(server.execute("SELECT * FROM leibrix.rollups WHERE state IN ('QUARANTINED', 'FAILED')").fetchall(), [])
     equal(server.execute("SELECT query FROM leibrix.queries WHERE route_reason LIKE '%SQLSTATE%'").fetchall(), [])
@@ -143,7 +158,8 @@ for start in range(0, count, per_start):
     with Server(program, f"{folder}/server") as running:
         if start == 0:
             set_up(running.connect())
+            set_up_evictions(running)
         check(f"queries from {start}", lambda: run(running, min(per_start, count - start), recent))
 print(dict(routes))
-check("each route was taken", lambda: equal(set(routes), {"cache", "rollup", "partials", "local"}))
+check("each route was taken", lambda: equal(set(routes) - {"source"}, {"cache", "rollup", "partials", "local", "split"}))
 done()

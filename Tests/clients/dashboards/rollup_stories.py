@@ -125,7 +125,7 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
         visits.write_days(f"{lake}/risky", [1])
         admin.execute("REFRESH DATASET risky")
         wait_until(lambda: state("ratios") == "FAILED", "the failure")
-        assert "22012" in value(admin, "SELECT reason FROM leibrix.rollups WHERE name = 'ratios'")
+        assert "fails on a row" in value(admin, "SELECT reason FROM leibrix.rollups WHERE name = 'ratios'")
         assert "FAILED" in judge(admin, "SELECT device, count(*) FROM risky GROUP BY 1", "local")["not rollup"]
 
     @checked

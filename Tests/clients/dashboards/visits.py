@@ -48,7 +48,8 @@ def create_lake(session, folder, days=12):
           f"NULL::DATE AS d) FROM ({day_rows(99)}) LIMIT 50")
     session.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}')")
     # Product 3 stands twice, and 11 not at all.
-    session.execute("CREATE TABLE products AS SELECT g AS product, 'kind ' || g % 3 AS kind, (g * 1.25)::numeric(6, 2) "
+    session.execute("CREATE TABLE products (product int, kind text, price numeric(6, 2))")
+    session.execute("INSERT INTO products SELECT g AS product, 'kind ' || g % 3 AS kind, (g * 1.25)::numeric(6, 2) "
                     "AS price FROM (SELECT generate_series(1, 10) UNION ALL SELECT 3) s(g)")
 
 
@@ -88,16 +89,20 @@ def agree(a, b):
     return repr(a) == repr(b) or isinstance(a, float) and isinstance(b, float) and math.isclose(a, b, abs_tol=1e-9)
 
 
+def assert_agree(found, wanted, what):
+    assert (found[0], len(found[1])) == (wanted[0], len(wanted[1])), (found[0], wanted[0], what)
+    for row, other in zip(found[1], wanted[1]):
+        assert all(map(agree, row, other)), f"{row} for {other}: {what}"
+
+
 def judge(session, sql, route=None, parameters=None, **options):
     """Asserts that acceleration changes nothing, and that it takes `route`. Returns what EXPLAIN ROUTE said."""
     told = explain(session, sql, parameters)
-    columns, rows = answer(session, sql, parameters, **options)
+    found = answer(session, sql, parameters, **options)
     session.execute("SET acceleration = off")
-    wanted_columns, wanted = answer(session, sql, parameters, **options)
+    wanted = answer(session, sql, parameters, **options)
     session.execute("SET acceleration = on")
-    assert (columns, len(rows)) == (wanted_columns, len(wanted)), (sql, columns, len(rows), wanted_columns, len(wanted))
-    for row, other in zip(rows, wanted):
-        assert all(map(agree, row, other)), f"{sql}: {row} for {other}; {told}"
+    assert_agree(found, wanted, f"{sql}; {told}")
     assert route in (None, told["route"]), f"{sql}: not {route}; {told}"
     return told
 

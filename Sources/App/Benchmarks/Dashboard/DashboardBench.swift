@@ -35,24 +35,6 @@ struct DashboardBench {
         return report
     }
 
-    private func sample(millions: Double) throws -> SampleDashboard {
-        let rows = Int(millions * 1e6 * context.scale)
-        let sample = SampleDashboard(folder: "\(context.cache)/dashboard-\(rows)", rows: rows)
-        try sample.write(TPCHData.database(context).connect())
-        try? FileManager.default.removeItem(atPath: sample.path(ofDay: SampleDashboard.days))
-        return sample
-    }
-
-    private func serving<T>(_ statements: [String], _ body: (BenchServer, PostgresConnection) throws -> T) throws -> T {
-        let folder = try context.temporaryFolder("dashboard")
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        let server = try BenchServer(context, folder: folder)
-        defer { server.stop() }
-        let wire = try server.connect()
-        for sql in statements { _ = try wire.query(sql) }
-        return try body(server, wire)
-    }
-
     private func milliseconds(_ tiles: [Tile], _ run: (String) throws -> Void) rethrows -> [Double] {
         try tiles.map { tile in try Timing.seconds { try run(tile.sql) }.seconds * 1_000 }
     }
@@ -68,7 +50,7 @@ struct DashboardBench {
     }
 
     private mutating func compare() throws {
-        let sample = try sample(millions: 20)
+        let sample = try context.dashboardSample(millions: 20)
         let native = try TPCHData.database(context).connect()
         try sample.attach(to: native, as: "TABLE")
         let duckDB = try milliseconds(learning + measured) { try TPCHBench.drain(native, $0) }
@@ -77,7 +59,7 @@ struct DashboardBench {
             peers.append(("ClickHouse", Array(times[learning.count...])))
         }
         let bench = self
-        figures += try serving(sample.statements) { server, wire in
+        figures += try context.serving(sample.statements) { server, wire in
             let page = SampleDashboard.page(where: "visited_at >= '\(SampleDashboard.date(90))' AND device <> 'tablet'")
             let firstMS = try bench.milliseconds(page, wire).reduce(0, +)
             let ours = try bench.learnAndMeasure(wire)
@@ -126,7 +108,7 @@ struct DashboardBench {
 
     private mutating func growth() throws {
         let medians = try [4.0, 40].map { millions in
-            try serving(sample(millions: millions).statements) { Timing.quantile(try learnAndMeasure($1), 0.5) }
+            try context.serving(context.dashboardSample(millions: millions).statements) { Timing.quantile(try learnAndMeasure($1), 0.5) }
         }
         figures.append(BenchFigure("median at twice the rows", unit: "ms", ours: medians[1], peer: medians[0], peerName: "at a fifth of them", atMost: 2))
     }
@@ -135,7 +117,7 @@ struct DashboardBench {
     private mutating func firstRuns() throws {
         let data = try TPCHData(context)
         let queries = try TPCHData.queries(TPCHData.database(context).connect())
-        let times = try serving([]) { server, wire in
+        let times = try context.serving([]) { server, wire in
             _ = try server.load(folder: data.folder, tables: TPCHData.tables, wire)
             let plain = try server.connect()
             _ = try plain.query("SET acceleration = off")

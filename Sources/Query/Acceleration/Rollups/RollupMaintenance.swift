@@ -137,7 +137,7 @@ final class RollupMaintenance: @unchecked Sendable {
             let failing = isOfRow || error.code == .notSupported ? builder.failingTerms(of: rollup.definition) : []
             rejectedTerms.formUnion(failing)
             let labels = failing.map(\.label).joined(separator: ", ")
-            rollup.reason = isOfRow ? "\(labels) fails on a row with SQLSTATE \(error.sqlState)" : error.message
+            rollup.reason = isOfRow ? "\(labels) fails on a row" : error.message
             rollup.state = .failed
             rollup.setParts([])
             try? Files.removeTree(files.folder(of: rollup))
