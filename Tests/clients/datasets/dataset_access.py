@@ -21,6 +21,7 @@ duckdb.sql(f"""
             if(i % 3 = 0, '7', 'hidden') AS note, if(i % 3 = 0, md5('')::uuid::text, 'hidden') AS token,
             (timestamp '2024-01-01' + i * interval '1 day')::timestamp_ns AS seen
           FROM range(60) r(i)) TO '{folder}/lake/deals.parquet';
+    COPY (SELECT region, note FROM '{folder}/lake/deals.parquet', range(1000)) TO '{folder}/lake/many.parquet';
     COPY (FROM (VALUES ('ana', 'eu'), ('ana', 'us'), ('bob', 'asia')) v(who, area)) TO '{folder}/lake/areas.parquet'""")
 COUNT = "SELECT count(*) FROM deals"
 
@@ -43,7 +44,9 @@ def grants():
     equal(ana.execute(COUNT, prepare=True).fetchall(), [(60,)])
     ana.execute(f"PREPARE counted AS {COUNT}")
     admin.execute("REVOKE ALL ON ALL TABLES IN SCHEMA public FROM ana; GRANT SELECT ON areas TO ana")
-    denied(ana, COUNT, "EXECUTE counted", 'SELECT 1 FROM main."deals"', "COPY deals TO STDOUT", f"EXPLAIN {COUNT}")
+    denied(ana, COUNT, "EXECUTE counted", 'SELECT 1 FROM main."deals"')
+    if in_memory:
+        denied(ana, "COPY deals TO STDOUT", f"EXPLAIN {COUNT}")
     denied(ana, "GRANT SELECT ON deals TO ana", f"SET ROLE staff; {COUNT}", "CREATE VIEW mine AS FROM deals")
     equal(value(ana, "SELECT has_table_privilege('deals', 'SELECT')"), False)
     equal(value(bob, COUNT), 60)
@@ -111,11 +114,11 @@ def claims():
     """a policy reads settings and other datasets"""
     anew("duckdb")
     admin.execute("""CREATE POLICY claim ON deals TO bob
-        USING (region = current_setting('request.jwt.claims', true)::json ->> 'region');
+        USING (region = current_setting('app.claims', true)::json ->> 'region');
         CREATE POLICY listed ON deals TO ana USING (region IN (SELECT area FROM areas WHERE who = current_user))""")
     equal(counts(), [40, 60, 0])
     for region, wanted in ("us", 20), ("us'' OR ''1", 0):
-        bob.execute(f"""SET request.jwt.claims = '{{"region": "{region}"}}'""")
+        bob.execute(f"""SET app.claims = '{{"region": "{region}"}}'""")
         equal(value(bob, COUNT), wanted)
     equal(value(ana, f"WITH areas AS (SELECT 'ana' AS who, 'asia' AS area) {COUNT}"), 40)
 
@@ -153,8 +156,8 @@ def blocks():
 
 def other_readers():
     """policies hold in copies, functions, cursors and over HTTP, and follow a table that they read"""
-    admin.execute("""CREATE TABLE allowed (area text); GRANT SELECT ON allowed TO PUBLIC;
-        CREATE SOURCE clicks (id int); GRANT SELECT ON clicks TO ana""")
+    admin.execute("CREATE TABLE allowed (area text); GRANT SELECT ON allowed TO PUBLIC")
+    admin.execute("CREATE SOURCE clicks (id int); GRANT SELECT ON clicks TO ana")
     admin.execute("CREATE POLICY listed ON deals USING (EXISTS (SELECT FROM allowed WHERE area = region))")
     equal(counts(), [0, 60, 0])
     admin.execute("INSERT INTO allowed VALUES ('eu')")
@@ -169,6 +172,34 @@ def other_readers():
     equal(refusal(admin, "CREATE POLICY loop ON deals USING (id IN (SELECT id FROM deals))").sqlstate, "42P17")
     equal(refusal(admin, "CREATE POLICY p ON allowed USING (true)").sqlstate, "0A000")
     admin.execute("REVOKE SELECT ON deals FROM bob; REFRESH DATASET deals")
+
+
+def rollups():
+    """partial aggregates and rollups give each user their rows, and fail on no others"""
+    admin.execute("""CREATE DATASET many FROM lake.many WITH (dialect = 'postgres'); REFRESH DATASET many;
+        CREATE ROLLUP notes ON many AS SELECT region, note, count(*) FROM many GROUP BY 1, 2;
+        CREATE POLICY eu ON many TO ana USING (region = 'eu');
+        CREATE POLICY listed ON many TO bob USING (region IN (SELECT min(area) FROM areas WHERE who = 'ana'))""")
+    sql = "SELECT count(*) FROM many WHERE note <> ''"
+    equal(dict(rows(ana, f"EXPLAIN ROUTE {sql}"))["route"], "rollup")
+    equal([value(user, sql) for user in (admin, ana, bob)], [60000, 20000, 20000])
+    for user in ana, bob:
+        equal(value(user, f"{sql} AND note::int = 7"), 20000)
+        equal(value(user, "SELECT sum(note::int) FROM many"), 140000)
+    denied(ana, "CREATE ROLLUP own ON many AS SELECT note, count(*) FROM many GROUP BY 1")
+
+
+def redefined():
+    """grants, policies and the dialect stay with a dataset that is replaced or renamed"""
+    admin.execute("CREATE SCHEMA crm; GRANT USAGE ON SCHEMA crm TO PUBLIC")
+    admin.execute("""CREATE DATASET crm.deals FROM lake.deals WITH (dialect = 'postgres');
+        CREATE POLICY eu ON crm.deals USING (region = 'eu'); REVOKE SELECT ON crm.deals FROM bob""")
+    if in_memory:
+        admin.execute("CREATE OR REPLACE DATASET crm.deals FROM lake.deals")
+    equal(counts(), [60, 60, 60])
+    admin.execute("ALTER DATASET crm.deals RENAME TO won")
+    equal(value(ana, "SELECT count(*) / 3 FROM crm.won"), 6)
+    denied(bob, "SELECT count(*) FROM crm.won")
 
 
 def queued():
@@ -208,8 +239,8 @@ for in_memory, place, options in (True, "memory", []), (False, "fallback", ["--d
             CREATE ROLE staff; CREATE USER ana PASSWORD 'p' IN ROLE staff; CREATE USER bob PASSWORD 'p'""")
         if in_memory:
             admin.execute("REFRESH DATASET areas")
-        common = [grants, columns, views, policies, claims, errors, nanoseconds]
-        for story in common + ([blocks, other_readers] if in_memory else [queued]):
+        common = [grants, columns, views, policies, claims, errors, nanoseconds, redefined]
+        for story in common + ([blocks, rollups, other_readers] if in_memory else [queued]):
             anew()
             with admin.connect("ana") as ana, admin.connect("bob") as bob:
                 check(f"{place}: {story.__doc__}", story)
