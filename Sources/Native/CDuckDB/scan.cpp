@@ -105,8 +105,8 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	state->columns = input.column_ids;
 	state->filters = input.filters;
 	auto time = state->snapshot->dataset.time_column;
-	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING &&
-	                         time.IsValid() && time.GetIndex() == bind.order->column_idx.GetPrimaryIndex();
+	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING && time.IsValid() &&
+	                         time.GetIndex() == bind.order->column_idx.GetPrimaryIndex();
 	if (input.projection_ids.empty()) {
 		for (idx_t i = 0; i < input.column_ids.size(); i++) {
 			state->outputs.push_back(i);
@@ -151,7 +151,7 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 		local.ordinal = ordinal;
 		local.group = shared.groups[ordinal];
 		if (shared.filters && shared.snapshot->IsAbsent(local.group) &&
-			!MayPass(*shared.snapshot, local.group, shared.columns, *shared.filters)) {
+		    !MayPass(*shared.snapshot, local.group, shared.columns, *shared.filters)) {
 			continue;
 		}
 		shared.snapshot->Verify(local.group, shared.columns);

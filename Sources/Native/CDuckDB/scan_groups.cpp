@@ -66,7 +66,7 @@ vector<idx_t> ScanOrder(const Snapshot &snapshot, const ScanBindData &bind) {
 	// Once its boundary has been NULL, DuckDB's Top-N never tightens it.
 	if (bind.order->null_order == OrderByNullType::NULLS_LAST) {
 		std::stable_partition(order.begin(), order.end(),
-							  [&](idx_t group) { return snapshot.GroupStatistics(group, column).CanHaveNoNull(); });
+		                      [&](idx_t group) { return snapshot.GroupStatistics(group, column).CanHaveNoNull(); });
 	}
 	return order;
 }

@@ -71,7 +71,8 @@ package final class Admission: Sendable {
             }
             if isBounded && state.queue.count >= queueMax { return .full }
             state.next += 1
-            state.queue.append(Waiter(number: state.next, run: run, fail: fail, control: control), isLong: control?.isLong ?? true)
+            state.queue.append(
+                Waiter(number: state.next, run: run, fail: fail, control: control), isLong: control?.isLong ?? true)
             return .wait(state.next)
         }
         switch decision {

@@ -36,7 +36,8 @@ package final class TenantGates: Sendable {
                 }
                 guard state.gates[tenant, default: Gate()].queue.count < queueMax else { return .full }
                 state.next += 1
-                state.gates[tenant, default: Gate()].queue.append(Waiter(number: state.next, continuation: continuation), isLong: control.isLong)
+                state.gates[tenant, default: Gate()].queue.append(
+                    Waiter(number: state.next, continuation: continuation), isLong: control.isLong)
                 return .wait(state.next)
             }
             switch decision {

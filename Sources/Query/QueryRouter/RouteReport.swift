@@ -10,7 +10,8 @@ package struct RouteReport: Sendable {
 
     package init(_ routed: RoutedQuery) {
         (facts, estimatedRows, scannedRows) = (routed.facts, routed.estimatedRows, routed.scannedRows)
-        relations = facts.sourceReason == nil || facts.isSplit ? routed.query?.relations ?? routed.cached?.relations ?? [] : []
+        relations =
+            facts.sourceReason == nil || facts.isSplit ? routed.query?.relations ?? routed.cached?.relations ?? [] : []
     }
 
     package var decision: RouteDecision { decide(facts) }

@@ -12,7 +12,9 @@ private struct Month {
 
     mutating func rebalance() {
         policy.follow(Array(days))
-        let periods = days.map { ResidencyPolicy.Period(start: $0, rows: 99, bytes: 10, isIncumbent: held.contains($0)) }
+        let periods = days.map {
+            ResidencyPolicy.Period(start: $0, rows: 99, bytes: 10, isIncumbent: held.contains($0))
+        }
         held = policy.choose(from: periods, bytesMax: 100)
     }
 

@@ -17,12 +17,16 @@ import Testing
     init() throws {
         connection = try Database(DatabaseConfiguration(threads: 1)).connect()
         try connection.installFacts()
-        let groups = try RowGroup.groups(of: (0..<100).map { [.integer($0 % 4), .integer($0)] }, types: [.bigInt, .bigInt])
-        snapshot = try RelationSnapshot(columns: ["k", "v"].map { RelationColumn($0, .bigInt) }, rowGroups: groups + groups)
+        let groups = try RowGroup.groups(
+            of: (0..<100).map { [.integer($0 % 4), .integer($0)] }, types: [.bigInt, .bigInt])
+        snapshot = try RelationSnapshot(
+            columns: ["k", "v"].map { RelationColumn($0, .bigInt) }, rowGroups: groups + groups)
         var identity = DatasetIdentity(id: "sales", timeColumn: nil)
         identity.epochs = [(1, 1), (2, 1)]
         snapshot.identify(as: identity)
-        try RelationCatalog(attachingTo: connection, name: "lbx").publish([.put(schema: "public", name: "sales", snapshot)])
+        try RelationCatalog(attachingTo: connection, name: "lbx").publish([
+            .put(schema: "public", name: "sales", snapshot)
+        ])
         accelerator = Accelerator(directory: directory, learns: false)
         status.snapshot = snapshot
     }

@@ -10,7 +10,9 @@ import Testing
 
     private func terms(_ names: [String]) -> Set<RollupTerm> { Set(names.map { RollupTerm(signature: $0) }) }
 
-    private func demand(by keys: [String], filters: [String] = [], _ measure: String = "count", heat: Double = 5) -> Demand {
+    private func demand(by keys: [String], filters: [String] = [], _ measure: String = "count", heat: Double = 5)
+        -> Demand
+    {
         let definition = RollupDefinition(settings: "", dimensions: terms(keys + filters), measures: terms([measure]))
         return Demand(need: RollupNeed(definition: definition, filters: terms(filters)), heat: heat, scans: heat)
     }
@@ -52,7 +54,8 @@ import Testing
     @Test func aTermThatFailedDoesNotSpoilTheOthers() {
         var advisor = advisor
         advisor.rejectedTerms = terms(["ratio"])
-        #expect(choose(advisor, [demand(by: ["country"]), demand(by: ["country"], "ratio")]) == [["country", "count"]])
+        #expect(
+            choose(advisor, [demand(by: ["country"]), demand(by: ["country"], "ratio")]) == [["country", "count"]])
     }
 
     @Test func bucketsAndEdgesHoldEachTickOnce() {

@@ -59,7 +59,9 @@ import Testing
             }
         }
         let empty = CachedResult(columns: [], batches: [])
-        for number in 0..<UInt64(1_000_000) { cache.insert(ResultKey(sql: "q", parameters: [], settings: "", version: number), empty) }
+        for number in 0..<UInt64(1_000_000) {
+            cache.insert(ResultKey(sql: "q", parameters: [], settings: "", version: number), empty)
+        }
         #expect(cache.counts.bytes < 3 << 20 && cache.counts.entries > 1_000)
         #expect(cache.giveUpMemory())
         #expect(reserved.withLock { $0 } == 0)

@@ -1,7 +1,8 @@
 """What cached results and partial aggregates must survive.
 
-  cache_stories.py LEIBRIX FOLDER
+cache_stories.py LEIBRIX FOLDER
 """
+
 import datetime as dt
 import re
 import sys
@@ -22,7 +23,9 @@ ENDLESS = "SELECT count(*) FROM visits a, visits b, visits c WHERE a.weight + b.
 
 
 def running(sql):
-    return admin.execute("SELECT count(*) FROM leibrix.queries WHERE state = 'running' AND query = %s", [sql]).fetchone()[0]
+    return admin.execute(
+        "SELECT count(*) FROM leibrix.queries WHERE state = 'running' AND query = %s", [sql]
+    ).fetchone()[0]
 
 
 def binds():
@@ -60,7 +63,12 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
     @checked
     def near_misses():
         """queries that differ by little get their own answers, and those that differ in spelling share one"""
-        for item in "quantile_cont(weight, 0.25)", "quantile_cont(weight, 0.75)", "min(qty), max(qty)", "max(qty), min(qty)":
+        for item in (
+            "quantile_cont(weight, 0.25)",
+            "quantile_cont(weight, 0.75)",
+            "min(qty), max(qty)",
+            "max(qty), min(qty)",
+        ):
             judge(admin, f"SELECT {item} FROM visits", "local")
         for test in "IN ('ab', 'c')", "IN ('a', 'bc')", "IS NOT DISTINCT FROM NULL", "IS NOT DISTINCT FROM ''":
             judge(admin, f"SELECT count(*) FROM visits WHERE country {test}", "local")
@@ -113,9 +121,15 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
             admin.execute(f"CREATE OR REPLACE VIEW few AS SELECT * FROM visits WHERE qty = {number}")
             admin.execute(f"CREATE OR REPLACE FUNCTION scaled(x int) RETURNS int LANGUAGE sql AS 'SELECT x * {number}'")
             admin.execute(f"ALTER TABLE products ADD COLUMN rank int DEFAULT {number}")
-            visits.create(admin, "again", options=f"time_column = 'ts', granularity = 'day', start = '2025-10-2{number + 2}'")
-            for sql in ("SELECT count(*) FROM few", "SELECT sum(scaled(qty)) FROM visits", "SELECT sum(qty) FROM again",
-                        "SELECT sum(rank) FROM visits JOIN products USING (product)"):
+            visits.create(
+                admin, "again", options=f"time_column = 'ts', granularity = 'day', start = '2025-10-2{number + 2}'"
+            )
+            for sql in (
+                "SELECT count(*) FROM few",
+                "SELECT sum(scaled(qty)) FROM visits",
+                "SELECT sum(qty) FROM again",
+                "SELECT sum(rank) FROM visits JOIN products USING (product)",
+            ):
                 assert judge(admin, sql)["route"] != "cache", sql
                 judge(admin, sql, "cache")
             admin.execute("ALTER TABLE products DROP COLUMN rank")
@@ -170,7 +184,10 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
             sessions[2].execute("RESET statement_timeout")
             sql = "SELECT median(a.weight + b.weight) FROM visits a JOIN visits b USING (visitor)"
             equal(len(set(pool.map(lambda session: value(session, sql), sessions))), 1)
-        equal(value(admin, "SELECT count(*) FROM leibrix.queries WHERE query LIKE 'SELECT median%' AND route = 'cache'"), 3)
+        equal(
+            value(admin, "SELECT count(*) FROM leibrix.queries WHERE query LIKE 'SELECT median%' AND route = 'cache'"),
+            3,
+        )
         assert explain(admin, ENDLESS)["route"] != "cache"
 
     @checked
@@ -181,8 +198,10 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
         visits.create(capped, "visits")
         sql = "SELECT sum(qty) FROM visits"
         assert "max_scan_rows" in str(refusal(capped, sql))
-        for cheap in ("SELECT count(*), min(ts), max(ts), max(amount), count(qty) FROM visits",
-                      "SELECT id FROM visits WHERE device = 'desk' ORDER BY ts DESC LIMIT 10"):
+        for cheap in (
+            "SELECT count(*), min(ts), max(ts), max(amount), count(qty) FROM visits",
+            "SELECT id FROM visits WHERE device = 'desk' ORDER BY ts DESC LIMIT 10",
+        ):
             equal(capped.execute(cheap).fetchall(), admin.execute(cheap).fetchall())
         equal(len(capped.execute("SELECT * FROM visits LIMIT 10").fetchall()), 10)
         admin.execute("ALTER TENANT capped SET (max_scan_rows = 1000000, max_result_rows = 2)")
@@ -194,8 +213,11 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
     def complete_partials():
         """a partial is complete for its key, whatever limit or join stood above it"""
         # 'steady' is the 11th of each day, and the first of all.
-        visits.write(f"{lake}/ranks.parquet", "SELECT DATE '2025-01-01' + (i // 6000)::INT AS d, CASE WHEN i % 6000 < 300 "
-                     "THEN 'steady' ELSE i // 6000 || '/' || i % 10 END AS name FROM range(60000) r(i)")
+        visits.write(
+            f"{lake}/ranks.parquet",
+            "SELECT DATE '2025-01-01' + (i // 6000)::INT AS d, CASE WHEN i % 6000 < 300 "
+            "THEN 'steady' ELSE i // 6000 || '/' || i % 10 END AS name FROM range(60000) r(i)",
+        )
         visits.create(admin, "ranks", "ranks", "time_column = 'd', granularity = 'day'")
         top = "SELECT name, count(*) FROM ranks WHERE {} GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10"
         for day in range(1, 11):
@@ -254,9 +276,11 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
         told = explain(admin, sql)
         admin.execute(sql)
         route, reasons, snapshot, age, *rows = last_query(
-            admin, sql, "route, route_reason, snapshot, snapshot_age_ms, estimated_rows, scanned_rows")
+            admin, sql, "route, route_reason, snapshot, snapshot_age_ms, estimated_rows, scanned_rows"
+        )
         equal((route, snapshot, rows), (told["route"], told["source snapshot"], [2 * visits.DAY_ROWS] * 2))
         assert age >= 0 and "median()" in told["not rollup"] and told["not rollup"] in reasons
         assert isinstance(refusal(admin, "SELECT lbx_merge(1, 1, 1)"), psycopg.Error)
+
 
 done()

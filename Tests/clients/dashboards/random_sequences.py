@@ -1,7 +1,8 @@
 """Random queries, users, settings, appends, deletes and restarts: acceleration on against off.
 
-  random_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
+random_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
 """
+
 import collections
 import datetime as dt
 import os
@@ -25,25 +26,73 @@ DATASETS = {
     "whole": "dialect = 'postgres'",
 }
 KEYS = [
-    "country", "device", "date_trunc('day', {t})", "date_trunc('week', {t})", "{t}::date", "upper(device)", "paid",
-    "date_trunc('month', {t})", "extract(dow FROM {t})", "date_trunc('hour', {t})", "v.product", "qty / 3",
-    "floor(amount / 250.0)", "to_char({t}, 'YYYY-MM')", "date_trunc('day', {t} + interval '90 minutes')", "page",
-    "coalesce(country, device)", "CASE WHEN weight > 50 THEN 'heavy' END", "date_trunc('week', {t} + interval '1 day')",
+    "country",
+    "device",
+    "date_trunc('day', {t})",
+    "date_trunc('week', {t})",
+    "{t}::date",
+    "upper(device)",
+    "paid",
+    "date_trunc('month', {t})",
+    "extract(dow FROM {t})",
+    "date_trunc('hour', {t})",
+    "v.product",
+    "qty / 3",
+    "floor(amount / 250.0)",
+    "to_char({t}, 'YYYY-MM')",
+    "date_trunc('day', {t} + interval '90 minutes')",
+    "page",
+    "coalesce(country, device)",
+    "CASE WHEN weight > 50 THEN 'heavy' END",
+    "date_trunc('week', {t} + interval '1 day')",
 ]
 MEASURES = [
-    "count(*)", "sum(amount)", "avg(amount)", "count(amount)", "sum(qty)", "avg(qty)", "max(amount)", "min(weight)",
-    "sum(weight)", "avg(weight)", "count(DISTINCT device)", "min(country)", "max({t})", "sum(amount * qty)",
-    "count(DISTINCT visitor)", "count(DISTINCT page)", "count(*) FILTER (WHERE paid)", "sum(visitor)", "bool_or(paid)",
-    "sum(CASE WHEN paid THEN amount ELSE 0 END)", "avg(CASE WHEN qty > 6 THEN amount ELSE 1 END)", "sum(DISTINCT qty)",
-    "count(DISTINCT visitor) FILTER (WHERE qty = 1)", "sum(qty) / nullif(count(paid), 0)", "stddev(weight)", "sum(1)",
+    "count(*)",
+    "sum(amount)",
+    "avg(amount)",
+    "count(amount)",
+    "sum(qty)",
+    "avg(qty)",
+    "max(amount)",
+    "min(weight)",
+    "sum(weight)",
+    "avg(weight)",
+    "count(DISTINCT device)",
+    "min(country)",
+    "max({t})",
+    "sum(amount * qty)",
+    "count(DISTINCT visitor)",
+    "count(DISTINCT page)",
+    "count(*) FILTER (WHERE paid)",
+    "sum(visitor)",
+    "bool_or(paid)",
+    "sum(CASE WHEN paid THEN amount ELSE 0 END)",
+    "avg(CASE WHEN qty > 6 THEN amount ELSE 1 END)",
+    "sum(DISTINCT qty)",
+    "count(DISTINCT visitor) FILTER (WHERE qty = 1)",
+    "sum(qty) / nullif(count(paid), 0)",
+    "stddev(weight)",
+    "sum(1)",
     "avg(amount) FILTER (WHERE country = 'DE')",
 ]
 JOINED_MEASURES = ["sum(qty * price)", "count(kind)", "avg(price)", "max(kind)", "sum(amount) FILTER (WHERE price > 5)"]
 FILTERS = [
-    "country = 'DE'", "device <> 'desk'", "country IN ('ab', 'c')", "country IN ('a', 'bc')", "country IS NULL",
-    "(country = '' OR device = 'phone')", "country NOT IN ('a', 'b', 'c', 'd', 'e', 'f')", "paid", "amount > 400",
-    "qty BETWEEN 2 AND 5", "page LIKE '%1_'", "extract(hour FROM {t}) < 9", "{t} IS NOT NULL", "country = 'nowhere'",
-    "v.product IN (SELECT product FROM products WHERE price < 6)", "id > 5000000",
+    "country = 'DE'",
+    "device <> 'desk'",
+    "country IN ('ab', 'c')",
+    "country IN ('a', 'bc')",
+    "country IS NULL",
+    "(country = '' OR device = 'phone')",
+    "country NOT IN ('a', 'b', 'c', 'd', 'e', 'f')",
+    "paid",
+    "amount > 400",
+    "qty BETWEEN 2 AND 5",
+    "page LIKE '%1_'",
+    "extract(hour FROM {t}) < 9",
+    "{t} IS NOT NULL",
+    "country = 'nowhere'",
+    "v.product IN (SELECT product FROM products WHERE price < 6)",
+    "id > 5000000",
 ]
 
 
@@ -60,11 +109,17 @@ def moment(least, most):
 
 def time_filter():
     low, high = moment(-1, 6), moment(5, 14)
-    return dice.choice([
-        "true", f"{{t}} >= '{low}' AND {{t}} < '{high}'", f"{{t}} BETWEEN timestamp '{low}' AND timestamp '{high}'",
-        f"{{t}} > timestamptz '{low}+00'", f"date '{high.date()}' >= {{t}}", f"{{t}}::date = '{low.date()}'",
-        f"date_trunc('day', {{t}}) >= '{low.date()}'",
-    ])
+    return dice.choice(
+        [
+            "true",
+            f"{{t}} >= '{low}' AND {{t}} < '{high}'",
+            f"{{t}} BETWEEN timestamp '{low}' AND timestamp '{high}'",
+            f"{{t}} > timestamptz '{low}+00'",
+            f"date '{high.date()}' >= {{t}}",
+            f"{{t}}::date = '{low.date()}'",
+            f"date_trunc('day', {{t}}) >= '{low.date()}'",
+        ]
+    )
 
 
 def make_tile():
@@ -79,11 +134,17 @@ def make_tile():
     body = f"FROM {relation} v {join} WHERE " + " AND ".join(["{range}"] + pick(FILTERS, 2))
     listed, places = ", ".join(keys), ", ".join(str(index + 1) for index in range(len(keys)))
     grouped = f"SELECT {items} {body}" + (f" GROUP BY {places}" if keys else "")
-    forms = [grouped] * 6 + [f"SELECT * FROM ({grouped}) q WHERE c0 IS NOT NULL", grouped + " HAVING count(qty) > 90",
-                             f"SELECT * FROM (WITH q AS ({grouped}) SELECT * FROM q UNION ALL SELECT * FROM q) u"]
+    forms = [grouped] * 6 + [
+        f"SELECT * FROM ({grouped}) q WHERE c0 IS NOT NULL",
+        grouped + " HAVING count(qty) > 90",
+        f"SELECT * FROM (WITH q AS ({grouped}) SELECT * FROM q UNION ALL SELECT * FROM q) u",
+    ]
     if keys:
-        forms += [f"SELECT DISTINCT {listed} {body}", f"SELECT {items} {body} GROUP BY ROLLUP ({listed})",
-                  f"{grouped} ORDER BY count(*) DESC, {places} LIMIT 5"]
+        forms += [
+            f"SELECT DISTINCT {listed} {body}",
+            f"SELECT {items} {body} GROUP BY ROLLUP ({listed})",
+            f"{grouped} ORDER BY count(*) DESC, {places} LIMIT 5",
+        ]
     common = "WITH source AS (SELECT * FROM daily) " if relation == "source" else ""
     return common + dice.choice(forms), dice.choice(["ts", "ts", "tz", "d"])
 
@@ -114,8 +175,10 @@ def set_up(admin):
     for name, options in DATASETS.items():
         visits.create(admin, name, options=options)
     for name, time in ("weekly", "date_trunc('hour', tz)"), ("whole", "ts::date"):
-        admin.execute(f"CREATE ROLLUP {name}_sums ON {name} AS SELECT {time}, country, device, sum(amount), sum(qty), "
-                      f"max(amount), min(weight), sum(weight) FROM {name} GROUP BY 1, 2, 3")
+        admin.execute(
+            f"CREATE ROLLUP {name}_sums ON {name} AS SELECT {time}, country, device, sum(amount), sum(qty), "
+            f"max(amount), min(weight), sum(weight) FROM {name} GROUP BY 1, 2, 3"
+        )
     admin.execute("CREATE VIEW daily_view AS SELECT * FROM daily WHERE device <> 'phone'")
     admin.execute("CREATE USER ana PASSWORD 'p'")
     admin.execute("GRANT SELECT ON products, daily_view TO ana")
@@ -132,7 +195,9 @@ def run(server, queries, tiles):
             change_data(sessions[0])
             small.execute("REFRESH DATASET daily")
         elif event < 0.03:
-            server.execute(f"UPDATE products SET kind = 'kind {dice.randrange(4)}' WHERE product = {dice.randrange(11)}")
+            server.execute(
+                f"UPDATE products SET kind = 'kind {dice.randrange(4)}' WHERE product = {dice.randrange(11)}"
+            )
         elif event < 0.08:
             session.execute(f"SET TimeZone = '{dice.choice(['UTC', 'UTC', 'UTC', 'Europe/Berlin', 'Asia/Kolkata'])}'")
         elif event < 0.1:
@@ -141,7 +206,9 @@ def run(server, queries, tiles):
             tiles.append(make_tile())
         tile, time = dice.choice(tiles)
         repeats = asked and dice.random() < 0.15
-        asked.append(dice.choice(asked[-8:]) if repeats else tile.replace("{range}", time_filter()).replace("{t}", time))
+        asked.append(
+            dice.choice(asked[-8:]) if repeats else tile.replace("{range}", time_filter()).replace("{t}", time)
+        )
         routes[visits.judge(session, asked[-1])["route"]] += 1
         if "FROM daily v  WHERE" in asked[-1]:
             routes[visits.explain(small, asked[-1])["route"]] += 1
@@ -161,5 +228,7 @@ for start in range(0, count, per_start):
             set_up_evictions(running)
         check(f"queries from {start}", lambda: run(running, min(per_start, count - start), recent))
 print(dict(routes))
-check("each route was taken", lambda: equal(set(routes) - {"source"}, {"cache", "rollup", "partials", "local", "split"}))
+check(
+    "each route was taken", lambda: equal(set(routes) - {"source"}, {"cache", "rollup", "partials", "local", "split"})
+)
 done()

@@ -1,7 +1,8 @@
 """What rollups must survive.
 
-  rollup_stories.py LEIBRIX FOLDER
+rollup_stories.py LEIBRIX FOLDER
 """
+
 import glob
 import os
 import runpy
@@ -48,7 +49,9 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
     admin = server.connect()
     visits.create_lake(admin, lake)
     visits.create(admin, "visits", options="time_column = 'ts', granularity = 'week', dialect = 'postgres'")
-    declare("weekly", "visits", "sum(amount), sum(qty), min(amount)", "date_trunc('week', ts), country, device, product")
+    declare(
+        "weekly", "visits", "sum(amount), sum(qty), min(amount)", "date_trunc('week', ts), country, device, product"
+    )
 
     @checked
     def nulls():
@@ -62,7 +65,9 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
     def coarser():
         """averages, ratios, distinct counts and joins are weighted, or the rollup is passed over"""
         judge_both("SELECT avg(amount), sum(amount) / sum(qty), count(DISTINCT country) FROM visits")
-        judge_both("SELECT kind, avg(price), sum(amount), count(*) FROM visits LEFT JOIN products USING (product) GROUP BY 1")
+        judge_both(
+            "SELECT kind, avg(price), sum(amount), count(*) FROM visits LEFT JOIN products USING (product) GROUP BY 1"
+        )
         for item in "sum(product)", "count(DISTINCT visitor)", "approx_count_distinct(visitor)", "median(amount)":
             judge_both(f"SELECT device, {item} FROM visits GROUP BY 1", "other")
 
@@ -70,7 +75,9 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
     def ragged():
         """months from a weekly rollup, and a range that begins inside a bucket"""
         monthly = "SELECT date_trunc('month', ts), sum(amount) FROM visits WHERE {} GROUP BY 1"
-        assert judge_both(monthly.format("ts >= '2025-10-24' AND ts < '2025-11-02'"))["providers"].endswith(" 0 scanned")
+        assert judge_both(monthly.format("ts >= '2025-10-24' AND ts < '2025-11-02'"))["providers"].endswith(
+            " 0 scanned"
+        )
         ragged = monthly.format("ts > '2025-10-23 10:30' AND ts <= '2025-11-02'")
         assert explain(admin, ragged)["providers"].endswith(" 2 scanned")
         judge_both(ragged)
@@ -95,8 +102,10 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
         """aggregates in ORDER BY and HAVING alone, keys that are not selected, and a window from before the range"""
         judge_both("SELECT country FROM visits GROUP BY 1 HAVING avg(qty) > 3 ORDER BY sum(amount) DESC, 1 LIMIT 3")
         judge_both("SELECT sum(qty) FROM visits GROUP BY device, product")
-        judge_both("SELECT * FROM (SELECT ts::date AS day, sum(sum(qty)) OVER (ORDER BY ts::date ROWS 3 PRECEDING) "
-                   "FROM visits GROUP BY 1) q WHERE day >= '2025-10-29'")
+        judge_both(
+            "SELECT * FROM (SELECT ts::date AS day, sum(sum(qty)) OVER (ORDER BY ts::date ROWS 3 PRECEDING) "
+            "FROM visits GROUP BY 1) q WHERE day >= '2025-10-29'"
+        )
 
     @checked
     def deletes():
@@ -131,10 +140,17 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
     @checked
     def refusals():
         """what cannot be a rollup is refused with a hint, and leaves nothing"""
-        for query in ("SELECT * FROM visits", "SELECT median(qty) FROM visits", "SELECT count(*) FROM risky",
-                      "SELECT count(*) FROM visits WHERE paid", "SELECT count(DISTINCT visitor) FROM visits",
-                      "SELECT count(*) FROM visits, products", "SELECT sum(1 / qty) FROM visits",
-                      "SELECT sum(random()) FROM visits", "SELECT device FROM visits GROUP BY 1 LIMIT 1"):
+        for query in (
+            "SELECT * FROM visits",
+            "SELECT median(qty) FROM visits",
+            "SELECT count(*) FROM risky",
+            "SELECT count(*) FROM visits WHERE paid",
+            "SELECT count(DISTINCT visitor) FROM visits",
+            "SELECT count(*) FROM visits, products",
+            "SELECT sum(1 / qty) FROM visits",
+            "SELECT sum(random()) FROM visits",
+            "SELECT device FROM visits GROUP BY 1 LIMIT 1",
+        ):
             assert refusal(admin, f"CREATE ROLLUP refused ON visits AS {query}").diag.message_hint, query
         equal(state("refused"), None)
         equal(refusal(admin, "CREATE ROLLUP weekly ON visits AS SELECT count(*) FROM visits").sqlstate, "42710")
@@ -195,8 +211,11 @@ with Server(program, f"{folder}/server") as server:
         admin.execute("REFRESH DATASET learned")
         wait_for_rollups(admin)
         assert judge(admin, LEARNED.format("c"), "rollup")["providers"].endswith(" 0 scanned")
-        shown = "SELECT bool_and(hits = 1 AND bytes > 0 AND saved_ms > 0) FROM leibrix.rollups WHERE dataset = 'learned'"
+        shown = (
+            "SELECT bool_and(hits = 1 AND bytes > 0 AND saved_ms > 0) FROM leibrix.rollups WHERE dataset = 'learned'"
+        )
         wait_until(lambda: value(admin, shown), "the saving is shown")
+
 
 with Server(program, f"{folder}/server") as server:
     admin = server.connect()
@@ -210,5 +229,6 @@ with Server(program, f"{folder}/server") as server:
         before = len(glob.glob(folders))
         admin.execute("DROP DATASET learned")
         wait_until(lambda: len(glob.glob(folders)) == before - 1, "the files are deleted")
+
 
 done()

@@ -1,4 +1,5 @@
 """A lake of visits with NULLs in every column, and the judge of acceleration: the same query with it turned off."""
+
 import math
 import os
 import time
@@ -18,7 +19,8 @@ def day_rows(day, salt=0, first_day=FIRST_DAY):
     return f"""
         SELECT *, ts AT TIME ZONE 'UTC' AS tz, ts::DATE AS d FROM (SELECT {day * 100 + salt}::BIGINT * 10000 + i AS id,
             TIMESTAMP '{first_day}' + INTERVAL ({day}) DAY + to_seconds(i * 86400 // {DAY_ROWS}) AS ts,
-            ['DE', 'ab', 'a', 'bc', 'c', '', NULL, 'a land that came on day {day // 5 * 5}'][1 + {draw(1, 8)}] AS country,
+            ['DE', 'ab', 'a', 'bc', 'c', '', NULL, 'a land that came on day {day // 5 * 5}'][1 + {draw(1, 8)}]
+                AS country,
             ['phone', 'desk', 'tablet'][1 + {draw(2, 3)}] AS device, nullif({draw(3, 12)}, 0) AS product,
             nullif({draw(4, 30000)} - 100, 7)::BIGINT AS visitor, '/page/number/' || ({draw(5, 400)} + {day}) AS page,
             nullif({draw(6, 9)}, 8) AS qty,
@@ -44,13 +46,18 @@ def create(session, name, source="visits", options="time_column = 'ts', granular
 
 def create_lake(session, folder, days=12):
     write_days(f"{folder}/visits", range(days))
-    write(f"{folder}/visits/timeless.parquet", f"SELECT * REPLACE (NULL::TIMESTAMP AS ts, NULL::TIMESTAMPTZ AS tz, "
-          f"NULL::DATE AS d) FROM ({day_rows(99)}) LIMIT 50")
+    write(
+        f"{folder}/visits/timeless.parquet",
+        f"SELECT * REPLACE (NULL::TIMESTAMP AS ts, NULL::TIMESTAMPTZ AS tz, "
+        f"NULL::DATE AS d) FROM ({day_rows(99)}) LIMIT 50",
+    )
     session.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}')")
     # Product 3 stands twice, and 11 not at all.
     session.execute("CREATE TABLE products (product int, kind text, price numeric(6, 2))")
-    session.execute("INSERT INTO products SELECT g AS product, 'kind ' || g % 3 AS kind, (g * 1.25)::numeric(6, 2) "
-                    "AS price FROM (SELECT generate_series(1, 10) UNION ALL SELECT 3) s(g)")
+    session.execute(
+        "INSERT INTO products SELECT g AS product, 'kind ' || g % 3 AS kind, (g * 1.25)::numeric(6, 2) "
+        "AS price FROM (SELECT generate_series(1, 10) UNION ALL SELECT 3) s(g)"
+    )
 
 
 def wait_until(condition, what):
@@ -80,8 +87,12 @@ def answer(session, sql, parameters=None, **options):
         return error.sqlstate, []
     # A Decimal equals one of another scale; its text does not.
     rows = [[str(cell) if isinstance(cell, Decimal) else cell for cell in row] for row in cursor.fetchall()]
-    rows.sort(key=lambda row: ([repr(cell) for cell in row if not isinstance(cell, float)],
-                               [cell for cell in row if isinstance(cell, float)]))
+    rows.sort(
+        key=lambda row: (
+            [repr(cell) for cell in row if not isinstance(cell, float)],
+            [cell for cell in row if isinstance(cell, float)],
+        )
+    )
     return [(column.name, column.type_code, column.scale) for column in cursor.description], rows
 
 
@@ -108,8 +119,11 @@ def judge(session, sql, route=None, parameters=None, **options):
 
 
 def last_query(session, words, columns):
-    return session.execute(f"SELECT {columns} FROM leibrix.queries WHERE strpos(query, %s) > 0 AND state <> 'running' "
-                           "ORDER BY query_id DESC LIMIT 1", [words]).fetchone()
+    return session.execute(
+        f"SELECT {columns} FROM leibrix.queries WHERE strpos(query, %s) > 0 AND state <> 'running' "
+        "ORDER BY query_id DESC LIMIT 1",
+        [words],
+    ).fetchone()
 
 
 def metric(session, name):

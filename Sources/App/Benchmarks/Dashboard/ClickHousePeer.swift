@@ -5,11 +5,14 @@ internal import Leibrix
 /// ClickHouse in-process (chdb), on a MergeTree that is ordered by time, merged, and in the page cache.
 enum ClickHousePeer {
     /// For each query; nil where chdb is not installed.
-    static func milliseconds(_ queries: [String], over sample: SampleDashboard, _ context: BenchContext) throws -> [Double]? {
+    static func milliseconds(_ queries: [String], over sample: SampleDashboard, _ context: BenchContext) throws
+        -> [Double]?
+    {
         let folder = try context.temporaryFolder("clickhouse")
         defer { try? FileManager.default.removeItem(atPath: folder) }
         guard let python = PythonPeer(context, module: "chdb", folder: folder) else { return nil }
-        try JSON.array(queries.map(JSON.string)).text().write(toFile: folder + "/queries", atomically: true, encoding: .utf8)
+        try JSON.array(queries.map(JSON.string)).text().write(
+            toFile: folder + "/queries", atomically: true, encoding: .utf8)
         let times = try python.run(script, [folder, sample.folder, "\(context.threads)"])
         return queries.indices.compactMap { times["\($0)"] }
     }

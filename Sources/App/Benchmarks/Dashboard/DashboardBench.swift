@@ -14,13 +14,19 @@ struct DashboardBench {
     private let learning: [Tile]
     private let measured: [Tile]
     private var figures: [BenchFigure] = [] {
-        didSet { for figure in figures[oldValue.count...] { context.progress("  \(figure.name): \(BenchReport.short(figure.ours)) \(figure.unit)") } }
+        didSet {
+            for figure in figures[oldValue.count...] {
+                context.progress("  \(figure.name): \(BenchReport.short(figure.ours)) \(figure.unit)")
+            }
+        }
     }
 
     private init(_ context: BenchContext) {
         self.context = context
         var dice = SeededGenerator(seed: 1)
-        func pages(_ count: Int) -> [Tile] { (0..<count).flatMap { _ in SampleDashboard.page(where: SampleDashboard.filter(&dice)) } }
+        func pages(_ count: Int) -> [Tile] {
+            (0..<count).flatMap { _ in SampleDashboard.page(where: SampleDashboard.filter(&dice)) }
+        }
         (learning, measured) = context.scale < 0.1 ? (pages(1), pages(1)) : (pages(15), pages(10 * context.rounds))
     }
 
@@ -66,34 +72,46 @@ struct DashboardBench {
             for (index, tile) in bench.measured.prefix(4 * page.count).enumerated() {
                 try TPCHBench.expectEqual(index, wire.query(tile.sql)[0].textRows, TPCHBench.rows(native, tile.sql))
             }
-            var figures = try bench.newFilters(ours, peers, tiles: page.map(\.name)) + [bench.memory(wire), bench.repeated(wire)]
+            var figures =
+                try bench.newFilters(ours, peers, tiles: page.map(\.name)) + [bench.memory(wire), bench.repeated(wire)]
             _ = try bench.milliseconds(page, wire)
             try sample.write(day: SampleDashboard.days, native)
             _ = try wire.query("REFRESH DATASET visits")
             let afterMS = try bench.milliseconds(page, wire).reduce(0, +)
-            figures.append(BenchFigure("a page after an appended day", unit: "ms", ours: afterMS, peer: firstMS, peerName: "its first time", atMost: 0.1))
+            figures.append(
+                BenchFigure(
+                    "a page after an appended day", unit: "ms", ours: afterMS, peer: firstMS,
+                    peerName: "its first time", atMost: 0.1))
             return figures
         }
     }
 
-    private func newFilters(_ ours: [Double], _ peers: [(name: String, times: [Double])], tiles: [String]) -> [BenchFigure] {
+    private func newFilters(_ ours: [Double], _ peers: [(name: String, times: [Double])], tiles: [String])
+        -> [BenchFigure]
+    {
         func beside(_ name: String, atMost: Double? = nil, _ measure: ([Double]) -> Double) -> [BenchFigure] {
             peers.sorted { measure($0.times) < measure($1.times) }.map {
-                BenchFigure(name, unit: "ms", ours: measure(ours), peer: measure($0.times), peerName: $0.name, atMost: atMost)
+                BenchFigure(
+                    name, unit: "ms", ours: measure(ours), peer: measure($0.times), peerName: $0.name, atMost: atMost)
             }
         }
         let each = tiles.map { name in
-            beside("\(name), median") { Timing.quantile(zip(measured, $0).filter { $0.0.name == name }.map(\.1), 0.5) }[0]
+            beside("\(name), median") { Timing.quantile(zip(measured, $0).filter { $0.0.name == name }.map(\.1), 0.5) }[
+                0]
         }
         return each + beside("new filters, median", atMost: 1.0 / 15) { Timing.quantile($0, 0.5) }
             + beside("new filters, p99", atMost: 1.0 / 3) { Timing.quantile($0, 0.99) }
     }
 
     private func memory(_ wire: PostgresConnection) throws -> BenchFigure {
-        func megabytes(_ sql: String) throws -> Double { (try wire.query(sql)[0].textRows[0][0].flatMap(Double.init) ?? 0) / 1e6 }
-        let derived = try megabytes("SELECT sum(value) FROM leibrix.metrics WHERE name ~ '^leibrix_(rollup|partial_cache|result_cache)_bytes$'")
+        func megabytes(_ sql: String) throws -> Double {
+            (try wire.query(sql)[0].textRows[0][0].flatMap(Double.init) ?? 0) / 1e6
+        }
+        let derived = try megabytes(
+            "SELECT sum(value) FROM leibrix.metrics WHERE name ~ '^leibrix_(rollup|partial_cache|result_cache)_bytes$'")
         let epochs = try megabytes("SELECT sum(bytes) FROM leibrix.datasets")
-        return BenchFigure("rollups and caches", unit: "MB", ours: derived, peer: epochs, peerName: "the datasets", atMost: 0.25)
+        return BenchFigure(
+            "rollups and caches", unit: "MB", ours: derived, peer: epochs, peerName: "the datasets", atMost: 0.25)
     }
 
     /// The median tile. The two take turns, so that both meet the same noise.
@@ -103,14 +121,21 @@ struct DashboardBench {
             tiles.append(try Timing.medianMicros(50 * context.rounds) { _ = try wire.count(tile.sql) })
             plain.append(try Timing.medianMicros(50 * context.rounds) { _ = try wire.count("SELECT 1") })
         }
-        return BenchFigure("a repeated tile", unit: "us", ours: Timing.quantile(tiles, 0.5), peer: Timing.quantile(plain, 0.5), peerName: "SELECT 1", atMost: 1.5)
+        return BenchFigure(
+            "a repeated tile", unit: "us", ours: Timing.quantile(tiles, 0.5), peer: Timing.quantile(plain, 0.5),
+            peerName: "SELECT 1", atMost: 1.5)
     }
 
     private mutating func growth() throws {
         let medians = try [4.0, 40].map { millions in
-            try context.serving(context.dashboardSample(millions: millions).statements) { Timing.quantile(try learnAndMeasure($1), 0.5) }
+            try context.serving(context.dashboardSample(millions: millions).statements) {
+                Timing.quantile(try learnAndMeasure($1), 0.5)
+            }
         }
-        figures.append(BenchFigure("median at twice the rows", unit: "ms", ours: medians[1], peer: medians[0], peerName: "at a fifth of them", atMost: 2))
+        figures.append(
+            BenchFigure(
+                "median at twice the rows", unit: "ms", ours: medians[1], peer: medians[0],
+                peerName: "at a fifth of them", atMost: 2))
     }
 
     /// Each query's first run with acceleration, between two runs without. One before them maps the pages.
@@ -127,7 +152,12 @@ struct DashboardBench {
                 }
             }
         }
-        let (on, off) = (TPCHBench.geometricMean(times.map { $0[2] }), TPCHBench.geometricMean(times.map { ($0[1] + $0[3]) / 2 }))
-        figures.append(BenchFigure("TPC-H's first run, geometric mean", unit: "ms", ours: on, peer: off, peerName: "acceleration off", atMost: 1.05))
+        let (on, off) = (
+            TPCHBench.geometricMean(times.map { $0[2] }), TPCHBench.geometricMean(times.map { ($0[1] + $0[3]) / 2 })
+        )
+        figures.append(
+            BenchFigure(
+                "TPC-H's first run, geometric mean", unit: "ms", ours: on, peer: off, peerName: "acceleration off",
+                atMost: 1.05))
     }
 }

@@ -15,7 +15,9 @@ extension Demo {
         let sample = SampleDashboard(folder: "\(lake.directory)/dashboard-sf\(lake.scale)", rows: rows)
         progress.line("\nA dashboard over about \(grouped(rows)) page visits, as Parquet files in \(sample.folder).\n")
         progress.status("writing and loading visits ..")
-        let source = try Database(DatabaseConfiguration(threads: configuration.threads, memoryLimit: configuration.memory)).connect()
+        let source = try Database(
+            DatabaseConfiguration(threads: configuration.threads, memoryLimit: configuration.memory)
+        ).connect()
         try sample.write(source)
         try sample.attach(to: source, as: "VIEW")
         for sql in sample.statements { try client.run(sql) }
@@ -33,7 +35,9 @@ extension Demo {
         progress.line("tile                 source ms    first ms  learned ms  route")
         progress.line("------------------  ----------  ----------  ----------  --------")
         var allEqual = true
-        for (tile, first) in zip(SampleDashboard.page(where: range + " AND country IN ('DE', 'BR', 'CA', 'ES')"), firstMS) {
+        for (tile, first) in zip(
+            SampleDashboard.page(where: range + " AND country IN ('DE', 'BR', 'CA', 'ES')"), firstMS)
+        {
             var (there, here): ([[Value]], [[String?]]) = ([], [])
             let sourceMS = try best(of: 2) { () throws(LeibrixError) in there = try source.rows(tile.sql) }
             let learnedMS = try best(of: 1) { () throws(LeibrixError) in here = try client.rows(tile.sql) }
@@ -44,7 +48,8 @@ extension Demo {
             let times = [sourceMS, first, learnedMS].map { padLeft(decimal($0, 1), 12) }.joined()
             progress.line(padRight(tile.name, 18) + times + "  " + route + (isEqual ? "" : "  DIFFERENT"))
         }
-        progress.line("\nFirst: before any other query of this run. Learned: with a filter that was never asked before.")
+        progress.line(
+            "\nFirst: before any other query of this run. Learned: with a filter that was never asked before.")
         return allEqual
     }
 }

@@ -13,7 +13,10 @@ package struct SampleDashboard: Sendable {
     package static let days = 180
     private static let firstDay = CivilDate(year: 2026, month: 1, day: 1).daysSinceEpoch
     private static let dimensions: [(name: String, values: [String])] = [
-        ("country", "US DE GB FR IN BR JP CA ES IT AU NL MX SE PL KR TR CH ZA SG".split(separator: " ").map(String.init)),
+        (
+            "country",
+            "US DE GB FR IN BR JP CA ES IT AU NL MX SE PL KR TR CH ZA SG".split(separator: " ").map(String.init)
+        ),
         ("device", ["phone", "desktop", "tablet"]),
         ("channel", ["search", "direct", "social", "email", "ads", "referral"]),
     ]
@@ -74,7 +77,8 @@ package struct SampleDashboard: Sendable {
     /// Gives a DuckDB the same relations, each a TABLE or a VIEW.
     package func attach(to connection: Connection, as kind: String) throws(LeibrixError) {
         for (name, files) in [("visits", "visits/*"), ("products", "products")] {
-            try connection.execute("CREATE \(kind) \(name) AS FROM read_parquet(\(sqlString("\(folder)/\(files).parquet")))")
+            try connection.execute(
+                "CREATE \(kind) \(name) AS FROM read_parquet(\(sqlString("\(folder)/\(files).parquet")))")
         }
     }
 
@@ -97,7 +101,9 @@ package struct SampleDashboard: Sendable {
         func tile(_ name: String, _ items: String, _ rest: String = "", join: String = "") -> Tile {
             Tile(name: name, sql: "SELECT \(items) FROM visits \(join) WHERE \(filter) \(rest)")
         }
-        let (series, top, pairs) = ("GROUP BY 1 ORDER BY 1", "GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10", "GROUP BY 1, 2 ORDER BY 1, 2")
+        let (series, top, pairs) = (
+            "GROUP BY 1 ORDER BY 1", "GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10", "GROUP BY 1, 2 ORDER BY 1, 2"
+        )
         return [
             tile("totals", "count(*), sum(revenue)"),
             tile("duration", "avg(duration_ms), max(duration_ms)"),

@@ -35,7 +35,8 @@ extension DatasetEngine {
         }
         Log.info(
             "dataset.ready", .text("tenant", key.tenant), .text("dataset", key.name), .number("epochs", fresh.count), .number("kept", kept.count),
-            .number("retired", plan.retired.count), .number("rows", plan.rows), .text("snapshot", record.snapshotID ?? ""))
+            .number("retired", plan.retired.count), .number("rows", plan.rows),
+            .text("snapshot", record.snapshotID ?? ""))
     }
 
     /// The source moved on without a change to any epoch.

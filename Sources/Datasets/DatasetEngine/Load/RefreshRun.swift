@@ -93,8 +93,10 @@ struct RefreshRun: Sendable {
     ) throws(LeibrixError) -> Bool {
         do throws(LeibrixError) {
             return try load(dataset.record, loadID, reloadsAll: reloadsAll, refusal: nil, &planned)
-        } catch where error.code == .memoryBudget && !dataset.isPartial {
-            guard dataset.spec.fallback, dataset.spec.sharding == nil, dataset.spec.timeColumn != nil else { throw error }
+        } catch  where error.code == .memoryBudget && !dataset.isPartial {
+            guard dataset.spec.fallback, dataset.spec.sharding == nil, dataset.spec.timeColumn != nil else {
+                throw error
+            }
             return try load(dataset.record, loadID, reloadsAll: reloadsAll, refusal: error, &planned)
         }
     }
@@ -112,7 +114,8 @@ struct RefreshRun: Sendable {
         let request: JSON = [
             "partial": .bool(isPartial),
             "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
-            "ready": .array(ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
+            "ready": .array(ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll),
+            "wanted": .optional(wantedMark(dataset)),
         ]
         try engine.configuration.check(catalog)
         return try engine.loader.use(key.tenant, dataset: key.name) { loader throws(LeibrixError) in

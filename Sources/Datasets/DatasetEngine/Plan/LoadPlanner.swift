@@ -21,7 +21,8 @@ struct LoadPlanner {
         let (columns, widened) = try columns(source)
         var keys = try EpochKeys(spec: spec, filter: spec.filter, columns: source.columns)
         let table = keys.encodedTime == nil ? source : source.withoutTimeBounds
-        let append = reloadsAll || widened || !mayAppend ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
+        let append =
+            reloadsAll || widened || !mayAppend ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
         let survey =
             if let append { try append.survey(keys, connection) } else { try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection) }
         try survey.check(against: table)

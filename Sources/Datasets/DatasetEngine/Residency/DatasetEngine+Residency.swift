@@ -25,7 +25,8 @@ extension DatasetEngine {
         let read = dataset.ready.filter { $0.rows > 0 && $0.range.map(bounds.overlaps) == true }
         places.evicted = read.count { $0.eviction != nil }
         places.resident = read.count - places.evicted
-        places.canSplit = catalog(dataset.spec.catalog).map { SourceAdapters.make($0, configuration).marksAreExact } == true
+        places.canSplit =
+            catalog(dataset.spec.catalog).map { SourceAdapters.make($0, configuration).marksAreExact } == true
         let starts = Set(read.compactMap(\.range?.startMS))
         if heats { state.withLock { $0.datasets[key]?.residency.noteRead(of: starts) } }
         return places

@@ -14,7 +14,10 @@ struct Occupancy {
     }
 
     mutating func add(_ range: TimeRange?, rows: Int64, bytes: Int64, _ isIncumbent: Bool) {
-        guard let start = range?.startMS, rows > 0 else { return fixedBytes += bytes }
+        guard let start = range?.startMS, rows > 0 else {
+            fixedBytes += bytes
+            return
+        }
         let known = byStart[start]
         byStart[start] = ResidencyPolicy.Period(
             start: start, rows: rows + (known?.rows ?? 0), bytes: bytes + (known?.bytes ?? 0),

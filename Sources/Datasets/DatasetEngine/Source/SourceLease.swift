@@ -114,7 +114,8 @@ public final class SourceLease: Sendable {
         let places = columns.enumerated().map { RelationColumn("c\($0)", $1.type) }
         var groups: [RowGroup] = []
         for file in files { groups += try SegmentFile.map(file.path, writtenAs: file.checksum).rowGroups(for: places) }
-        return SourceRows(names: columns.map(\.name), places: places, groups: groups, newer: answer["newer"]?.names ?? [])
+        return SourceRows(
+            names: columns.map(\.name), places: places, groups: groups, newer: answer["newer"]?.names ?? [])
     }
 
     private static let stopped = LeibrixError(.cancelled, "the statement was stopped")

@@ -102,7 +102,7 @@ bool IsInStatistics(const EpochAggregate &aggregate, const lbx_row_group &group)
 	return std::all_of(aggregate.terms.begin(), aggregate.terms.end(), [&](const Term &term) {
 		auto column = ColumnOf(*term.expression);
 		if (column && term.role != LBX_COLUMN &&
-			group.columns[column->binding.column_index].statistics.null_count == LBX_NULLS_UNKNOWN) {
+		    group.columns[column->binding.column_index].statistics.null_count == LBX_NULLS_UNKNOWN) {
 			return false;
 		}
 		if (term.role == LBX_COUNT) {

@@ -19,27 +19,29 @@ extern "C" {
 #define LBX_ROW_GROUP_ROWS 122880u  // DuckDB's own; a row group holds 1 to this many rows
 
 typedef enum lbx_encoding {
-    // `width` bytes a value, exactly DuckDB's physical representation. Handed over in place.
-    LBX_PLAIN = 0,
-    // value = base + stored, stored unsigned of `width` bytes (1, 2, 4; 8 below 128 bits), narrower than DuckDB's type. Widened a vector at a time.
-    LBX_FRAME = 1,
-    // One value for all rows: `data` holds one value as in LBX_PLAIN (or LBX_STRINGS with one string).
-    LBX_CONSTANT = 2,
-    // Strings and blobs: `data` holds codes of `width` bytes (1, 2, 4) into the dictionary of `dictionary_count` strings
-    // (`dictionary_offsets`: count + 1 byte offsets into `heap`). Reaches DuckDB as dictionary vectors.
-    LBX_DICTIONARY = 3,
-    // Strings and blobs: `data` holds rows + 1 uint32 byte offsets into `heap`.
-    LBX_STRINGS = 4,
-    // LIST and MAP: `data` holds rows + 1 uint32 element offsets into children[0] (for MAP: a STRUCT of key and value).
-    LBX_LIST = 5,
-    // STRUCT and UNION: one child a field, each with the parent's rows. `data` is NULL.
-    LBX_STRUCT = 6,
-    // ARRAY of fixed size: children[0] has rows * size values. `data` is NULL.
-    LBX_ARRAY = 7,
-    // Every row is NULL. No data, no validity needed.
-    LBX_ALL_NULL = 8,
-    // The values are not in memory: there are only statistics, and the group's `verify` fails. All columns or none.
-    LBX_ABSENT = 9
+	// `width` bytes a value, exactly DuckDB's physical representation. Handed over in place.
+	LBX_PLAIN = 0,
+	// value = base + stored, stored unsigned of `width` bytes (1, 2, 4; 8 below 128 bits), narrower than DuckDB's type.
+	// Widened a vector at a time.
+	LBX_FRAME = 1,
+	// One value for all rows: `data` holds one value as in LBX_PLAIN (or LBX_STRINGS with one string).
+	LBX_CONSTANT = 2,
+	// Strings and blobs: `data` holds codes of `width` bytes (1, 2, 4) into the dictionary of `dictionary_count`
+	// strings
+	// (`dictionary_offsets`: count + 1 byte offsets into `heap`). Reaches DuckDB as dictionary vectors.
+	LBX_DICTIONARY = 3,
+	// Strings and blobs: `data` holds rows + 1 uint32 byte offsets into `heap`.
+	LBX_STRINGS = 4,
+	// LIST and MAP: `data` holds rows + 1 uint32 element offsets into children[0] (for MAP: a STRUCT of key and value).
+	LBX_LIST = 5,
+	// STRUCT and UNION: one child a field, each with the parent's rows. `data` is NULL.
+	LBX_STRUCT = 6,
+	// ARRAY of fixed size: children[0] has rows * size values. `data` is NULL.
+	LBX_ARRAY = 7,
+	// Every row is NULL. No data, no validity needed.
+	LBX_ALL_NULL = 8,
+	// The values are not in memory: there are only statistics, and the group's `verify` fails. All columns or none.
+	LBX_ABSENT = 9
 } lbx_encoding;
 
 typedef enum lbx_bound_kind {

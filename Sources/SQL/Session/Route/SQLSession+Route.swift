@@ -115,5 +115,7 @@ extension EnginePlan {
     /// About 10 ms of one processor.
     private static let shortRowsMax: Int = 2_000_000
 
-    var isLong: Bool { description.datasetFacts?.relations.contains { $0.scanRows.upperBound > Self.shortRowsMax } == true }
+    var isLong: Bool {
+        description.datasetFacts?.relations.contains { $0.scanRows.upperBound > Self.shortRowsMax } == true
+    }
 }

@@ -22,11 +22,12 @@ extension SQLSession {
                 let started = try await start(request, control)
                 guard !started.isFinished, let late = routed.lateRefusal else { return started }
                 (local, refusal) = (started, late)
-            } catch where error.code == .outOfReach || error.isQueryLimit { refusal = error }
+            } catch  where error.code == .outOfReach || error.isQueryLimit { refusal = error }
         }
         let reason = refusal ?? LeibrixError(.notReady, "a dataset is not READY", hint: "Run the statement again.")
         defer { if let stream = local?.stream { server.engine.admission.start { stream.release() } } }
-        guard let datasets = server.datasets, let reads = try await divert(request, after: reason, routed, control) else {
+        guard let datasets = server.datasets, let reads = try await divert(request, after: reason, routed, control)
+        else {
             guard let started = local.take() else { throw advised(reason, routed) }
             return started
         }
@@ -41,12 +42,14 @@ extension SQLSession {
             lease.scope.splits = routed.facts.isSplit
             defer { lease.newerDatasets.first.map(routed.noteNewerSnapshot) }
             return try await server.engine.start(request, on: lease, control)
-        } catch where error.code == .sourceUnavailable { throw reads.explained(error) }
+        } catch  where error.code == .sourceUnavailable { throw reads.explained(error) }
     }
 
     /// Routes a refused query to the sources. nil where they may not answer: it reads more than datasets with fallback,
     /// needs a transaction's snapshot, or has exceeded a limit without on_limit = 'source'.
-    func divert(_ request: EngineRequest, after refusal: LeibrixError, _ routed: RoutedQuery, _ control: StatementControl)
+    func divert(
+        _ request: EngineRequest, after refusal: LeibrixError, _ routed: RoutedQuery, _ control: StatementControl
+    )
         async throws(LeibrixError) -> SourceReads?
     {
         guard let datasets = server.datasets, !transaction.holdsSnapshot else { return nil }
@@ -67,7 +70,8 @@ extension SQLSession {
         } else {
             let (resident, evicted) = (places.reduce(0) { $0 + $1.resident }, places.reduce(0) { $0 + $1.evicted })
             routed.facts.isSplit = places.contains { $0.canSplit && $0.resident > 0 }
-            routed.facts.sourceReason = "of the epochs in its range \(resident) are resident and \(evicted) at the source"
+            routed.facts.sourceReason =
+                "of the epochs in its range \(resident) are resident and \(evicted) at the source"
         }
         return reads
     }
@@ -81,7 +85,9 @@ extension SQLSession {
 
     /// A limit's error with a predicate that would help.
     private func advised(_ error: LeibrixError, _ routed: RoutedQuery) -> LeibrixError {
-        let largest = routed.query?.relations.filter(\.isDataset).max { $0.scanRows.upperBound < $1.scanRows.upperBound }
+        let largest = routed.query?.relations.filter(\.isDataset).max {
+            $0.scanRows.upperBound < $1.scanRows.upperBound
+        }
         guard error.code == .limitExceeded, let largest,
             let predicate = server.datasets?.recentRows(largest.key, rowsMax: routed.scanRowsMax)
         else { return error }
@@ -97,6 +103,7 @@ extension QueryFacts.Relation {
 
 extension LeibrixError {
     fileprivate var isQueryLimit: Bool {
-        code == .memoryBudget || code == .limitExceeded && ["max_scan_rows", "max_cpu_time"].contains { message.contains($0) }
+        code == .memoryBudget
+            || code == .limitExceeded && ["max_scan_rows", "max_cpu_time"].contains { message.contains($0) }
     }
 }

@@ -272,7 +272,8 @@ struct ServerCounters: Sendable {
         failed = metrics.counter("leibrix_statements_total", help, labels: [("outcome", "failed")])
         cancelled = metrics.counter("leibrix_statements_total", help, labels: [("outcome", "cancelled")])
         routes = Route.allCases.reduce(into: [:]) {
-            $0[$1] = metrics.counter("leibrix_routes_total", "Statements ended, by route.", labels: [("route", $1.rawValue)])
+            $0[$1] = metrics.counter(
+                "leibrix_routes_total", "Statements ended, by route.", labels: [("route", $1.rawValue)])
         }
         let known = "Statements that were not planned because the same was planned before: the same text, or but for its constants."
         knownTexts = metrics.counter("leibrix_statement_cache_hits_total", known, labels: [("by", "text")])

@@ -4,7 +4,8 @@ import PostgresClient
 import Testing
 
 @Suite struct AccelerationTests {
-    @Test(arguments: ["cache_stories.py", "rollup_stories.py", "bounded_stories.py", "random_sequences.py"]) func script(_ name: String) throws {
+    @Test(arguments: ["cache_stories.py", "rollup_stories.py", "bounded_stories.py", "random_sequences.py"])
+    func script(_ name: String) throws {
         let folder = TemporaryFolder("dashboards")
         let arguments = ["-B", "\(ClientTests.folder)/dashboards/\(name)", BuiltExecutable.leibrix, folder.path]
         let result = try CommandResult.run(BuiltExecutable.python("venv-lake"), arguments, seconds: 850)
@@ -14,7 +15,8 @@ import Testing
     /// Each query of the dataset logic files, when it is new and when it is repeated.
     @Test func explainRouteAgreesWithTheLog() throws {
         let session = try SharedServer.get().server.connect()
-        let last = "SELECT route FROM leibrix.queries WHERE session = pg_backend_pid() AND snapshot IS NOT NULL ORDER BY query_id"
+        let last =
+            "SELECT route FROM leibrix.queries WHERE session = pg_backend_pid() AND snapshot IS NOT NULL ORDER BY query_id"
         var seen: [String?] = []
         for name in try FileManager.default.contentsOfDirectory(atPath: SLTTests.folder + "/datasets").sorted() {
             let path = "\(SLTTests.folder)/datasets/\(name)"
