@@ -88,7 +88,10 @@ struct WorkerRecords: Sendable {
         for case .put(.dataset(let record)) in writes where record.flippedMicros != nil {
             let key = record.spec.key
             let old = datasets[key]
-            let hasEpochs = writes.contains { if case .put(.epoch(let epoch)) = $0 { epoch.state == .ready } else { false } }
+            // An eviction is this worker's own matter, and may be of a set that is no longer the newest.
+            let hasEpochs = writes.contains {
+                if case .put(.epoch(let epoch)) = $0 { epoch.state == .ready && epoch.eviction == nil } else { false }
+            }
             guard hasEpochs || old?.sourceMark != record.sourceMark || old?.flippedMicros != record.flippedMicros else { continue }
             var next = self
             next.apply(writes)
@@ -112,6 +115,7 @@ struct WorkerRecords: Sendable {
             var epoch = epoch
             epoch.segments = []
             epoch.columns = []
+            epoch.eviction = nil
             return epoch
         }
     }

@@ -59,7 +59,7 @@ extension DatasetEngine {
         record.columns = plan.columns
         record.snapshotID = plan.snapshotID
         record.sourceMark = plan.mark
-        if !plan.isEmpty || record.flippedMicros == nil { record.flippedMicros = nowMicros }
+        if !plan.isEmpty && !plan.isEviction || record.flippedMicros == nil { record.flippedMicros = nowMicros }
         return record
     }
 

@@ -39,7 +39,8 @@ struct RefreshRun: Sendable {
     private func wantedMark(_ dataset: DatasetState) -> String? {
         // Moving epochs in and out of memory is no reason to leave the snapshot.
         if !isForced, dataset.spec.refreshMS == nil, dataset.failure == nil, dataset.isPartial {
-            return dataset.record.polledMark
+            let isBehind = engine.configuration.readyMark(key).map { $0 != dataset.record.sourceMark } ?? false
+            return isBehind ? nil : dataset.record.polledMark
         }
         guard let whole = dataset.spec.wholeKey else { return nil }
         return ShardRule.wanted(

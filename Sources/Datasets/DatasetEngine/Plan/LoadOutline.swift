@@ -26,6 +26,8 @@ struct LoadOutline: Sendable {
     var reusesRows: Bool
     /// Not all of the dataset will be in memory.
     var isPartial = false
+    /// It changes no rows, so the dataset does not count as refreshed.
+    var isEviction = false
     /// Epochs that become READY without being loaded, with the bytes that they would take.
     var skipped: [(epoch: PlannedEpoch, bytes: Int64)] = []
 

@@ -84,7 +84,7 @@ extension DatasetEngine {
                 dataset: key, generation: generation, snapshotID: dataset.record.snapshotID,
                 mark: dataset.record.sourceMark ?? "", columns: dataset.record.columns, loads: [],
                 kept: Array(Set(ready.map(\.record.versionKey)).subtracting(gone)),
-                retired: gone.map { ($0, "evicted") }, bytes: 0, reusesRows: true)
+                retired: gone.map { ($0, "evicted") }, bytes: 0, reusesRows: true, isEviction: true)
             try flip(plan, fresh: victims.map { $0.evicted(from: dataset.spec, version: version) }) {}
         }
         // Running statements hold the memory until they end. A load that comes too early fails, and is tried again.

@@ -4,7 +4,9 @@ import PostgresClient
 import Testing
 
 @Suite struct AccelerationTests {
-    @Test(arguments: ["cache_stories.py", "rollup_stories.py", "bounded_stories.py", "random_sequences.py"])
+    @Test(arguments: [
+        "cache_stories.py", "rollup_stories.py", "bounded_stories.py", "worker_stories.py", "random_sequences.py",
+    ])
     func script(_ name: String) throws {
         let folder = TemporaryFolder("dashboards")
         let arguments = ["-B", "\(ClientTests.folder)/dashboards/\(name)", BuiltExecutable.leibrix, folder.path]
