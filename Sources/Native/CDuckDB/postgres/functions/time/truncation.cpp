@@ -113,15 +113,17 @@ private:
 		auto type = side.return_type.id();
 		bool is_moment = type == LogicalTypeId::DATE || type == LogicalTypeId::TIMESTAMP || type == LogicalTypeId::TIMESTAMP_TZ;
 		bool is_cast = side.GetExpressionClass() == ExpressionClass::BOUND_CAST;
+		// Whatever the constant is: some texts can be read only after a later pass.
+		if (IsCallOf(side, "date_trunc") && other.IsFoldable() && !side.IsVolatile() && !side.HasSubquery() &&
+		    DiffersFromEngine(side.Cast<BoundFunctionExpression>())) {
+			return true;
+		}
 		Value constant;
 		if (!is_moment || !(is_cast || IsCallOf(side, "date_trunc")) || side.IsVolatile() || side.HasSubquery() || !other.IsFoldable() ||
 		    !ExpressionExecutor::TryEvaluateScalar(context, other, constant) || constant.IsNull()) {
 			return false;
 		}
 		if (!(type == LogicalTypeId::DATE ? Date::IsFinite(constant.GetValueUnsafe<date_t>()) : Timestamp::IsFinite(constant.GetValueUnsafe<timestamp_t>()))) {
-			return true;
-		}
-		if (!is_cast && DiffersFromEngine(side.Cast<BoundFunctionExpression>())) {
 			return true;
 		}
 		if (is_cast || !is_equality) {
