@@ -50,6 +50,7 @@ extension ClusterMember {
         guard bytes > 512 << 10 else { return }
         // etcd does not tell its limit, so send it a write of that size under a condition that never holds.
         let filler = String(repeating: " ", count: min(bytes, 32 << 20))
+        let client = client.with(timeoutMS: 60_000)
         do throws(EtcdError) {
             _ = try client.transact(if: [.createRevision(keys.version, -1)], [.put(keys.version, filler)])
         } catch {

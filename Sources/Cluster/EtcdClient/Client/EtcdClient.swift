@@ -27,6 +27,9 @@ public final class EtcdClient: Sendable {
         self.timeoutMS = timeoutMS
     }
 
+    /// A client of the same members, for calls that take long.
+    public func with(timeoutMS: Int) -> EtcdClient { EtcdClient(members, timeoutMS: timeoutMS, tls: tls) }
+
     /// One call. Throws `unavailable` when no member answered, `outcomeUnknown` when one may have done what was asked, and `refused` for
     /// what etcd itself says is wrong.
     func call(_ path: String, _ body: JSON, isRepeatable: Bool = true) throws(EtcdError) -> JSON {
