@@ -98,4 +98,17 @@ def privileges():
         equal([(total, weight) for total, _, weight in rows(reader, "FETCH ALL FROM changes")], [(30, -1), (35, 1)])
 
 
+@checked
+def refilled():
+    """a transaction goes on reading a view that is filled again meanwhile"""
+    with Server(PROGRAM, f"{FOLDER}/migration") as server:
+        reader = server.connect()
+        reader.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
+        equal(rows(reader, "SELECT * FROM v"), [(35,)])
+        server.execute("ALTER TABLE t ADD COLUMN c int")
+        server.execute("INSERT INTO t VALUES (1, 5)")
+        equal(rows(reader, "SELECT s FROM v"), [(35,)])
+        equal(rows(server, "SELECT s FROM v"), [(40,)])
+
+
 done()

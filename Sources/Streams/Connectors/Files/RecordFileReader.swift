@@ -43,6 +43,7 @@ final class RecordFileReader: FileReading {
         self.progress = progress
         self.builder = builder
         self.settings = settings
+        if !settings.isFollowing { ending = .complete }
         decoder = try RecordDecoder(settings.format, schema, ignoresUnknown: settings.ignoresUnknown)
         file = try File(path, .read)
         encoding = try TextEncoding.of(file.read(TextEncoding.headBytes, at: 0), named: settings.encoding)

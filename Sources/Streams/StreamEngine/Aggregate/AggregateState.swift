@@ -56,7 +56,14 @@ final class AggregateState {
     }
 
     var byteCount: Int {
-        table.byteCount + distinctSets.reduce(0) { $0 + $1.table.byteCount } + trees.reduce(0) { $0 + $1.store.byteCount }
+        // Asked on the path of rows, where a collection's iterator would allocate in unoptimized builds.
+        var (bytes, index) = (table.byteCount, 0)
+        while index < distinctSets.count || index < trees.count {
+            if index < distinctSets.count { bytes += distinctSets[index].table.byteCount }
+            if index < trees.count { bytes += trees[index].store.byteCount }
+            index += 1
+        }
+        return bytes
     }
 
     /// Whether values of so many more rows might be more than may be held.

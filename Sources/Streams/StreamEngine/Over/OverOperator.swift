@@ -90,7 +90,14 @@ final class OverOperator: Operator {
         super.init("over", next: next)
     }
 
-    override var stateBytes: Int { rows.byteCount + directory.byteCount + states.reduce(0) { $0 + $1.byteCount } }
+    override var stateBytes: Int {
+        var (bytes, index) = (rows.byteCount + directory.byteCount, 0)
+        while index < states.count {
+            bytes += states[index].byteCount
+            index += 1
+        }
+        return bytes
+    }
     override var stateKeys: Int { directory.count }
     override var bounds: [OperatorBound] {
         var bounds = [OperatorBound(unit: "partition", bytes: directory.bytesPerKey, countMax: limit, timeToLive: nil, note: "stays as long as the stream")]

@@ -364,7 +364,10 @@ extension StreamHost {
     /// Takes an object out of the engine and of what is known.
     /// `successor` takes its place.
     func forget(_ object: StreamObject, leaving successor: StreamObject? = nil) throws(LeibrixError) {
-        if let backing = object.backing { try tables?.substitute(nil, forView: backing.view) }
+        if let backing = object.backing {
+            try tables?.substitute(nil, forView: backing.view)
+            state.withLock { $0.views[object.name] }?.retire()
+        }
         stopSink(object)
         stopRunner(object.name)
         try atRest { () throws(LeibrixError) in

@@ -19,6 +19,8 @@ final class StreamView: LiveRelation {
         var snapshot: RelationSnapshot?
         var history = ViewHistory()
         var chargedBytes = 0
+        /// It no longer follows its tables, and has every commit up to this one.
+        var lastCommit: UInt64?
     }
 
     /// As rows come: texts in the place of lists.
@@ -105,6 +107,13 @@ final class StreamView: LiveRelation {
         buffer.move(hold, to: next)
     }
 
+    /// Before its stream is dropped: statements that were planned over it can still read their snapshots. Blocks.
+    func retire() {
+        guard let versions else { return }
+        let commit = versions.tables.snapshot
+        if (try? versions.wait(commit)) != nil { state.withLock { $0.lastCommit = commit } }
+    }
+
     /// The view is gone.
     func close() {
         buffer.release(hold)
@@ -122,7 +131,9 @@ final class StreamView: LiveRelation {
         let layout: Layout
         if let versions {
             let commit = versions.tables.snapshot(ofToken: token) ?? versions.tables.snapshot
-            try versions.wait(commit)
+            do throws(LeibrixError) { try versions.wait(commit) } catch {
+                guard let last = state.withLock({ $0.lastCommit }), commit <= last else { throw error }
+            }
             layout = try locked { (state) throws(LeibrixError) in try self.layout(at: commit, &state) }
         } else {
             layout = try locked { (state) throws(LeibrixError) in try newest(&state) }
