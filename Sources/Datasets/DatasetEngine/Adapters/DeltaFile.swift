@@ -74,10 +74,9 @@ struct DeltaStatistics {
 
     /// What the members of `minValues`, `maxValues` and `nullCount` say of some columns, in the columns' order. By the names in `places`.
     func parts(_ places: [String: Int], _ types: [DataType]) -> [SourceRange.Part] {
-        // Texts are cut to a length of the writer's choice.
         let isTight = document?["tightBounds"]?.bool != false
         var parts = types.map {
-            SourceRange.Part(rows: rowsInFile ?? 0, isExact: isTight && !Self.isCut($0) && $0.base != .varchar)
+            SourceRange.Part(rows: rowsInFile ?? 0, isExact: isTight && !Self.isCut($0), mayCutTexts: true)
         }
         for member in document?["nullCount"]?.members ?? [] {
             // Beside wide bounds, only the counts "none" and "all" mean something.

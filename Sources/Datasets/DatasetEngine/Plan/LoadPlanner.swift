@@ -57,7 +57,8 @@ struct LoadPlanner {
         case .incompatible(let reason):
             throw LeibrixError(
                 .incompatibleSchema, "the schema of \(spec.sourceName) changed incompatibly: \(reason)",
-                hint: "The epochs that are READY keep serving. CREATE OR REPLACE DATASET loads the new schema.")
+                hint: "The epochs that are READY keep serving. "
+                    + "CREATE OR REPLACE DATASET loads a new dataset in this one's place.")
         }
     }
 

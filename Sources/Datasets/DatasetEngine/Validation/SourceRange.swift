@@ -19,11 +19,14 @@ struct SourceRange: Sendable {
         var max: ColumnBound?
         /// Whether the bounds are values that are there.
         var isExact = true
+        /// Texts may be cut to a length of the writer's choice.
+        var mayCutTexts = false
     }
 
     private var sum = StatisticsSum()
     private var areNullsKnown = true
     private var isExact = true
+    private var mayCutTexts = false
     /// What the values take in the source's own pages, before compression; nil where it does not say.
     var bytes: Int64?
 
@@ -32,6 +35,7 @@ struct SourceRange: Sendable {
     mutating func add(_ part: Part) {
         areNullsKnown = areNullsKnown && part.nulls != nil
         isExact = isExact && part.isExact
+        mayCutTexts = mayCutTexts || part.mayCutTexts
         let statistics = ColumnStatistics(nullCount: UInt64(clamping: part.nulls ?? 0), min: part.min, max: part.max)
         sum.add(statistics, rows: Int(clamping: part.rows))
     }
@@ -59,13 +63,24 @@ struct SourceRange: Sendable {
         guard let foundLow = loaded.min, let foundHigh = loaded.max else {
             return isAll && rows > 0 && loaded.nullCount == UInt64(rows) ? "the source has values, only NULLs were loaded" : nil
         }
-        if let differs = Self.differs(low, foundLow, isLeast: true, mustEqual: isAll && isExact), differs {
+        if let differs = Self.differs(low, foundLow, isLeast: true, mustEqual: isAll && isValue(low, foundLow)),
+            differs
+        {
             return "the smallest value at the source is \(low.spelled), of the rows loaded \(foundLow.spelled)"
         }
-        if let differs = Self.differs(high, foundHigh, isLeast: false, mustEqual: isAll && isExact), differs {
+        if let differs = Self.differs(high, foundHigh, isLeast: false, mustEqual: isAll && isValue(high, foundHigh)),
+            differs
+        {
             return "the largest value at the source is \(high.spelled), of the rows loaded \(foundHigh.spelled)"
         }
         return nil
+    }
+
+    /// Whether a bound is a value that is there. A text was not cut if the value is no longer, unless a writer has
+    /// appended a high character to it. Segments cut long values themselves, so only short ones tell.
+    private func isValue(_ stated: ColumnBound, _ loaded: ColumnBound) -> Bool {
+        guard mayCutTexts, case .string(let bound) = stated, case .string(let value) = loaded else { return isExact }
+        return isExact && value.count <= bound.count && bound.count < 8 && bound.allSatisfy { $0 < 0x7F }
     }
 
     /// nil when the two cannot be compared.

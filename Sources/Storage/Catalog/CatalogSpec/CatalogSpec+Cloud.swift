@@ -13,7 +13,7 @@ extension CatalogSpec {
         var kept = options.merging(secrets) { $1 }
         kept["type"] = type.rawValue
         for change in changes { kept[change.name.lowercased()] = nil }
-        let known = Self.known(type).map(\.name)
+        let known = (Self.known(type) + Self.commonOptions).map(\.name)
         let given = changes.filter { !$0.value.isNull || !known.contains($0.name.lowercased()) }
         return try Self.make(tenant: tenant, name: name, options: kept.map { SpecOption($0, .string($1)) } + given)
     }
