@@ -3,6 +3,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import Synchronization
 
 final class TableRelation: LiveRelation {
     private let store: TableStore
@@ -44,7 +45,11 @@ final class TableRelation: LiveRelation {
         guard let seen = transaction.current.stores[store.id], let table = transaction.catalog.table(store.id) else {
             throw LeibrixError(.undefinedRelation, "a table of the statement was dropped while it was planned")
         }
-        guard seen.types == store.types else {
+        // Newer bounds make the engine plan again, which cannot help where it would find the same other store.
+        let isStuck =
+            seen !== store && (transaction.isolation != .readCommitted || seen.isRetired.load(ordering: .acquiring))
+            && seen.locked({ $0.bounds.version }) > store.locked({ $0.bounds.version })
+        guard seen.types == store.types, !isStuck else {
             throw LeibrixError(
                 .serializationFailure, "could not serialize access due to concurrent update", detail: "Table \"\(table.name)\" was altered.")
         }
