@@ -39,6 +39,8 @@ final class TenantProcesses: Sendable {
 
     /// As `TenantService`'s for tenants in this process.
     private static let idleNanos: UInt64 = 5_000_000_000
+    /// A gateway that gave up on a slow start tries the other workers, and must find the process when it comes back.
+    private static let workerIdleNanos: UInt64 = 60_000_000_000
     /// A process that takes memory without end gets some hundred megabytes in this time.
     private static let lookMS = 100
     private static let healthyNanos: UInt64 = 30_000_000_000
@@ -144,7 +146,7 @@ final class TenantProcesses: Sendable {
         let made = try TenantProcess(
             start, program: program, lock: try store.shareLock(), home: home, principals, supervisor: self)
         slot.state.withLock { state in
-            state.process = made
+            state.process = made.isOver ? nil : made
             state.startedNanos = begun
         }
         let elapsed = (Clock.system.monotonicNanos() - begun) / 1_000_000
@@ -166,9 +168,11 @@ final class TenantProcesses: Sendable {
 
     /// A process that has ended by itself. One with datasets or streams goes on in another, after a pause where that has happened time after time.
     func ended(_ process: TenantProcess) {
+        // Read first: whoever starts its successor stops it once more.
+        let isAsked = process.isAsked
         let outcome = process.outcome
         worker?.detach(process)
-        resources.governor.remove(process: process.processID)
+        defer { resources.governor.remove(process: process.processID) }
         guard let slot = slots.withLock({ $0[process.tenant] }) else { return }
         let pauseMS = slot.state.withLock { state -> Int? in
             guard state.process === process, !state.isGone else { return nil }
@@ -177,7 +181,7 @@ final class TenantProcesses: Sendable {
             state.failures = lived > Self.healthyNanos ? 0 : state.failures + 1
             return state.failures < 2 ? 0 : min(Self.pauseMaxMS, 500 << min(state.failures, 8))
         }
-        guard let pauseMS, !process.isAsked, !isClosed.withLock({ $0 }) else { return }
+        guard let pauseMS, !isAsked, !isClosed.withLock({ $0 }) else { return }
         Log.error("tenant.ended", .text("tenant", process.tenant), .number("process", process.processID), .text("outcome", outcome))
         crashes.add()
         slot.state.withLock { $0.restartNanos = Clock.system.monotonicNanos() + UInt64(pauseMS) * 1_000_000 }
@@ -203,7 +207,7 @@ final class TenantProcesses: Sendable {
         guard principals.tenant(tenant) != nil, serves(tenant) else { return }
         let now = Clock.system.monotonicNanos()
         let isDue = slot(tenant).state.withLock { state in
-            guard state.process?.isOver ?? true, state.restartNanos <= now else { return false }
+            guard state.process == nil, state.restartNanos <= now else { return false }
             state.restartNanos = now + Self.idleNanos
             return true
         }
@@ -276,10 +280,11 @@ final class TenantProcesses: Sendable {
 
     /// Gives up those that nobody needs, and ends those that take too much.
     private func look() {
+        let idleNanos = worker == nil ? Self.idleNanos : Self.workerIdleNanos
         for slot in slots.withLock({ Array($0.values) }) {
             guard let process = slot.process, !process.isOver else { continue }
             process.checkMemory()
-            guard worker?.needs(process.tenant) != true, process.retires(idleNanos: Self.idleNanos) else { continue }
+            guard worker?.needs(process.tenant) != true, process.retires(idleNanos: idleNanos) else { continue }
             // Whoever connects now waits for its end.
             slot.starts.start {
                 process.stop(deadlineMS: 0)

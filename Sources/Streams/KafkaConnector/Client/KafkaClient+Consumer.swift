@@ -62,9 +62,10 @@ extension KafkaClient {
 
     /// The offsets that the partition holds.
     func offsets(of partition: Int32) throws(LeibrixError) -> Range<Int64> {
-        var (low, high): (Int64, Int64) = (0, 0)
-        try check(
-            unsafe rd_kafka_query_watermark_offsets(handle, topicName, partition, &low, &high, KafkaLimits.requestMS))
+        // The protocol's times for the two ends. rd_kafka_query_watermark_offsets ignores its timeout in version 2.0.
+        guard let low = try offset(of: partition, atMS: -2), let high = try offset(of: partition, atMS: -1) else {
+            throw unavailable("partition \(partition) has no offsets yet")
+        }
         return low..<max(low, high)
     }
 
@@ -84,15 +85,17 @@ extension KafkaClient {
     }
 
     func start(_ partition: Int32, at offset: Int64) throws(LeibrixError) {
-        if unsafe rd_kafka_consume_start(topic, partition, offset) != 0 { try check(rd_kafka_last_error()) }
-        started.append(partition)
+        let queue = unsafe rd_kafka_queue_new(handle)
+        unsafe queues[partition] = queue
+        let status = unsafe rd_kafka_consume_start_queue(topic, partition, offset, queue)
+        if status != 0 { try check(rd_kafka_last_error()) }
     }
 
     /// Passes the partition's next record to `body`, if one comes in time.
     func fetch(_ partition: Int32, waitMS: Int32, _ body: (KafkaRecord) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Fetched
     {
-        guard let message = unsafe rd_kafka_consume(topic, partition, waitMS) else { return .nothing }
+        guard let message = unsafe rd_kafka_consume_queue(queues[partition], waitMS) else { return .nothing }
         defer { unsafe rd_kafka_message_destroy(message) }
         let code = unsafe message.pointee.err
         if code == RD_KAFKA_RESP_ERR__PARTITION_EOF { return .end(unsafe message.pointee.offset) }
