@@ -111,6 +111,9 @@ with running:
                 goal = applied() + 30
                 eventually(lambda: applied() > goal)
                 server.restart()
+        # Slow restarts leave a long backlog: only a mirror that stands still fails.
+        while (reached := applied()) < source("SELECT count(*) FROM history")[0][0]:
+            eventually(lambda: applied() > reached)
         same("account", "*")
         same("history", "*")
 
