@@ -39,6 +39,15 @@ struct NamesakeTests {
         #expect(throws: LeibrixError.self) { try worker.reconciled(writes) }
     }
 
+    @Test func norDoesOneThatUnloadsDuringItsOwnDrop() throws {
+        var worker = WorkerRecords()
+        let writes = worker.hear([path: record(1)])
+        worker.apply(writes)
+        _ = try worker.reconciled([.delete(.dataset(name))])
+        worker.known[path] = nil
+        #expect(throws: LeibrixError.self) { try worker.reconciled(writes) }
+    }
+
     @Test func tokensOfOneNameNeverRepeat() throws {
         var leader = LeaderRecords()
         var tokens: [Int64] = []

@@ -33,7 +33,8 @@ def process(name):
 
 def affinity(number):
     """Where any thread of a process may run."""
-    masks = (read(path).partition("Cpus_allowed:")[2].split()[:1] for path in glob.glob(f"/proc/{number}/task/*/status"))
+    threads = glob.glob(f"/proc/{number}/task/*/status")
+    masks = (read(path).partition("Cpus_allowed:")[2].split()[:1] for path in threads)
     return {cpu for mask in masks if mask for cpu in processors if int(mask[0].replace(",", ""), 16) >> cpu & 1}
 
 

@@ -13,7 +13,7 @@ struct WorkerRecords: Sendable {
     /// This worker's changes of datasets that the leader has not answered yet. Engines must not hear them as news,
     /// which could reach a tenant's process after its next change.
     var pending: [LeaderRequest.Definition] = []
-    /// By path, the creation time of the dataset whose record another worker last changed or deleted.
+    /// By path, the creation time of the dataset whose record was last deleted, or changed elsewhere.
     private var superseded: [String: Int64] = [:]
     private(set) var datasets: [TenantName: DatasetRecord] = [:]
     private var epochs: [TenantName: [EpochKey: EpochRecord]] = [:]
@@ -48,7 +48,10 @@ struct WorkerRecords: Sendable {
 
     /// An engine writes a dataset's whole record when it loads or unloads epochs, and hears of other workers' changes a
     /// moment after this store. Such a write must undo neither an ALTER nor a DROP.
-    func reconciled(_ writes: [ControlWrite]) throws(LeibrixError) -> [ControlWrite] {
+    mutating func reconciled(_ writes: [ControlWrite]) throws(LeibrixError) -> [ControlWrite] {
+        for case .delete(.dataset(let key)) in writes {
+            if let dropped = datasets[key] { superseded[ControlKey.dataset(key).path] = dropped.createdMicros }
+        }
         let changesEpochs = writes.contains { if case .put(.epoch) = $0 { true } else { false } }
         return try writes.map { (write) throws(LeibrixError) in
             guard case .put(.dataset(var record)) = write else { return write }
