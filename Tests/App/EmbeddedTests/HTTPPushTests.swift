@@ -39,7 +39,8 @@ internal import Testing
         _ = try await query(server, "CREATE TABLE \"my rows\" (id bigint PRIMARY KEY, name varchar, ts timestamp)")
         let json = "{\"id\":1,\"name\":\"a\",\"ts\":\"2026-01-01T00:00:00Z\"}\n{\"id\":2}\n"
         #expect(try await post(server, "/sources/my%20rows", "application/x-ndjson", json) == (202, "{\"rows\": 2}\n"))
-        #expect(try await post(server, "/sources/my%20rows", "text/csv", "name,id\n\"x, y\",3\n") == (202, "{\"rows\": 1}\n"))
+        let partial = try await post(server, "/sources/my%20rows", "text/csv", "name,id\n\"x, y\",3\n")
+        #expect(partial == (202, "{\"rows\": 1, \"missing\": [\"ts\"]}\n"))
         #expect(try await post(server, "/sources/my%20rows", "text/csv; header=absent", "4,z,\n") == (202, "{\"rows\": 1}\n"))
         let many = (0..<5_000).map { "{\"id\":\(100 + $0)}" }.joined(separator: "\n")
         #expect(try await post(server, "/sources/my%20rows", "application/json", many) == (202, "{\"rows\": 5000}\n"))
