@@ -63,7 +63,8 @@ def series(datasets, column, grain, metrics, by=(), **more):
 
 
 for column in "sold", "noted", "day":
-    for grain in "PT5S", "PT1M", "PT15M", "PT1H", "P1D", "P1W", "P1M", "P3M", "P1Y":
+    # PostgreSQL extracts neither seconds nor minutes from a date.
+    for grain in *(() if column == "day" else ("PT5S", "PT15M")), "PT1M", "PT1H", "P1D", "P1W", "P1M", "P3M", "P1Y":
         metrics = ["SUM(price)", "AVG(units)", "SUM(units) / COUNT(*)"]
         check(f"a time series of {column} by {grain}", partial(series, tables, column, grain, metrics))
 top = {"by": ["shop"], "series_columns": ["shop"], "series_limit": 3}
