@@ -165,8 +165,8 @@ def other_readers():
     ana.execute(f"DECLARE c CURSOR WITH HOLD FOR {COUNT}")
     equal([value(ana, sql) for sql in (COUNT, "TABLE kept", "SELECT f()", "FETCH c")], [20] * 4)
     denied(ana, "FROM query_table('deals')", "CREATE STREAM s AS SELECT note FROM clicks c JOIN deals d ON c.id = d.id")
-    login = {"Authorization": "Basic " + base64.b64encode(b"ana:p").decode()}
-    sql = b"SELECT 'n=' || count(*) FROM deals"
+    login = {"Authorization": "Basic " + base64.b64encode(b"ana:p").decode(), "Content-Type": "application/json"}
+    sql = b"""{"sql": "SELECT 'n=' || count(*) FROM deals"}"""
     request = urllib.request.Request(f"http://127.0.0.1:{admin.http_port}/query", sql, login)
     assert b"n=20" in urllib.request.urlopen(request).read()
     equal(refusal(admin, "CREATE POLICY loop ON deals USING (id IN (SELECT id FROM deals))").sqlstate, "42P17")
