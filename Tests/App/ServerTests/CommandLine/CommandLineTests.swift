@@ -19,7 +19,7 @@ import Testing
 
     @Test(arguments: [
         (["serv"], "Did you mean \"serve\"?"), (["serve"], "needs a data directory"), (["serve", "--data"], "needs a value"),
-        (["serve", "--dta", "x"], "Did you mean \"--data\"?"), (["check-config", "--mysql", "x"], "HOST:PORT"),
+        (["serve", "--dta", "x"], "Did you mean \"--data\"?"), (["check-config", "--mysql", "x"], "a port"),
         (["worker"], "cluster.store is not set"), (["serve", "--cluster-name", "a"], "no setting of serve"), (["backup"], "the backup's directory is missing"),
         (["restore", "x"], "--data is missing"), (["check-config", "--threads", "0"], "1 to 1024"),
         (["check-config", "--threads", "2", "--threads=3"], "--threads stands twice"), (["sql", "--timing", "--timing"], "stands twice"),

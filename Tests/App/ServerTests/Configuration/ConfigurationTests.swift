@@ -57,7 +57,7 @@ import Testing
 
     @Test func hints() throws {
         #expect(try failure("treads: 3\n")?.hint?.contains("threads") == true)
-        #expect(try failure("mysql: x\n")?.description.contains("HOST:PORT") == true)
+        #expect(try failure("mysql: x\n")?.description.contains("a port") == true)
         #expect(throws: LeibrixError.self) { try Configuration.load(flags: [], environment: ["LEIBRIX_PGG": "1"], file: nil) }
         #expect(throws: LeibrixError.self) { try Configuration.load(flags: [("tls.cert", "x")], environment: [:], file: nil) }
     }
