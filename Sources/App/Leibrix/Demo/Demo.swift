@@ -71,6 +71,7 @@ public struct Demo: Sendable {
         let address = server.postgres
         return """
 
+            The sample dashboard is at http://\(server.http)/#dashboard
             Connect with
               psql -h \(address.host) -p \(address.port) -U admin leibrix
               leibrix sql postgresql://admin@\(address)/leibrix
