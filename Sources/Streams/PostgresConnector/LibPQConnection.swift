@@ -37,6 +37,8 @@ final class LibPQConnection {
         let parameters = [
             ("connect_timeout", "5"), ("keepalives_idle", "10"), ("keepalives_interval", "5"),
             ("tcp_user_timeout", "30000"),
+            // Without any, libpq would send the server's PGPASSWORD or .pgpass entry to a host that a tenant names.
+            ("password", "none"),
             ("application_name", "leibrix"), ("dbname", address.connectionText),
             ("replication", isReplication ? "database" : "false"),
         ]
