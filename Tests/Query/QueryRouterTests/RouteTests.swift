@@ -38,7 +38,8 @@ import Testing
     }
 
     @Test func equalQueriesWaitForTheFirst() {
-        let (running, woken) = (RunningQueries(), Lock(0))
+        let running = RunningQueries()
+        let woken = Lock(0)
         let key = ResultKey(sql: "q", parameters: [], settings: "", version: 0)
         #expect(running.begin(key) && !running.begin(key))
         running.wait(for: key) { woken.withLock { $0 += 1 } }
