@@ -1,4 +1,4 @@
-internal import Glibc
+internal import Platform
 internal import Synchronization
 
 /// A statement's CPU time. DuckDB's threads serve all statements, so the process's time is divided equally among those
@@ -12,24 +12,18 @@ struct CPUMeter {
 
     mutating func start() {
         Self.running.add(1, ordering: .relaxed)
-        if usedNanos != nil { readAtNanos = Self.processNanos() }
+        if usedNanos != nil { readAtNanos = Clock.processCPUNanos() }
     }
 
     /// Between `start` and `stop`.
     mutating func sample() {
         guard let used = usedNanos else { return }
-        let now = Self.processNanos()
+        let now = Clock.processCPUNanos()
         usedNanos = used + (now - exchange(&readAtNanos, with: now)) / max(Self.running.load(ordering: .relaxed), 1)
     }
 
     mutating func stop() {
         sample()
         Self.running.subtract(1, ordering: .relaxed)
-    }
-
-    private static func processNanos() -> Int {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
-        return time.tv_sec * 1_000_000_000 + time.tv_nsec
     }
 }

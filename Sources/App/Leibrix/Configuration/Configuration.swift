@@ -13,7 +13,6 @@ public struct Configuration: Sendable {
     /// Where gRPC is served; nil: nowhere.
     public var rpc: ListenAddress?
     public var flight: ListenAddress?
-    public var mysql: ListenAddress?
     /// Origins whose pages may send statements over HTTP.
     public var httpOrigins: [String] = []
     public var readyFile: String?
@@ -30,16 +29,10 @@ public struct Configuration: Sendable {
     public var datasetMemory = Machine.memoryBytes / 2
     /// Bytes that tables hold in memory beside their files, in total.
     public var tableMemory = Machine.memoryBytes * 4 / 10
-    /// Bytes of cached results, for each tenant.
-    public var resultCache = 64 << 20
-    public var autoRollups = true
+    public var features = TenantFeatures()
     public var maxConnections = 4_096
-    /// Of new datasets, where neither they nor their catalog or tenant name one.
-    public var datasetDialect: DatasetDialect?
-    public var keepsAuditLog = true
     /// Where `serve` has tenants other than the first, unless their own record says.
     public var isolation = Isolation.process
-    public var usesCgroups = true
     /// The program that serves one tenant by its command `tenant`; nil keeps all tenants in this process. No setting.
     public var tenantProgram: String?
     public var drainTimeoutMS = 30_000

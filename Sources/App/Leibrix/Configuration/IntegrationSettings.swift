@@ -3,8 +3,9 @@ internal import HTTPClient
 public import TokenAuth
 internal import Tracing
 
-/// `jwt.*` and `otel.*`.
+/// `mysql`, `jwt.*` and `otel.*`.
 public struct IntegrationSettings: Sendable {
+    public var mysql: ListenAddress?
     public var tokens = TokenSettings()
     /// Base URL of an OTLP/HTTP receiver; nil turns tracing off.
     public var traceEndpoint: String?

@@ -8,7 +8,7 @@ extension Setting {
         Setting("http", \.http, .address, "Where REST (POST /query), /status, /health, /ready and /metrics are served. Port 0 takes a free one."),
         Setting("flight", \.flight, .optionalAddress, "Where Arrow Flight is served, by serve, workers and gateways. Without it, nowhere."),
         Setting(
-            "mysql", \.mysql, .optionalAddress,
+            "mysql", \.integrations.mysql, .optionalAddress,
             "Where the read-only MySQL protocol is served, by serve and gateways. Without it, nowhere."),
         Setting("rpc", \.rpc, .optionalAddress, "Where gRPC is served (proto/leibrix/v1), by serve and by masters. Without it, nowhere."),
         Setting("http_origins", \.httpOrigins, .origins, default: "none", "Origins of web pages that may send statements, with commas between them; * is all."),
@@ -52,19 +52,19 @@ extension Setting {
         Setting("dataset_memory", \.datasetMemory, .bytes, default: "50 % of memory", "Memory that epochs of datasets may fill."),
         Setting("table_memory", \.tableMemory, .bytes, default: "40 % of memory", "Memory that a tenant's tables may hold beside their files."),
         Setting(
-            "result_cache", \.resultCache, .bytes,
+            "result_cache", \.features.resultCache, .bytes,
             "Cached results of each tenant. They count against its memory, and take an eighth of that at most."),
-        Setting("auto_rollups", \.autoRollups, .boolean, "Whether rollups are chosen from the queries that are seen."),
+        Setting("auto_rollups", \.features.autoRollups, .boolean, "Whether rollups are chosen from the queries that are seen."),
         Setting("max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL connections at a time."),
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),
         Setting(
-            "cgroups", \.usesCgroups, .boolean,
+            "cgroups", \.features.usesCgroups, .boolean,
             "Whether tenants' processes get cgroups below the server's own, where that is writable."),
         Setting(
-            "dataset_dialect", \.datasetDialect, .dialect, default: "duckdb",
+            "dataset_dialect", \.features.datasetDialect, .dialect, default: "duckdb",
             "SQL dialect of new datasets, unless they, their catalog or their tenant name one: postgres or duckdb."),
-        Setting("audit_log", \.keepsAuditLog, .boolean, "Whether logins, DDL and denials are kept for leibrix.audit."),
+        Setting("audit_log", \.features.keepsAuditLog, .boolean, "Whether logins, DDL and denials are kept for leibrix.audit."),
         Setting("drain_timeout", \.drainTimeoutMS, .duration, "How long SIGTERM lets running statements finish."),
         Setting(
             "extensions", \.extensions, .path, default: "beside the folder of libduckdb.so",

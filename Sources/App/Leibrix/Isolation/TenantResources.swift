@@ -17,7 +17,7 @@ final class TenantResources: Sendable {
     private let datasetBytes: Lock<[String: Int64]>
 
     init(_ configuration: Configuration, _ isolation: TenantIsolation, stored: ControlState) {
-        let own = configuration.usesCgroups ? ControlGroup.own.cgroup : nil
+        let own = configuration.features.usesCgroups ? ControlGroup.own.cgroup : nil
         governor = ResourceGovernor(below: own, capacity: Machine.processors)
         self.isolation = isolation
         datasetBytesMax = Int64(configuration.datasetMemory)

@@ -10,7 +10,7 @@ struct MySQLListener {
     let member: JSON.Member
 
     init?(_ configuration: Configuration, _ group: EventLoopGroup, sessions: any SessionProvider) throws(LeibrixError) {
-        guard let address = configuration.mysql else { return nil }
+        guard let address = configuration.integrations.mysql else { return nil }
         try ListenPolicy.checkEncryption(address, configuration)
         var tls: TLSContext?
         if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {

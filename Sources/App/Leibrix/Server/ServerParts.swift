@@ -165,9 +165,9 @@ final class ServerParts: Sendable {
             loaderThreads: configuration.threads, loaderMemoryBytes: max(256 << 20, configuration.memory / 2),
             memoryBudgetBytes: Int64(configuration.datasetMemory), epochsMax: { principals.tenant($0)?.maxEpochs },
             faultPoint: Environment.variables["LEIBRIX_FAULT"])
-        datasets.learnsRollups = configuration.autoRollups
+        datasets.learnsRollups = configuration.features.autoRollups
         datasets.access = { rules.access(of: $0) }
-        datasets.dialect = { principals.tenant($0)?.dialect ?? configuration.datasetDialect }
+        datasets.dialect = { principals.tenant($0)?.dialect ?? configuration.features.datasetDialect }
         datasets.tenantBytesMax = { principals.tenant($0)?.datasetMemoryBytes }
         if let cluster {
             datasets.loads = { cluster.mayLoad($0) }

@@ -46,7 +46,7 @@ final class TenantParts: Sendable {
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
-        resultCacheBytesMax = configuration.resultCache
+        resultCacheBytesMax = configuration.features.resultCache
         let storage = try cluster?.storage(of: tenant.name) ?? TenantStorage(folder: Self.folder(of: tenant.name, directory))
         let folder = Self.folder(of: name, in: storage.folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
@@ -104,6 +104,10 @@ final class TenantParts: Sendable {
         if let cluster, name == nil {
             try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
         }
+        try start(tenant)
+    }
+
+    private func start(_ tenant: TenantRecord) throws(LeibrixError) {
         // Streams are made again with the functions that CREATE had: all are installed by now.
         if let streams {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
@@ -211,14 +215,14 @@ final class TenantParts: Sendable {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
-        sql.auditDirectory = configuration.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
+        sql.auditDirectory = configuration.features.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
         sql.cluster = cluster
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current
         let memory = tenant.share(
             of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name)
-        sql.resultCacheBytesMax = min(configuration.resultCache, memory / resultCacheDivisor)
+        sql.resultCacheBytesMax = min(configuration.features.resultCache, memory / resultCacheDivisor)
         return sql
     }
 

@@ -2,7 +2,6 @@
 internal import Base
 package import Catalog
 internal import ControlStore
-internal import Glibc
 internal import Platform
 internal import Residency
 
@@ -90,7 +89,7 @@ extension DatasetEngine {
         // Running statements hold the memory until they end. A load that comes too early fails, and is tried again.
         for _ in 0..<DatasetLimits.evictionWaitMS {
             guard state.withLock({ [gone] state in gone.contains { state.retiring[$0] != nil } }) else { return }
-            usleep(1_000)
+            Pause.milliseconds(1)
         }
     }
 

@@ -159,6 +159,10 @@ private:
 		}
 		ParsedExpressionIterator::EnumerateChildren(*expression,
 		                                            [&](unique_ptr<ParsedExpression> &child) { Visit(child); });
+		ShapeAfterChildren(expression);
+	}
+
+	void ShapeAfterChildren(unique_ptr<ParsedExpression> &expression) {
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			if (context && is_postgres && !keeps_sets) {
 				ShapeDrawnArguments(expression->Cast<FunctionExpression>(), *context);

@@ -1,0 +1,12 @@
+public import Catalog
+
+/// Settings that apply to each tenant alike.
+public struct TenantFeatures: Sendable {
+    /// Bytes of cached results.
+    public var resultCache: Int = 64 << 20
+    public var autoRollups: Bool = true
+    /// Of new datasets, where neither they nor their catalog or tenant name one.
+    public var datasetDialect: DatasetDialect?
+    public var keepsAuditLog: Bool = true
+    public var usesCgroups: Bool = true
+}
