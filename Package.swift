@@ -276,7 +276,9 @@ let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"],
 let lines = ["-Xclang", "-debug-info-kind=line-tables-only"]
 let cSettings: [CSetting] = [.unsafeFlags(headers + lines + ["-fvisibility=hidden", "-O2"])]
 // Undefined for every file: under DEBUG, DuckDB's headers declare other class layouts than the library was built with.
-let cxxSettings: [CXXSetting] = [.unsafeFlags(headers + ["-w", "-UDEBUG"]), .define("NDEBUG", .when(configuration: .release))]
+let cxxSettings: [CXXSetting] = [
+    .unsafeFlags(headers + ["-w", "-UDEBUG"]), .define("NDEBUG", .when(configuration: .release)),
+]
 /// Optimising DuckDB's templates would double a debug build's wait for them.
 let unoptimized: [CXXSetting] = [.unsafeFlags(["-O0"], .when(configuration: .debug))]
 let linkPaths: [LinkerSetting] = [

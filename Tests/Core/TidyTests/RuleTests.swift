@@ -129,7 +129,10 @@ import Testing
     }
 
     @Test func missingPagesAreFound() {
-        #expect(Rules.internalsPages(house, paths: ["docs/internals/Base.md"]).map(\.path) == ["docs/internals/Reactor.md", "docs/internals/Engine.md", "docs/internals/tool.md"])
+        #expect(
+            Rules.internalsPages(house, paths: ["docs/internals/Base.md"]).map(\.path) == [
+                "docs/internals/Reactor.md", "docs/internals/Engine.md", "docs/internals/tool.md",
+            ])
     }
 
     @Test func gapsBetweenDecisionsAreFound() {

@@ -9,7 +9,8 @@ from streaming import rows, run
 
 PROGRAM, FOLDER = sys.argv[1:3]
 # One aggregate for each layout of state.
-RETRACTING = """count(*) AS n, sum(id) AS whole, sum(x) AS exact, sum(d) AS float, max(s) AS most, arg_min(s, id) AS arg,
+RETRACTING = """count(*) AS n, sum(id) AS whole, sum(x) AS exact, sum(d) AS float, max(s) AS most,
+    arg_min(s, id) AS arg,
     count(DISTINCT s) AS kinds, round(stddev(d) * 1e4) AS spread, round(covar_pop(d, id) * 7) AS covariance"""
 VIEWS = {
     "of_table": f"SELECT k, {RETRACTING} FROM t GROUP BY k",

@@ -54,7 +54,9 @@ extension Setting {
         Setting(
             "result_cache", \.features.resultCache, .bytes,
             "Cached results of each tenant. They count against its memory, and take an eighth of that at most."),
-        Setting("auto_rollups", \.features.autoRollups, .boolean, "Whether rollups are chosen from the queries that are seen."),
+        Setting(
+            "auto_rollups", \.features.autoRollups, .boolean,
+            "Whether rollups are chosen from the queries that are seen."),
         Setting("max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL connections at a time."),
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),
@@ -64,7 +66,9 @@ extension Setting {
         Setting(
             "dataset_dialect", \.features.datasetDialect, .dialect, default: "duckdb",
             "SQL dialect of new datasets, unless they, their catalog or their tenant name one: postgres or duckdb."),
-        Setting("audit_log", \.features.keepsAuditLog, .boolean, "Whether logins, DDL and denials are kept for leibrix.audit."),
+        Setting(
+            "audit_log", \.features.keepsAuditLog, .boolean,
+            "Whether logins, DDL and denials are kept for leibrix.audit."),
         Setting("drain_timeout", \.drainTimeoutMS, .duration, "How long SIGTERM lets running statements finish."),
         Setting(
             "extensions", \.extensions, .path, default: "beside the folder of libduckdb.so",

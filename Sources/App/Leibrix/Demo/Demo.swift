@@ -40,7 +40,8 @@ public struct Demo: Sendable {
             return try showDashboard(client, progress)
         }
         let equal = comparison.lines.count(where: \.isEqual)
-        progress.line("\nTiles: \(tilesAgree ? "all equal" : "DIFFERENT"). TPC-H: \(equal) of \(comparison.lines.count) equal.")
+        progress.line(
+            "\nTiles: \(tilesAgree ? "all equal" : "DIFFERENT"). TPC-H: \(equal) of \(comparison.lines.count) equal.")
         if !once {
             progress.line(connectText(server))
             await shutdown.wait()

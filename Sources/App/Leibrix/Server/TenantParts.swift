@@ -215,7 +215,8 @@ final class TenantParts: Sendable {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
-        sql.auditDirectory = configuration.features.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
+        sql.auditDirectory =
+            configuration.features.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
         sql.cluster = cluster
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)

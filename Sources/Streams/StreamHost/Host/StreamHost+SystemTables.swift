@@ -11,7 +11,7 @@ extension StreamHost {
     public var systemTables: [SystemTable] {
         [
             sourcesTable, streamsTable, sinksTable, lookupsTable, checkpointsTable, operatorsTable,
-            CatalogViews(self).systemTable,
+            materializedViewsTable,
         ]
     }
 

@@ -85,13 +85,14 @@ package struct CatalogViews: Sendable {
         }
         return (view.schema == "public" ? view.name : "\(view.schema).\(view.name)", view.owner)
     }
+}
 
-    /// leibrix.materialized_views
-    var systemTable: SystemTable {
+extension StreamHost {
+    var materializedViewsTable: SystemTable {
         let columns = ["tenant", "schema", "view", "maintenance", "reason", "owner"].map {
             DataType.Field($0, .varchar)
         }
-        return host.table("materialized_views", columns) { host throws(LeibrixError) in
+        return table("materialized_views", columns) { host throws(LeibrixError) in
             let (views, tenant) = (CatalogViews(host), host.configuration.tenant)
             var rows = host.namedObjects.filter { $0.kind == .view }.map { view -> [String?] in
                 [tenant, "public", view.name, "incremental", view.failure, view.owner]

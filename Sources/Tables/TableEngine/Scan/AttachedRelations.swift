@@ -25,7 +25,8 @@ extension TableEngine {
     /// to a transaction that has changed some: they are shown to it alone.
     /// `hidden` are the streams' views that it has dropped.
     public func attach(
-        _ relations: RelationCatalog, described: (@Sendable (TableCatalog, _ token: UInt64, _ hidden: [String]) -> [RelationChange])? = nil
+        _ relations: RelationCatalog,
+        described: (@Sendable (TableCatalog, _ token: UInt64, _ hidden: [String]) -> [RelationChange])? = nil
     ) throws(LeibrixError) {
         let version = published.withLock { $0 }
         for schema in version.catalog.schemas { relations.addSchema(schema.name) }

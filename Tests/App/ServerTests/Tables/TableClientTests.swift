@@ -22,7 +22,8 @@ import Testing
         let (server, folder) = try serve()
         defer { withExtendedLifetime(folder) {} }
         let result = try CommandResult.run(
-            BuiltExecutable.python(environment), ["\(ClientTests.folder)/\(script)", "\(server.pgPort)"], environment: ["PYTHONDONTWRITEBYTECODE": "1"], seconds: 800)
+            BuiltExecutable.python(environment), ["\(ClientTests.folder)/\(script)", "\(server.pgPort)"],
+            environment: ["PYTHONDONTWRITEBYTECODE": "1"], seconds: 800)
         let failed = result.output.split(separator: "\n").filter { !$0.hasPrefix("ok ") }.joined(separator: "\n")
         #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(script) ended with \(result.status):\n\(failed)")
         #expect(server.stop() == 0)
