@@ -210,7 +210,7 @@ def run(server, queries, tiles):
             dice.choice(asked[-8:]) if repeats else tile.replace("{range}", time_filter()).replace("{t}", time)
         )
         routes[visits.judge(session, asked[-1])["route"]] += 1
-        if "FROM daily v  WHERE" in asked[-1]:
+        if "FROM daily v " in asked[-1] and "products" not in asked[-1]:
             routes[visits.explain(small, asked[-1])["route"]] += 1
             visits.assert_agree(visits.answer(small, asked[-1]), visits.answer(plain, asked[-1]), asked[-1])
     # Either would hide a wrong rewrite behind a right answer.

@@ -15,7 +15,8 @@ import Testing
         init() throws {
             try FileManager.default.createDirectory(atPath: folder.path + "/lake", withIntermediateDirectories: true)
             try Self.write(folder.path + "/lake", days: 40)
-            server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--dataset-memory", "1MB"])
+            // Less than one epoch of big, which would otherwise be held in part.
+            server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--dataset-memory", "100KB"])
             let connection = try server.connect()
             try Datasets.createCatalog(connection, name: "lake", folder: folder.path + "/lake", type: "parquet")
             _ = try connection.query(
