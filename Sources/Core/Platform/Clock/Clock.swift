@@ -16,6 +16,9 @@ public struct Clock: Sendable {
         monotonicNanos: { nanos(CLOCK_MONOTONIC) },
         wallMicros: { Int64(nanos(CLOCK_REALTIME) / 1_000) })
 
+    /// The CPU time of all threads of this process.
+    package static func processCPUNanos() -> Int { Int(nanos(CLOCK_PROCESS_CPUTIME_ID)) }
+
     private static func nanos(_ id: clockid_t) -> UInt64 {
         var time = timespec()
         unsafe clock_gettime(id, &time)
