@@ -15,6 +15,9 @@ enum AccelerationLimits {
     /// Partials of ragged time edges, for each query shape: a window that moves with now() never asks for one twice.
     static let edgePartialsMax = 16
 
+    /// Merged partials take at most this part of the partials' memory.
+    static let mergedShare = 0.25
+    static let mergedPartialsMax = 256
     static let demandsMax = 512
     static let candidatesMax = 256
     static let automaticRollupsMax = 24

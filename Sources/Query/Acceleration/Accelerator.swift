@@ -49,14 +49,17 @@ public final class Accelerator: Sendable {
     /// Who would provide each epoch now. Changes nothing.
     package func plan(_ aggregate: EpochAggregate) -> AggregatePlan {
         let shape = PartialCache.shape(of: aggregate)
-        let known = dataset(aggregate.dataset)?.state.withLock { ($0.rollups, $0.partials.partials(of: shape)) }
-        return AggregatePlan(aggregate, shape: shape, rollups: known?.0 ?? [], cached: known?.1 ?? [:])
+        let known = dataset(aggregate.dataset)?.state.withLock {
+            ($0.rollups, $0.partials.partials(of: shape), $0.partials.merged.entries(of: shape))
+        }
+        return AggregatePlan(
+            aggregate, shape: shape, rollups: known?.0 ?? [], cached: known?.1 ?? [:], merged: known?.2 ?? [])
     }
 
     /// Before the query runs. `finish` must follow, however it ends.
     package func start(_ plan: AggregatePlan) {
         let room = dataset(plan.aggregate.dataset)?.state.withLock { $0.partials.bytesMax } ?? 0
-        plan.aggregate.assign(plan.steps, retaining: room / 2)
+        plan.aggregate.assign(plan.steps, merging: plan.mergedSteps, retaining: room / 2)
     }
 
     /// Caches the steps that were computed to their end, and learns from the query.
@@ -65,6 +68,7 @@ public final class Accelerator: Sendable {
         guard let dataset = dataset(plan.aggregate.dataset) else { return }
         let computed = plan.scans.compactMap { scan in results[scan.step].map { (scan.key, $0, scan.rows) } }
         dataset.state.withLock { $0.partials.add(computed, to: plan.shape) }
+        if let entry = plan.mergedEntry(results[plan.steps.count]) { dataset.state.withLock { $0.partials.add(entry) } }
         for use in plan.uses { dataset.noteUse(use, by: plan.aggregate) }
         if learns { dataset.noteDemand(plan) }
     }

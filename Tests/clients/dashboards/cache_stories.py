@@ -258,6 +258,19 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
         assert last_query(admin, "avg(qty)", "scanned_rows")[0] <= visits.DAY_ROWS
 
     @checked
+    def merged_bitmaps():
+        """the union of cached bitmaps serves a longer range, and neither a shorter one nor a changed epoch"""
+        sql = "SELECT paid, count(DISTINCT visitor), count(DISTINCT page), sum(qty) FROM visits WHERE {} GROUP BY 1"
+        judge(admin, sql.format("ts >= '2025-10-24'"))
+        append(16)
+        assert judge(admin, sql.format("ts >= '2025-10-24'"), "partials")["providers"].endswith(" 1 scanned")
+        for start in "2025-10-26", "2025-10-24 12:00", "2025-10-23":
+            judge(admin, sql.format(f"ts >= '{start}'"), "partials")
+        visits.write(f"{lake}/visits/5.parquet", visits.day_rows(5, salt=1))
+        admin.execute("REFRESH DATASET visits")
+        judge(admin, sql.format("ts >= '2025-10-24'"), "partials")
+
+    @checked
     def memory():
         """many empty answers, rows cut from large batches and a huge answer stay within the budget"""
         for number in range(80):

@@ -44,12 +44,14 @@ struct Step {
 	shared_ptr<Snapshot> rollup;
 	idx_t first_row, rows;
 	lbx_time_range range;
+	bool is_merged = false;
 };
 
 // The steps of one run, and the results that it leaves for the cache.
 struct Assignment {
 	vector<Step> steps;
 	std::mutex lock;
+	// One for each step, and then the union of the merged steps.
 	vector<shared_ptr<Partial>> results;
 	idx_t bytes_left = 0;
 };

@@ -69,14 +69,18 @@ char *lbx_aggregate_store(const lbx_aggregate *handle, size_t index) {
 }
 
 static Step StepOf(const lbx_step &step) {
-	return {step.cached ? step.cached->partial : nullptr, step.rollup ? step.rollup->snapshot : nullptr, step.first_row,
-	        step.rows, step.range};
+	return {step.cached ? step.cached->partial : nullptr,
+	        step.rollup ? step.rollup->snapshot : nullptr,
+	        step.first_row,
+	        step.rows,
+	        step.range,
+	        step.is_merged};
 }
 
 void lbx_aggregate_assign(lbx_aggregate *handle, const lbx_step *steps, size_t count, uint64_t retained_bytes_max) {
 	auto assignment = make_shared_ptr<Assignment>();
 	std::transform(steps, steps + count, std::back_inserter(assignment->steps), StepOf);
-	assignment->results.resize(count);
+	assignment->results.resize(count + 1);
 	assignment->bytes_left = retained_bytes_max;
 	handle->aggregate->Assign(std::move(assignment));
 }

@@ -1,9 +1,9 @@
 #include "measures.hpp"
+#include "bitmaps.hpp"
 
 #include "duckdb/common/operator/comparison_operators.hpp"
 
 #include <numeric>
-#include <roaring/roaring.h>
 
 namespace lbx {
 using namespace duckdb;
@@ -164,10 +164,7 @@ public:
 			Sort(members[group]);
 			std::unique_ptr<roaring_bitmap_t, decltype(&roaring_bitmap_free)> bitmap(
 				roaring_bitmap_of_ptr(members[group].size(), members[group].data()), roaring_bitmap_free);
-			auto &bytes = FlatVector::GetData<string_t>(result)[group];
-			bytes = StringVector::EmptyString(result, roaring_bitmap_portable_size_in_bytes(bitmap.get()));
-			roaring_bitmap_portable_serialize(bitmap.get(), bytes.GetDataWriteable());
-			bytes.Finalize();
+			FlatVector::GetData<string_t>(result)[group] = Serialized(bitmap.get(), result);
 		}
 		return shared_bytes;
 	}
@@ -182,6 +179,9 @@ private:
 		}
 		for (auto value : values) {
 			varying |= value ^ values[0];
+		}
+		if (varying / 64 < 2 * values.size()) {
+			return SortDense(values, varying);
 		}
 		scratch.resize(values.size());
 		for (uint32_t shift = 0; shift < 32 && varying >> shift; shift += BITS) {
@@ -198,11 +198,53 @@ private:
 		values.erase(std::unique(values.begin(), values.end()), values.end());
 	}
 
+	// Where the values differ only in the few bits of `varying`, one pass through a bit set does both.
+	static void SortDense(std::vector<uint32_t> &values, uint32_t varying) {
+		std::vector<uint64_t> words(varying / 64 + 1);
+		auto common = values[0] & ~varying;
+		for (auto value : values) {
+			words[(value & varying) / 64] |= uint64_t(1) << (value & varying) % 64;
+		}
+		auto end = values.begin();
+		for (uint32_t index = 0; index < words.size(); index++) {
+			for (auto word = words[index]; word; word &= word - 1) {
+				*end++ = common | (index * 64 + __builtin_ctzll(word));
+			}
+		}
+		values.erase(end, values.end());
+	}
+
 	const shared_ptr<StringIds> ids;
 	ColumnNumbering strings;
 	idx_t shared_bytes = 0;
 	std::vector<std::vector<uint32_t>> members;
 	std::vector<uint32_t> scratch;
+};
+
+class BitmapUnion final : public Measure {
+public:
+	~BitmapUnion() override {
+		for (auto &state : states) {
+			state.Free();
+		}
+	}
+
+	void Add(Vector &values, const GroupedRows &rows) override {
+		states.resize(rows.groups);
+		EachValue<string_t>(values, rows.count,
+		                    [&](idx_t row, string_t bytes) { states[rows.numbers[rows.differ ? row : 0]].Add(bytes); });
+	}
+
+	idx_t Finish(Vector &result) override {
+		for (idx_t group = 0; group < states.size(); group++) {
+			roaring_bitmap_repair_after_lazy(states[group].bitmap);
+			FlatVector::GetData<string_t>(result)[group] = Serialized(states[group].bitmap, result);
+		}
+		return 0;
+	}
+
+private:
+	std::vector<UnionState> states;
 };
 
 } // namespace
@@ -213,7 +255,7 @@ bool Measure::Supports(const LogicalType &type) {
 
 unique_ptr<Measure> Measure::Make(const Term &term, bool merges) {
 	if (term.role == LBX_BITMAP) {
-		return make_uniq<Bitmap>(term.ids);
+		return merges ? unique_ptr<Measure>(make_uniq<BitmapUnion>()) : make_uniq<Bitmap>(term.ids);
 	}
 	if (term.role == LBX_COUNT) {
 		return merges ? unique_ptr<Measure>(make_uniq<Fold<int64_t, int64_t, LBX_SUM>>()) : make_uniq<Count>();

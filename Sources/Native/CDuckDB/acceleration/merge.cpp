@@ -1,13 +1,11 @@
 // The aggregate function over partials. It has the type, the scale and the rounding of the call that it replaces, in
 // either dialect, so nothing above it changes.
 #include "../postgres/functions/numeric/open_type.hpp"
-#include "aggregate.hpp"
+#include "bitmaps.hpp"
 
 #include "duckdb/common/operator/cast_operators.hpp"
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
-
-#include <roaring/roaring.h>
 
 namespace lbx {
 using namespace duckdb;
@@ -108,32 +106,15 @@ struct MergeSums {
 	}
 };
 
-struct UnionState {
-	roaring_bitmap_t *bitmap;
-	idx_t bytes_seen;
-};
-
 struct MergeBitmaps {
 	static bool IgnoreNull() { return true; }
 	template <class STATE>
 	static void Initialize(STATE &state) {
 		state = {};
 	}
-	static void Add(UnionState &state, const roaring_bitmap_t *other, idx_t bytes) {
-		state.bitmap = state.bitmap ? state.bitmap : roaring_bitmap_create();
-		state.bytes_seen += bytes;
-		// Bitsets merge fastest, and take 8 KB for each range of 65,536 values: only large groups get them.
-		bool is_dense = state.bytes_seen > 512 * idx_t(state.bitmap->high_low_container.size);
-		roaring_bitmap_lazy_or_inplace(state.bitmap, other, is_dense);
-	}
 	template <class INPUT, class STATE, class OP>
 	static void Operation(STATE &state, const INPUT &bytes, AggregateUnaryInput &) {
-		auto other = roaring_bitmap_portable_deserialize_safe(bytes.GetData(), bytes.GetSize());
-		if (!other) {
-			throw OutOfMemoryException("no memory for a bitmap of distinct values");
-		}
-		Add(state, other, bytes.GetSize());
-		roaring_bitmap_free(other);
+		state.Add(bytes);
 	}
 	template <class INPUT, class STATE, class OP>
 	static void ConstantOperation(STATE &state, const INPUT &bytes, AggregateUnaryInput &input, idx_t) {
@@ -143,7 +124,7 @@ struct MergeBitmaps {
 	static void Combine(const STATE &source, STATE &target, AggregateInputData &) {
 		if (source.bitmap) {
 			roaring_bitmap_repair_after_lazy(source.bitmap);
-			Add(target, source.bitmap, source.bytes_seen);
+			target.Add(source.bitmap, source.bytes_seen);
 		}
 	}
 	template <class T, class STATE>
@@ -155,9 +136,7 @@ struct MergeBitmaps {
 	}
 	template <class STATE>
 	static void Destroy(STATE &state, AggregateInputData &) {
-		if (state.bitmap) {
-			roaring_bitmap_free(state.bitmap);
-		}
+		state.Free();
 	}
 };
 

@@ -30,12 +30,17 @@ struct SourceState final : GlobalTableFunctionState {
 	shared_ptr<Assignment> assignment;
 	idx_t rows = 0;
 	std::atomic<idx_t> next{0};
+	// Under the assignment's lock: the union of what the threads have merged, and the steps that it still lacks.
+	unique_ptr<Totals> merged;
+	idx_t unmerged_steps = 0;
 };
 
 struct SourceThread final : LocalTableFunctionState {
 	unique_ptr<StepRunner> over_dataset, over_rollup;
 	shared_ptr<Partial> partial;
 	idx_t position = 0;
+	unique_ptr<Totals> merged;
+	idx_t merged_steps = 0;
 };
 
 unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &, TableFunctionInitInput &input) {
@@ -52,6 +57,7 @@ unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &, TableFunctionI
 	for (auto &step : state->assignment->steps) {
 		// Merging a byte of a partial takes about as long as scanning a row.
 		state->rows += step.cached ? step.cached->bytes : step.rows;
+		state->unmerged_steps += step.is_merged;
 	}
 	return std::move(state);
 }
@@ -75,18 +81,56 @@ shared_ptr<Partial> RunStep(ClientContext &context, TableFunctionInput &input, A
 	return partial;
 }
 
+void RetainMerged(SourceState &state, const EpochAggregate &aggregate, Partial &partial, idx_t steps) {
+	std::lock_guard<std::mutex> guard(state.assignment->lock);
+	if (!state.merged) {
+		state.merged = make_uniq<Totals>(aggregate, true);
+	}
+	if (!state.merged->Merge(partial) || (state.unmerged_steps -= steps) > 0) {
+		return;
+	}
+	auto &result = state.assignment->results.back() = state.merged->Finish();
+	// It may outlive the partials that were charged for the numbers of its strings.
+	for (auto &ids : result->ids) {
+		std::lock_guard<std::mutex> own(ids->lock);
+		result->bytes += ids->numbering.Bytes();
+	}
+}
+
+// Null at the end. A thread's merged steps come last, as one partial.
+shared_ptr<Partial> NextPartial(ClientContext &context, TableFunctionInput &input) {
+	auto &aggregate = *input.bind_data->Cast<SourceData>().aggregate;
+	auto &state = input.global_state->Cast<SourceState>();
+	auto &thread = input.local_state->Cast<SourceThread>();
+	for (idx_t index; (index = state.next++) < state.assignment->steps.size(); thread.merged_steps++) {
+		auto partial = RunStep(context, input, *state.assignment, index);
+		if (!state.assignment->steps[index].is_merged) {
+			return partial;
+		}
+		if (!thread.merged) {
+			thread.merged = make_uniq<Totals>(aggregate, true);
+		}
+		if (!thread.merged->Merge(*partial)) {
+			return partial;
+		}
+	}
+	if (thread.merged_steps == 0) {
+		return nullptr;
+	}
+	auto partial = thread.merged->Finish();
+	RetainMerged(state, aggregate, *partial, std::exchange(thread.merged_steps, 0));
+	return partial;
+}
+
 void ReadSource(ClientContext &context, TableFunctionInput &input, DataChunk &output) {
 	// Bitmaps are large: a chunk does not copy more than this.
 	constexpr idx_t CHUNK_BYTES = 256 << 10;
-	auto &state = input.global_state->Cast<SourceState>();
 	auto &thread = input.local_state->Cast<SourceThread>();
 	for (idx_t bytes = 0; output.size() < STANDARD_VECTOR_SIZE && bytes < CHUNK_BYTES;) {
 		if (!thread.partial || thread.position == thread.partial->rows.size()) {
-			auto index = state.next++;
-			if (index >= state.assignment->steps.size()) {
+			if (!(thread.partial = NextPartial(context, input))) {
 				return;
 			}
-			thread.partial = RunStep(context, input, *state.assignment, index);
 			thread.position = 0;
 			continue;
 		}

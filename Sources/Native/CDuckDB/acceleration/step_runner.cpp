@@ -152,10 +152,7 @@ shared_ptr<Partial> StepRunner::Run(const Step &step, idx_t groups_max) {
 	for (auto group = first; group <= last; group++) {
 		uses_statistics = uses_statistics && IsInStatistics(aggregate, source->Group(group));
 	}
-	Totals totals{Grouping(keys.GetTypes())};
-	for (idx_t i = aggregate.key_count; i < aggregate.outputs.size(); i++) {
-		totals.measures.push_back(Measure::Make(aggregate.terms[aggregate.outputs[i]], merges || uses_statistics));
-	}
+	Totals totals(aggregate, merges || uses_statistics);
 	for (auto group = first; group <= last; group++) {
 		if (context.interrupted) {
 			throw InterruptException();
@@ -171,7 +168,7 @@ shared_ptr<Partial> StepRunner::Run(const Step &step, idx_t groups_max) {
 			return nullptr;
 		}
 	}
-	return Finish(totals);
+	return totals.Finish();
 }
 
 void StepRunner::ScanGroup(idx_t group, idx_t begin, idx_t end, Totals &totals) {
@@ -288,36 +285,6 @@ void StepRunner::AddStatistics(idx_t group, Totals &totals) {
 		Vector constant(value);
 		totals.measures[i]->Add(constant, {1, 1, &number, false});
 	}
-}
-
-shared_ptr<Partial> StepRunner::Finish(Totals &totals) {
-	// What a vector and the first block of a string heap take besides the values.
-	constexpr idx_t VECTOR_BYTES = 256, HEAP_BYTES = 2048;
-	auto partial = make_shared_ptr<Partial>();
-	auto count = totals.grouping.Count();
-	partial->rows.data.reserve(aggregate.outputs.size());
-	for (idx_t i = 0; i < aggregate.outputs.size(); i++) {
-		auto &term = aggregate.terms[aggregate.outputs[i]];
-		auto &column = partial->rows.data.emplace_back(term.Type(), MaxValue<idx_t>(count, 1));
-		if (i < aggregate.key_count) {
-			VectorOperations::Copy(totals.grouping.first_rows.data[i], column, count, 0, 0);
-		} else {
-			partial->bytes += totals.measures[i - aggregate.key_count]->Finish(column);
-		}
-		auto physical = column.GetType().InternalType();
-		idx_t heap = 0;
-		for (idx_t row = 0; physical == PhysicalType::VARCHAR && row < count; row++) {
-			auto &text = FlatVector::GetData<string_t>(column)[row];
-			heap += FlatVector::IsNull(column, row) || text.IsInlined() ? 0 : text.GetSize();
-		}
-		partial->bytes += VECTOR_BYTES + count * GetTypeIdSize(physical) + (heap ? HEAP_BYTES + heap + heap / 2 : 0);
-		if (term.ids) {
-			partial->ids.push_back(term.ids);
-		}
-	}
-	partial->rows.SetCapacity(MaxValue<idx_t>(count, 1));
-	partial->rows.SetCardinality(count);
-	return partial;
 }
 
 } // namespace lbx

@@ -16,11 +16,6 @@ public:
 	const bool merges;
 
 private:
-	struct Totals {
-		Grouping grouping;
-		vector<unique_ptr<Measure>> measures;
-	};
-
 	duckdb::optional_idx RollupColumn(const string &signature) const;
 	Bound OverSource(const Term &term) const;
 	Bound OverInput(Bound expression);
@@ -31,7 +26,6 @@ private:
 	void DecodeInput(idx_t group, const Slice &slice);
 	void DecodeBuckets(idx_t group, const Slice &slice, int64_t width, Vector &result);
 	void AddStatistics(idx_t group, Totals &totals);
-	shared_ptr<Partial> Finish(Totals &totals);
 
 	ClientContext &context;
 	const EpochAggregate &aggregate;

@@ -9,6 +9,7 @@
 #include "lbx_acceleration.h"
 #include "lbx_adbc.h"
 #include "lbx_dialect.h"
+#include "lbx_lakes.h"
 #include "lbx_remote.h"
 #include "lbx_scan.h"
 #include "lbx_stages.h"

@@ -71,6 +71,7 @@ typedef struct lbx_step {
 	const lbx_snapshot *rollup; // its columns are named by signatures; NULL: the dataset
 	uint64_t first_row, rows;
 	lbx_time_range range;
+	bool is_merged; // part of one more result, also if it is cached
 } lbx_step;
 
 lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *aggregate);
@@ -82,7 +83,8 @@ char *lbx_aggregate_store(const lbx_aggregate *aggregate, size_t term);
 // For the plan's next run, which otherwise scans every slice. Results of steps over the dataset are retained up to
 // `retained_bytes_max`.
 void lbx_aggregate_assign(lbx_aggregate *aggregate, const lbx_step *steps, size_t count, uint64_t retained_bytes_max);
-// Ends the assignment. Sets one entry for each step: its complete result, or NULL.
+// Ends the assignment. Sets one entry for each step: its complete result, or NULL. One more entry follows for
+// the merged steps together.
 void lbx_aggregate_collect(lbx_aggregate *aggregate, lbx_partial **results, size_t count);
 
 typedef struct lbx_definition {

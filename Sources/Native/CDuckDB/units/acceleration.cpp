@@ -1,4 +1,4 @@
-// One translation unit for query facts and per-epoch aggregates: DuckDB's headers take longer than these files.
+// One translation unit for query facts, per-epoch aggregates and lakes: DuckDB's headers take longer than these files.
 #include "../facts/facts.cpp"
 #include "../facts/interface.cpp"
 #include "../facts/plan_key.cpp"
@@ -15,3 +15,6 @@
 #include "../acceleration/splitter.cpp"
 #include "../acceleration/step_runner.cpp"
 #include "../acceleration/time.cpp"
+#include "../acceleration/totals.cpp"
+#include "../lakes/address_guard.cpp"
+#include "../lakes/file_pruning.cpp"

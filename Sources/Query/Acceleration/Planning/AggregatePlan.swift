@@ -51,11 +51,20 @@ package struct AggregatePlan: Sendable {
     private(set) var uses: [Use]
     /// Rows that the query reads without acceleration.
     private(set) var plainRows = 0
+    /// The slices whose partials are also cached as one, and their steps.
+    private var mergedSlices: Set<PartialCache.Key> = []
+    private(set) var mergedSteps: [Int] = []
+    /// What is cached of them already.
+    private var reused: MergedPartials.Entry?
 
-    init(_ aggregate: EpochAggregate, shape: String, rollups: [Rollup], cached: PartialCache.Partials) {
+    init(
+        _ aggregate: EpochAggregate, shape: String, rollups: [Rollup], cached: PartialCache.Partials,
+        merged: [MergedPartials.Entry]
+    ) {
         (self.aggregate, self.shape) = (aggregate, shape)
         let covering = rollups.filter { $0.definition.covers(aggregate) }.sorted { $0.rows < $1.rows }
         uses = covering.map { Use(rollup: $0, bucket: $0.definition.bucket(for: aggregate)) }
+        if uses.isEmpty { planMerge(merged) }
         for epoch in aggregate.epochs {
             let needed = epoch.lazy.filter { !$0.isPruned && aggregate.range?.overlaps($0.times) ?? true }
             guard !needed.isEmpty else { continue }
@@ -71,6 +80,37 @@ package struct AggregatePlan: Sendable {
         uses.removeAll { $0.epochs.isEmpty }
         summary.rollups = uses.map(\.rollup.name)
         if uses.isEmpty { summary.withoutRollup = reason(covering.first, hasRollups: !rollups.isEmpty) }
+    }
+
+    /// The newest epoch is left out, since the next refresh may replace it. Groups by time would not shrink.
+    private mutating func planMerge(_ cached: [MergedPartials.Entry]) {
+        guard aggregate.terms.contains(where: { $0.role == .bitmap }),
+            !aggregate.terms.contains(where: { $0.role == .key && $0.grain > 0 })
+        else { return }
+        let newest = newestSlice?.epoch
+        for epoch in aggregate.epochs where epoch.epoch != newest {
+            for index in epoch.indices where !epoch[index].isPruned && !epoch[index].isEvicted {
+                guard aggregate.range?.clipped(to: epoch[index...index]) == nil else { continue }
+                mergedSlices.insert(.init(epoch: epoch.epoch, slice: index - epoch.startIndex, range: nil, time: nil))
+            }
+        }
+        if mergedSlices.count < 2 { mergedSlices = [] }
+        reused = cached.filter { $0.slices.isSubset(of: mergedSlices) }.max { $0.slices.count < $1.slices.count }
+        guard let reused else { return }
+        if reused.slices.count < mergedSlices.count { mergedSteps.append(steps.count) }
+        steps.append(.cached(reused.partial))
+        summary.cachedSlices += reused.slices.count
+    }
+
+    private var newestSlice: EpochAggregate.Slice? {
+        aggregate.slices.max { $0.times?.upperBound ?? .min < $1.times?.upperBound ?? .min }
+    }
+
+    /// What to cache, given the result of the merged steps.
+    func mergedEntry(_ result: PartialAggregate?) -> MergedPartials.Entry? {
+        guard let result else { return reused }
+        let isCurrent = aggregate.range?.overlaps(newestSlice?.times) ?? true
+        return MergedPartials.Entry(shape: shape, isCurrent: isCurrent, slices: mergedSlices, partial: result)
     }
 
     private var readsWholeSlices: Bool { !aggregate.hasJoins && !aggregate.terms.contains { $0.role == .filter } }
@@ -126,6 +166,8 @@ package struct AggregatePlan: Sendable {
             let (slice, range) = (epoch[index], range?.clipped(to: epoch[index...index]))
             let time = range == nil ? nil : aggregate.timeTerm.map { aggregate.terms[$0].signature }
             let key = PartialCache.Key(epoch: slice.epoch, slice: index - epoch.startIndex, range: range, time: time)
+            if reused?.slices.contains(key) == true { continue }
+            if mergedSlices.contains(key) { mergedSteps.append(steps.count) }
             // The slices of an evicted epoch are not those that it had in memory.
             if !slice.isEvicted, let partial = cached[key] {
                 summary.cachedSlices += 1

@@ -30,7 +30,9 @@ struct PartialCache: Sendable {
     }
 
     private static let entryBytes = 256
-    private(set) var bytes = 0
+    var bytes: Int { shapeBytes + merged.bytes }
+    private var shapeBytes: Int = 0
+    private(set) var merged = MergedPartials()
     private(set) var bytesMax = 0
     private var shapes: [String: Shape] = [:]
     /// Counts half-lives.
@@ -64,7 +66,16 @@ struct PartialCache: Sendable {
         limit(to: bytesMax)
     }
 
+    mutating func add(_ entry: MergedPartials.Entry) {
+        guard entry.bytes <= mergedBytesMax else { return }
+        merged.add(entry)
+        limit(to: bytesMax)
+    }
+
+    private var mergedBytesMax: Int { Int(Double(bytesMax) * AccelerationLimits.mergedShare) }
+
     mutating func keep(epochs: Set<UInt64>) {
+        merged.remove { $0.slices.contains { !epochs.contains($0.epoch) } }
         for (name, var shape) in shapes where shape.partials.keys.contains(where: { !epochs.contains($0.epoch) }) {
             shape.partials = shape.partials.filter { epochs.contains($0.key.epoch) }
             store(shape, as: name)
@@ -73,11 +84,12 @@ struct PartialCache: Sendable {
 
     mutating func limit(to budget: Int) {
         bytesMax = max(budget, 0)
+        merged.limit(to: mergedBytesMax)
         guard bytes > bytesMax else { return }
         // A little more than needed, so that the sort is paid for by many inserts.
         for (name, _) in shapes.map({ ($0.key, $0.value.priority) }).sorted(by: { $0.1 < $1.1 }) {
             guard bytes > bytesMax - bytesMax / 32 else { break }
-            bytes -= shapes.removeValue(forKey: name)?.bytes ?? 0
+            shapeBytes -= shapes.removeValue(forKey: name)?.bytes ?? 0
         }
     }
 
@@ -85,7 +97,7 @@ struct PartialCache: Sendable {
         var shape = changed
         let own = shape.partials.isEmpty ? 0 : name.utf8.count + Self.entryBytes
         shape.bytes = shape.partials.values.reduce(own) { $0 + $1.bytes + Self.entryBytes }
-        bytes += shape.bytes - changed.bytes
+        shapeBytes += shape.bytes - changed.bytes
         shapes[name] = shape.partials.isEmpty ? nil : shape
     }
 }

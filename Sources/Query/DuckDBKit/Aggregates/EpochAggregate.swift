@@ -92,16 +92,17 @@ package final class EpochAggregate: @unchecked Sendable {
     }
 
     /// Sets the steps of the plan's next run, which retains so many bytes of what it computes from the dataset.
-    package func assign(_ steps: [AggregateStep], retaining bytes: Int) {
-        withExtendedLifetime(steps) {
-            unsafe lbx_aggregate_assign(handle, steps.map { unsafe $0.coded }, steps.count, UInt64(bytes))
-        }
+    /// The steps at the indexes `merging` also leave one result together.
+    package func assign(_ steps: [AggregateStep], merging: [Int], retaining bytes: Int) {
+        var coded = unsafe steps.map { unsafe $0.coded }
+        for index in merging { unsafe coded[index].is_merged = true }
+        withExtendedLifetime(steps) { unsafe lbx_aggregate_assign(handle, coded, steps.count, UInt64(bytes)) }
     }
 
-    /// Ends the assignment. For each of its steps: the complete result, if it was retained.
+    /// Ends the assignment. For each of its steps, and then for the merged ones: the complete result, if retained.
     package func collect(steps count: Int) -> [PartialAggregate?] {
-        var results = unsafe [OpaquePointer?](repeating: nil, count: count)
-        unsafe lbx_aggregate_collect(handle, &results, count)
+        var results = unsafe [OpaquePointer?](repeating: nil, count: count + 1)
+        unsafe lbx_aggregate_collect(handle, &results, count + 1)
         return unsafe results.map { unsafe $0.map { unsafe PartialAggregate(taking: $0) } }
     }
 }
