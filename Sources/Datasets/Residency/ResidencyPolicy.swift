@@ -13,19 +13,25 @@ package struct ResidencyPolicy: Sendable {
         }
     }
 
-    /// Heat halves in 128 reads. Counting reads, not time, lets the hot set survive a quiet night.
-    private static let decay: Double = 0.9946
+    /// What a read leaves of all heat: half after 256 reads that hit, and after 4 while every read misses, since old
+    /// heat then predicts nothing. Counting reads, not time, lets the hot set survive a quiet night.
+    private static let decay: (hitting: Double, missing: Double) = (0.9973, 0.84)
     /// What a period must exceed to replace a resident one. The margin is more than the one read that an export or a
     /// loop adds to every period, so neither evicts anything.
-    private static let hysteresis: (factor: Double, reads: Double) = (1.25, 1.5)
+    private static let hysteresis: (factor: Double, reads: Double) = (1.25, 1.25)
 
     private var heat: [Int64: Double] = [:]
+    /// Over about the last eight reads.
+    private var missRate: Double = 0
 
     package init() {}
 
-    /// One query needed the rows of these periods.
-    package mutating func noteRead(of starts: some Sequence<Int64>) {
-        for index in heat.values.indices { heat.values[index] *= Self.decay }
+    /// One query needed the rows of these periods, and the share `missed` of them was not resident.
+    package mutating func noteRead(of starts: some Sequence<Int64>, missed: Double = 0) {
+        missRate += (missed - missRate) / 8
+        // Cubed, so that a steady share of misses hardly counts.
+        let decay = Self.decay.hitting - (Self.decay.hitting - Self.decay.missing) * missRate * missRate * missRate
+        for index in heat.values.indices { heat.values[index] *= decay }
         for start in starts { heat[start, default: 0] += 1 }
     }
 

@@ -21,7 +21,7 @@ private struct Month {
     mutating func read(_ range: Range<Int64>, times: Int = 1) {
         for _ in 0..<times {
             hits += held.intersection(range).count
-            policy.noteRead(of: range)
+            policy.noteRead(of: range, missed: Double(Set(range).subtracting(held).count) / Double(range.count))
             rebalance()
         }
     }
@@ -52,7 +52,7 @@ struct ResidencyPolicyTests {
     @Test func shiftedHeatIsFollowed() {
         var month = Month()
         month.read(20..<30, times: 5_000)
-        month.read(0..<10, times: 200)
+        month.read(0..<10, times: 40)
         #expect(month.held == Set(0..<10))
     }
 

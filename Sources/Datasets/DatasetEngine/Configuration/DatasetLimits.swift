@@ -45,8 +45,6 @@ public enum DatasetLimits {
     static let sampledBytesError = 1.2
     /// The part of its memory that a partial dataset fills. The rest is for refreshes, rollups and other datasets.
     static let residentShare = 0.85
-    /// A partial dataset rests this many times as long as its last load took before heat moves its epochs again.
-    static let rebalancePause: Int64 = 4
     static let evictionWaitMS = 5_000
     static let reclaimPauseMS: Int64 = 30_000
     /// Places that such a sample is taken at, and its rows and bytes over all of them.

@@ -60,7 +60,7 @@ final class EpochLoad {
             load.phase = .loading
             load.snapshotID = plan.snapshotID
             load.epochsTotal = plan.loads.count
-            load.rowsTotal = plan.rows
+            (load.rowsTotal, load.rowsDone) = (plan.rows, 0)
         }
         if plan.rows > 0 { try Files.createDirectory(directory) }
         let only: JSON = plan.isPartial ? .array(plan.loads.map { .integer($0.key) }) : .null

@@ -73,7 +73,8 @@ struct RefreshRun: Sendable {
         defer {
             let now = engine.steadyMS
             engine.state.withLock { $0.datasets[key]?.rereadDueMS = now + (now - begun) * Int64(DatasetLimits.rereadPause) }
-            let rested = now + (now - begun) * DatasetLimits.rebalancePause
+            // Moving epochs takes at most half of the time. The first load says nothing of what that costs.
+            let rested = dataset.isPartial ? now + (now - begun) : now
             engine.state.withLock { $0.datasets[key]?.rebalanceDueMS = rested }
         }
         var planned: [PlannedEpoch] = []

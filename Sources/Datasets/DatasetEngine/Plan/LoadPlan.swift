@@ -129,7 +129,10 @@ extension LoadPlan {
         let table = append?.table ?? table
         let ranges = group.compactMap(\.slot.range)
         guard let part = table.part, keys.timeColumn != nil, ranges.count == group.count else { return try table.whole() }
-        let touching = table.files.filter { file in file.timeBounds.map { bounds in ranges.contains { bounds.overlaps($0) } } ?? true }
+        let touching = table.files.filter { file in
+            let bounds = file.times.map(TimeBounds.init(micros:)) ?? file.timeBounds
+            return bounds.map { bounds in ranges.contains { bounds.overlaps($0) } } ?? true
+        }
         return try touching.isEmpty || touching.count == table.files.count ? table.whole() : part(touching)
     }
 

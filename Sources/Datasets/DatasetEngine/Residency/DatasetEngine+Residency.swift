@@ -27,7 +27,8 @@ extension DatasetEngine {
         places.canSplit =
             catalog(dataset.spec.catalog).map { SourceAdapters.make($0, configuration).marksAreExact } == true
         let starts = Set(read.compactMap(\.range?.startMS))
-        if heats { state.withLock { $0.datasets[key]?.residency.noteRead(of: starts) } }
+        let missed = Double(places.evicted) / Double(max(read.count, 1))
+        if heats { state.withLock { $0.datasets[key]?.residency.noteRead(of: starts, missed: missed) } }
         return places
     }
 
