@@ -79,6 +79,22 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
 
         @checked
         def _():
+            """neither a vended endpoint nor a file's address takes a tenant to a host that it may not use"""
+            vending = cloud.RESTCatalog(tables, config=VENDED | {"s3.endpoint": elsewhere.uri})
+            tenant = server.tenant("vended", PLACES.replace(rest.address, vending.address))
+            name = catalog(tenant, type="iceberg", uri=vending.uri, warehouse="s3://lake/mine")
+            refused(tenant, f"CREATE DATASET x FROM {name}.ns.own", "42501", elsewhere.address)
+            vending.config["s3.endpoint"] = store.uri
+            equal(count(tenant, load(tenant, f"{name}.ns.own")), 2)
+            metadata = tables.load_table("ns.own").metadata.model_dump_json()
+            forged = metadata.replace(".avro", f".avro?s3_endpoint={elsewhere.address}")
+            put("mine/forged/ns/t/metadata/v1.metadata.json", forged)
+            name = catalog(tenant, type="iceberg", uri="s3://lake/mine/forged", **keys())
+            refused(tenant, f"CREATE DATASET x FROM {name}.ns.t", "42501")
+            equal(elsewhere.requests, [])
+
+        @checked
+        def _():
             """a poll makes list requests alone"""
             for number in range(int(many)):
                 put(f"many/t/{number:06}_0", ids(1, number))

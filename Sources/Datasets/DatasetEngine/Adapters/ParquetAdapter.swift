@@ -86,7 +86,8 @@ struct ParquetAdapter: SourceAdapter {
         let reader = ParquetReader(footers: footers, columns: columns, folders: folders, isUniform: isUniform)
         return SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: reader.empty, columns: columns, files: files,
-            part: { files throws(LeibrixError) in try reader.relation(files.map(\.uri)) }, isReadByParts: true, rowsTotal: rows, rowsTotalOrigin: "the files' footers",
+            part: { files throws(LeibrixError) in try reader.relation(files.map(\.uri)) }, isReadByParts: true,
+            prunedColumn: isUniform ? use.timeColumn : nil, rowsTotal: rows, rowsTotalOrigin: "the files' footers",
             // Of a column that a folder names, the files do not know the values.
             ranges: try footers.ranges(columns.filter { !folders.contains($0.foldedName) }, rowsTotal: rows),
             partitionColumns: folders)

@@ -142,6 +142,8 @@ struct SourceTable: Sendable {
     var part: (@Sendable ([SourceFile]) throws(LeibrixError) -> String)?
     /// How files are read depends on what is in them: `part` is asked for all of them too, and `relation` only has the columns.
     var isReadByParts = false
+    /// The column that the files' `times` are of, where DuckDB reads them as plain Parquet under that name.
+    var prunedColumn: String?
     /// The part of all files of some ages has no rows of others.
     var hasExactParts = true
     /// Rows of the snapshot by the source's own metadata; nil where it cannot tell exactly.

@@ -20,7 +20,18 @@ final class LakeContext: Sendable {
     /// By profile.
     private let credentials = Lock<[String?: (settings: [String: String], untilNanos: UInt64)]>([:])
 
-    init(_ configuration: DatasetEngineConfiguration) { self.configuration = configuration }
+    private let engine: EngineLine?
+
+    init(_ configuration: DatasetEngineConfiguration, engine: EngineLine? = nil) {
+        (self.configuration, self.engine) = (configuration, engine)
+    }
+
+    /// Throws unless the catalog could have named this endpoint itself. Only the engine knows the tenant's hosts.
+    func check(endpoint: String, vendedBy catalog: CatalogSpec) throws(LeibrixError) {
+        var named = catalog
+        named.options["endpoint"] = endpoint
+        if let engine { try engine.ask(["check_catalog": named.json]) } else { try configuration.check(named) }
+    }
 
     /// A confined instance has its extensions, and can load no more.
     func load(_ extensions: [String], for catalog: CatalogSpec, _ connection: Connection) throws(LeibrixError) {

@@ -83,6 +83,9 @@ struct ObjectStore {
     /// The widest scope keeps other buckets, which metadata may name, at the same endpoint.
     func install(at place: String, isDefault: Bool = true, _ connection: Connection) throws(LeibrixError) {
         guard let kind = Kind(uri: place) else { return }
+        if let endpoint = settings["endpoint"], catalog["endpoint"] == nil {
+            try context.check(endpoint: endpoint, vendedBy: catalog)
+        }
         // Both speak S3's protocol, and a table's metadata may spell its files either way.
         if isDefault, kind != .azure, settings["endpoint"] != nil {
             try install(at: kind == .s3 ? "gs://" : "s3://", isDefault: false, connection)

@@ -86,10 +86,13 @@ final class EngineLine: Sendable {
     init(_ link: MessageLink) { self.link = link }
 
     /// Throws what the engine says when its memory does not hold so many bytes more.
-    func reserve(_ bytes: Int) throws(LeibrixError) {
+    func reserve(_ bytes: Int) throws(LeibrixError) { try ask(["reserve": .integer(Int64(bytes))]) }
+
+    /// Throws the engine's refusal.
+    func ask(_ question: JSON) throws(LeibrixError) {
         let answer: Result<JSON?, LeibrixError> = asking.withLock { _ in
             DatasetEngine.caught { () throws(LeibrixError) in
-                try link.send(["reserve": .integer(Int64(bytes))])
+                try link.send(question)
                 return try link.receive()
             }
         }

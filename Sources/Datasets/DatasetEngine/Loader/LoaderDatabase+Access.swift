@@ -21,6 +21,7 @@ extension LoaderDatabase {
         where Files.exists("\(folder)/\(name).duckdb_extension") {
             try connection.loadExtension(path(name, folder))
         }
+        connection.refuseAddressOptions()
         // Keys are the catalogs' own; those in the home directory of who runs the server are not the tenant's.
         try connection.execute("SET allow_persistent_secrets = false")
         // Nor are those that httpfs has copied from the environment.

@@ -25,9 +25,9 @@ final class LoaderDatabase: Sendable {
     let lakes: LakeContext
     let access: @Sendable (_ tenant: String) -> SourceAccess?
 
-    init(_ configuration: DatasetEngineConfiguration) {
+    init(_ configuration: DatasetEngineConfiguration, engine: EngineLine? = nil) {
         access = configuration.access
-        lakes = LakeContext(configuration)
+        lakes = LakeContext(configuration, engine: engine)
         extensionDirectory = configuration.extensionDirectory
         scratch = Self.scratch(in: configuration.dataDirectory)
         self.configuration = DatabaseConfiguration(
@@ -67,6 +67,7 @@ final class LoaderDatabase: Sendable {
         let connection = try made.connect()
         try connection.installDialectForDatasets()
         connection.installRemoteTables()
+        connection.installFilePruning()
         if let directories = access(tenant)?.directories {
             try Self.confine(made, to: directories, isForServers: isForServers, extensions: extensionDirectory)
         }

@@ -12,6 +12,8 @@
 //                                                     rows and reserve while it writes; written, and disagreement
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
 //   answer   reads, sql, parameters, time_zone, scope, folder  columns, and files of the rows
+//
+// During any request it may ask `check_catalog`, which the engine answers with {} or an error.
 internal import Base
 internal import Catalog
 internal import ColumnStore
@@ -29,7 +31,7 @@ final class LoaderService: Sendable {
 
     init(_ link: MessageLink, _ configuration: DatasetEngineConfiguration) {
         self.link = link
-        database = LoaderDatabase(configuration)
+        database = LoaderDatabase(configuration, engine: EngineLine(link))
         var configuration = configuration
         configuration.lakes = database.lakes
         self.configuration = configuration

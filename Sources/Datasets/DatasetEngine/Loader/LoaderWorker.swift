@@ -1,5 +1,6 @@
 // The engine's side of a loader: a process of its own, or a thread of this one where the program that embeds the engine is another.
 internal import Base
+internal import Catalog
 internal import Platform
 internal import ProcessLink
 internal import Synchronization
@@ -15,6 +16,7 @@ final class LoaderWorker: Sendable {
     let generation: Int
     private let link: MessageLink
     private let place: Place
+    private let configuration: DatasetEngineConfiguration
     /// How long its source had been silent when it was ended for that; otherwise 0.
     private let silenceMS = Atomic(0)
     /// When it last had done anything, by its processor time.
@@ -23,6 +25,7 @@ final class LoaderWorker: Sendable {
     init(tenant: String, generation: Int, _ configuration: DatasetEngineConfiguration) throws(LeibrixError) {
         self.tenant = tenant
         self.generation = generation
+        self.configuration = configuration
         if let program = configuration.loaderProgram {
             let child = try ChildProcess(program, ["loader"], environment: configuration.loaderEnvironment(of: tenant))
             place = .process(child)
@@ -52,9 +55,14 @@ final class LoaderWorker: Sendable {
 
     /// The next message. Throws the error that it is, and `sourceUnavailable` when the loader ended.
     func receive() throws(LeibrixError) -> JSON {
-        guard let message = try link.receive() else { throw ended() }
-        if let error = message["error"] { throw LeibrixError(message: error) }
-        return message
+        while let message = try link.receive() {
+            if let error = message["error"] { throw LeibrixError(message: error) }
+            guard let catalog = message["check_catalog"].flatMap({ CatalogSpec(json: $0) }) else { return message }
+            var answer: JSON = [:]
+            do throws(LeibrixError) { try configuration.check(catalog) } catch { answer = ["error": error.asMessage] }
+            try send(answer)
+        }
+        throw ended()
     }
 
     func ask(_ request: JSON) throws(LeibrixError) -> JSON {

@@ -158,7 +158,7 @@ struct SourceAnswer {
     ) {
         try service.database.prepare(connection, for: read.adapter, table: read.table)
         let poll = try read.poll(connection)
-        if let known = service.queries[read.key(poll)] { return (known.sql, poll.mark, nil) }
+        if let known = service.queries[read.key(poll)] { return (known.pruned(on: connection), poll.mark, nil) }
         let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: delegates), connection)
         let planner = LoadPlanner(record: read.record, ready: [], nowMS: service.configuration.clock.wallMicros() / 1_000, reloadsAll: false)
         if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
@@ -168,11 +168,12 @@ struct SourceAnswer {
             )
         }
         let plan = try planner.plan(read.adapter.fetched(found, read.table, poll, connection), connection)
-        let sql = try plan.wholeQuery()
+        let query = try SourceQueries.Query(plan)
+        let sql = query.pruned(on: connection)
         // Temporary tables and files go with the request, and a retention window moves with the clock.
         let isPassing = ["__lbx", "temp.", "/notes"].contains { sql.contains($0) } || read.record.spec.retain != nil
         if read.adapter.marksAreExact, poll.isSettled, !isPassing {
-            service.queries.keep((sql, plan.columns), for: read.key(poll))
+            service.queries.keep(query, for: read.key(poll))
         }
         return (sql, poll.mark, nil)
     }
@@ -202,7 +203,10 @@ struct SourceAnswer {
         defer { connection.setDialect(.duckDB) }
         var result = try execute(sql, Caution(), over: remote)
         let columns = result.columns.map { ColumnDefinition($0.name, $0.type) }
-        let writer = try SegmentWriter(directory: folder, name: "rows", columns: columns.enumerated().map { RelationColumn("c\($0)", $1.type) })
+        var options = SegmentWriterOptions()
+        options.isDurable = false
+        let places = columns.enumerated().map { RelationColumn("c\($0)", $1.type) }
+        let writer = try SegmentWriter(directory: folder, name: "rows", columns: places, options: options)
         let lane = try writer.makeLane()
         while let batch = try result.next() { try lane.consume(batch) }
         try lane.finish()

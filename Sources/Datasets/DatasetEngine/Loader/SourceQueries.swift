@@ -1,4 +1,6 @@
+internal import Base
 internal import Catalog
+internal import DuckDBKit
 internal import Platform
 
 /// A loader's queries that read whole datasets from lakes. While the source's mark is the same, fallback uses one again
@@ -10,7 +12,24 @@ final class SourceQueries: Sendable {
         let mark: String
     }
 
-    typealias Query = (sql: String, columns: [ColumnDefinition])
+    struct Query {
+        let sql: String
+        let columns: [ColumnDefinition]
+        private let timeColumn: String
+        private let fileTimes: [(path: String, micros: ClosedRange<Int64>)]
+
+        init(_ plan: LoadPlan) throws(LeibrixError) {
+            (sql, columns, timeColumn) = (try plan.wholeQuery(), plan.columns, plan.table.prunedColumn ?? "")
+            let files = plan.table.prunedColumn == nil ? [] : plan.table.files
+            fileTimes = files.compactMap { file in file.times.map { (file.uri, $0) } }
+        }
+
+        /// Its text, for a connection that from now on skips the files which a statement's time range excludes.
+        func pruned(on connection: Connection) -> String {
+            for (path, micros) in fileTimes { connection.promise(micros, ofColumn: timeColumn, inFile: path) }
+            return sql
+        }
+    }
 
     /// A query may list every file.
     private static let bytesMax = 16 << 20

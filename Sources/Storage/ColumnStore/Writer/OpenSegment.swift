@@ -9,6 +9,7 @@ final class OpenSegment: Sendable {
     let path: String
     private let temporaryPath: String
     private let file: File
+    private let isDurable: Bool
     private let contents: Lock<Contents>
 
     private struct Contents {
@@ -17,8 +18,9 @@ final class OpenSegment: Sendable {
         var sketches: [DistinctSketch]
     }
 
-    init(path: String, columnCount: Int) throws(LeibrixError) {
+    init(path: String, columnCount: Int, isDurable: Bool = true) throws(LeibrixError) {
         self.path = path
+        self.isDurable = isDurable
         temporaryPath = path + SegmentFile.temporarySuffix
         file = try File(temporaryPath, .create)
         contents = Lock(Contents(sketches: Array(repeating: DistinctSketch(), count: columnCount)))
@@ -39,7 +41,7 @@ final class OpenSegment: Sendable {
     /// Writes a sealed row group at its place and lists it.
     func write(_ node: RowGroupNode, _ memory: borrowing AlignedBuffer, at offset: Int, sketches: [DistinctSketch]) throws(LeibrixError) {
         try unsafe file.write(RawSpan(_unsafeStart: memory.base, byteCount: node.length), at: offset)
-        file.beginWriteback(node.length, at: offset)
+        if isDurable { file.beginWriteback(node.length, at: offset) }
         contents.withLock { contents in
             contents.rowGroups.append(PlacedRowGroup(offset: offset, node: node))
             for (index, sketch) in sketches.enumerated() { contents.sketches[index].merge(sketch) }
@@ -68,14 +70,16 @@ final class OpenSegment: Sendable {
             fileBytes: contents.end + bytes.count + SegmentLayout.trailerBytes)
         try unsafe file.write(SegmentLayout.header().span.bytes, at: 0)
         try unsafe file.write((bytes + trailer.encoded()).span.bytes, at: contents.end)
-        try file.sync()
+        if isDurable { try file.sync() }
         return SegmentSummary(
             path: path, rows: footer.rows, bytes: trailer.fileBytes, checksum: trailer.footerChecksum,
             rowGroups: groups.count, statistics: statistics, sketches: contents.sketches)
     }
 
     /// Gives the completed file its name, durably.
-    func publish() throws(LeibrixError) { try Files.rename(temporaryPath, to: path) }
+    func publish() throws(LeibrixError) {
+        try isDurable ? Files.rename(temporaryPath, to: path) : Files.move(temporaryPath, to: path)
+    }
 
     /// Removes the file under either name.
     func discard() {

@@ -16,6 +16,8 @@ public struct SegmentWriterOptions: Sendable {
     public var fileBytesMax: Int
     /// Stored in each file, for whoever maps it.
     public var metadata: [String: String]
+    /// False for files that only carry rows to another process: they are not synced.
+    package var isDurable: Bool = true
 
     public init(
         bytesMax: Int? = nil, fileBytesMax: Int = SegmentWriterOptions.defaultFileBytes, metadata: [String: String] = [:],
@@ -71,7 +73,8 @@ public final class SegmentWriter: RowSink {
         self.name = name
         self.columns = columns
         self.options = options
-        let first = try OpenSegment(path: Self.path(directory, name, 0), columnCount: columns.count)
+        let first = try OpenSegment(
+            path: Self.path(directory, name, 0), columnCount: columns.count, isDurable: options.isDurable)
         state = Lock(State(open: first))
     }
 
@@ -151,7 +154,8 @@ public final class SegmentWriter: RowSink {
             }
             if state.open.end > SegmentLayout.firstRowGroup, state.open.end + bytes > options.fileBytesMax {
                 let index = state.full.count + 1
-                let next = try OpenSegment(path: Self.path(directory, name, index), columnCount: columns.count)
+                let next = try OpenSegment(
+                    path: Self.path(directory, name, index), columnCount: columns.count, isDurable: options.isDurable)
                 state.full.append(state.open)
                 state.open = next
             }
