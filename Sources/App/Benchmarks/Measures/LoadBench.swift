@@ -13,7 +13,10 @@ enum LoadBench {
             peer = min(peer, try duckdb(context, data))
             ours = min(ours, try leibrix(context, data))
         }
-        report.figures.append(BenchFigure("load, rows a second", unit: "rows/s", ours: rows / ours, peer: rows / peer, peerName: "CREATE TABLE AS", atLeast: 0.8))
+        report.figures.append(
+            BenchFigure(
+                "load, rows a second", unit: "rows/s", ours: rows / ours, peer: rows / peer,
+                peerName: "CREATE TABLE AS", atLeast: 1))
         report.figures.append(BenchFigure("load, seconds", unit: "s", ours: ours, peer: peer, peerName: "CREATE TABLE AS"))
         return report
     }

@@ -54,6 +54,8 @@ final class BenchServer {
         _ = try connection.query("CREATE CATALOG bench WITH (type = 'parquet', uri = 'file://\(lake)')")
         return try Timing.seconds {
             for table in tables { _ = try connection.query("CREATE DATASET \(table) FROM bench.\(table)") }
+            // REFRESH waits. Polling would take processor time from the load, which has the lower priority.
+            for table in tables.reversed() { _ = try connection.query("REFRESH DATASET \(table)") }
             try waitUntilReady(connection, tables)
         }.seconds
     }
