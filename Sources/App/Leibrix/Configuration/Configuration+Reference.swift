@@ -45,9 +45,9 @@ extension Configuration {
             A listener on anything but loopback is refused until every user has a password, and, unless `tls.allow_plaintext` is on, until
             `tls.cert` and `tls.key` are set. Set them on loopback first: `ALTER USER admin PASSWORD '…'`.
 
-            The HTTP listener has no TLS. `POST /query` and `POST /sources/NAME` read and write data as the user that Basic authentication names; beyond
-            loopback they are refused unless `tls.allow_plaintext` is on. `/health`, `/ready`, `/status` and `/metrics` ask nobody who they are: keep the
-            listener where your monitoring is.
+            The HTTP listener speaks HTTPS on the same port once `tls.cert` is set. Beyond loopback it refuses
+            statements and rows over plain HTTP unless `tls.allow_plaintext` is on. `/health`, `/ready`, `/status` and
+            `/metrics` answer without a login: keep the listener where your monitoring is.
 
             """
         return text

@@ -77,7 +77,7 @@ public final class Server: Sendable {
             parts.reasonsNotReady().count
         }
         state.serve(TenantMetrics(parts))
-        parts.metrics.computed("leibrix_connections", "Connections open on all doors.") { group.connections }
+        parts.metrics.computed("leibrix_connections", "Open connections of all protocols.") { group.connections }
         try writeReadyFile()
     }
 

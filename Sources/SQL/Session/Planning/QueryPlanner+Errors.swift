@@ -29,8 +29,8 @@ extension QueryPlanner {
         case .invalidValue, .typeMismatch, .outOfRange, .divisionByZero:
             if error.hint == nil { error.hint = "Check the value, or cast it: CAST(x AS type), TRY_CAST(x AS type)." }
         case .syntax:
-            if error.hint == nil { error.hint = "The dialect is DuckDB's SQL with PostgreSQL's statements around it." }
-        case .notSupported: error.hint = error.hint ?? "The dialect is DuckDB's SQL with PostgreSQL's statements around it."
+            if error.hint == nil { error.hint = "docs/sql/differences.md lists what is not supported." }
+        case .notSupported: error.hint = error.hint ?? "docs/sql/differences.md lists what is not supported."
         case .grouping:
             error.hint = error.hint ?? (error.message.contains("GROUP BY clause") ? "Add the column to GROUP BY, or aggregate it." : "Compute it in a sub-select, or filter by HAVING or QUALIFY.")
         case .ambiguousName: error.hint = error.hint ?? "Qualify the name with its relation."

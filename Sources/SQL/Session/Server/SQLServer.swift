@@ -228,7 +228,7 @@ public final class SQLServer: DoorService {
         metrics.computed("leibrix_executors", "Connections to the engine.") { measured.engine.executors.counts.made }
         metrics.computed("leibrix_result_cache_entries", "Answers kept.") { measured.results.counts.entries }
         metrics.computed("leibrix_result_cache_bytes", "Bytes of answers kept.") { measured.results.counts.bytes }
-        let hits = metrics.counter("leibrix_result_cache_hits_total", "Statements answered from kept answers.")
+        let hits = metrics.counter("leibrix_result_cache_hits_total", "Statements answered from the result cache.")
         let misses = metrics.counter("leibrix_result_cache_misses_total", "Statements whose answer was not kept.")
         // The cache counts by itself. One reader at a time: a counter never goes back.
         let reading = Lock(())
@@ -278,8 +278,8 @@ struct ServerCounters: Sendable {
         let known = "Statements that were not planned because the same was planned before: the same text, or but for its constants."
         knownTexts = metrics.counter("leibrix_statement_cache_hits_total", known, labels: [("by", "text")])
         knownShapes = metrics.counter("leibrix_statement_cache_hits_total", known, labels: [("by", "shape")])
-        rows = metrics.counter("leibrix_rows_sent_total", "Rows given to doors.")
-        bytes = metrics.counter("leibrix_bytes_sent_total", "Bytes of rows given to doors, as held in memory.")
+        rows = metrics.counter("leibrix_rows_sent_total", "Rows sent to clients.")
+        bytes = metrics.counter("leibrix_bytes_sent_total", "Bytes of rows sent to clients, as held in memory.")
         seconds = metrics.histogram("leibrix_statement_seconds", "Time of statements, from execution to their last row.")
     }
 }
