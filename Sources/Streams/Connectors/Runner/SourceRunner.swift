@@ -239,7 +239,7 @@ public final class SourceRunner: @unchecked Sendable {
         attempt = 0
         breaker.succeeded()
         let lag = connector.lag
-        note { $0.lag = lag }
+        note { ($0.lag, $0.lastError) = (lag, nil) }
     }
 
     private func failed(_ error: LeibrixError) -> Step {
