@@ -55,22 +55,40 @@ package final class MirrorEngine: Sendable {
         try await worker(origin.catalog).perform(check: check) { try $0.snapshot([table.id], requested: table.id) }
     }
 
+    /// Applies to all running mirrors of the table's catalog, since they share one position. A notice names the others.
+    package func setPaused(_ isPaused: Bool, _ table: TableDefinition) async throws(LeibrixError) -> [LeibrixError] {
+        guard let origin = table.mirror, origin.failure == nil else {
+            throw LeibrixError(
+                .objectInUse, "mirror \"\(table.name)\" is stopped", hint: "REFRESH MIRROR restarts it.",
+                sqlState: "55000")
+        }
+        try await worker(origin.catalog).perform { try $0.setPaused(isPaused) }
+        let others = tables.catalog.tables.filter {
+            $0.id != table.id && $0.mirror?.catalog == origin.catalog && $0.mirror?.failure == nil
+        }
+        if others.isEmpty { return [] }
+        let names = others.map(\.name).sorted().joined(separator: ", ")
+        return [LeibrixError(.objectInUse, "also \(isPaused ? "paused" : "resumed"), in the same catalog: \(names)")]
+    }
+
     /// Before a catalog is dropped: the last chance to drop its slots. A source that is gone does not prevent it.
-    package func release(catalog: String) async throws(LeibrixError) {
+    package func release(catalog: String) async throws(LeibrixError) -> [LeibrixError] {
         if let mirror = tables.catalog.tables.first(where: { $0.mirror?.catalog == catalog }) {
             throw LeibrixError(
                 .objectInUse, "mirror \"\(mirror.name)\" depends on catalog \"\(catalog)\"", hint: "DROP MIRROR first.",
                 sqlState: "2BP01")
         }
-        guard let worker = workers.withLock({ $0?[catalog] }) else { return }
-        try? await worker.perform { replication in
-            try? replication.dropUnusedSlots()
-            for mark in SlotMark.all(in: replication.engine) where mark.catalog == catalog {
-                Log.warning("mirrors.slot_left", .text("catalog", catalog), .text("slot", mark.slot))
-                try replication.engine.forget(mark)
-            }
-        }
+        guard let worker = workers.withLock({ $0?[catalog] }) else { return [] }
+        try? await worker.perform { try $0.dropUnusedSlots() }
         retire(catalog)
+        let left = SlotMark.all(in: tables).filter { $0.catalog == catalog }
+        try await worker.forget(left)
+        return left.map { mark in
+            Log.warning("mirrors.slot_left", .text("catalog", catalog), .text("slot", mark.slot))
+            return LeibrixError(
+                .sourceUnavailable, "replication slot \(mark.slot) could not be dropped, and retains the source's log",
+                hint: "Run there: SELECT pg_drop_replication_slot('\(mark.slot)'); DROP PUBLICATION \(mark.slot)")
+        }
     }
 
     private func retire(_ catalog: String) { workers.withLock { $0?.removeValue(forKey: catalog) }?.retire() }
@@ -102,8 +120,10 @@ package final class MirrorEngine: Sendable {
 
     private func progress(_ origin: MirrorOrigin) -> [Value] {
         if let failure = origin.failure { return [.null, "STOPPED", .string(failure), .null, .null, .null] }
-        let status = workers.withLock { $0?[origin.catalog] }?.status.withLock { $0 } ?? MirrorStatus()
-        let position = tables.sinkEpoch(SlotMark(slot: origin.slot, catalog: origin.catalog).name)
+        var status = workers.withLock { $0?[origin.catalog] }?.status.withLock { $0 } ?? MirrorStatus()
+        let mark = SlotMark(slot: origin.slot, catalog: origin.catalog)
+        if tables.sinkEpoch(mark.pauseName) != nil { status = MirrorStatus(state: .paused) }
+        let position = tables.sinkEpoch(mark.name)
         return [
             .string(origin.slot), .string(status.state.rawValue.uppercased()), .optional(status.error),
             .optional(position.map { Int64(clamping: $0) }), .optional(status.lagBytes),

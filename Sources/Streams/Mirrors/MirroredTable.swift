@@ -63,6 +63,8 @@ struct SlotMark: Equatable {
     var catalog: String
 
     var name: String { "mirror/\(slot)/\(catalog)" }
+    /// Exists in the log while the slot's mirrors are paused.
+    var pauseName: String { "mirror-paused/\(slot)/\(catalog)" }
 
     static func all(in engine: TableEngine) -> [SlotMark] {
         engine.sinkNames.compactMap { name in

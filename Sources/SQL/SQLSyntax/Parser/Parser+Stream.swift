@@ -116,6 +116,13 @@ extension Parser {
         return .alterSource(name, .set(options))
     }
 
+    /// The last word of ALTER SINK and ALTER MIRROR. True for PAUSE.
+    mutating func pauseOrResume() throws(LeibrixError) -> Bool {
+        let word = try expectOne(of: ["pause", "resume"])
+        try expectEnd()
+        return word == "pause"
+    }
+
     // MARK: streams
 
     private mutating func createStream(_ orReplace: Bool, isView: Bool) throws(LeibrixError) -> CreateStream {

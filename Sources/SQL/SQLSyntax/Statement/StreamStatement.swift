@@ -7,6 +7,8 @@ public enum StreamStatement: Sendable, Hashable {
     case mirror(MirrorStatement)
     case drop(DropStreams)
     case alterSource(ObjectName, AlterSourceAction)
+    /// ALTER SINK name PAUSE | RESUME
+    case pauseSink(ObjectName, isPaused: Bool)
     /// RESTORE FROM CHECKPOINT n [FORCE]; `position` is the number's.
     case restore(checkpoint: Int, isForced: Bool, position: Int)
     /// REFRESH MATERIALIZED VIEW [CONCURRENTLY]
@@ -29,6 +31,7 @@ public enum StreamStatement: Sendable, Hashable {
         case .mirror(let statement): statement.tag
         case .drop(let drop): "DROP \(drop.kind.rawValue)"
         case .alterSource: "ALTER SOURCE"
+        case .pauseSink: "ALTER SINK"
         case .restore: "RESTORE"
         case .refreshView: "REFRESH MATERIALIZED VIEW"
         case .subscribe: "SUBSCRIBE"

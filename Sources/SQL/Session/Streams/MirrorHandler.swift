@@ -11,11 +11,13 @@ package protocol MirrorAdministration: Sendable {
         check: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError)
     func refresh(_ table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError)
-    /// Before a catalog is dropped. Throws while it has mirrors.
-    func release(catalog: String) async throws(LeibrixError)
+    /// Returns notices.
+    func setPaused(_ isPaused: Bool, _ table: TableDefinition) async throws(LeibrixError) -> [LeibrixError]
+    /// Before a catalog is dropped. Throws while it has mirrors. Returns a notice for each slot that is left.
+    func release(catalog: String) async throws(LeibrixError) -> [LeibrixError]
 }
 
-/// CREATE, REFRESH and DROP MIRROR.
+/// CREATE, ALTER, REFRESH and DROP MIRROR.
 struct MirrorHandler: StatementWork {
     let context: StatementContext
 
@@ -39,6 +41,7 @@ struct MirrorHandler: StatementWork {
             try await context.tracked { (control) async throws(LeibrixError) in
                 try await mirrors.refresh(table, check: control.check)
             }
+        case .pause(let name, let isPaused): return try await administration().setPaused(isPaused, try mirror(name))
         case .drop(let name, let ifExists, let cascade):
             if ifExists, try context.names.lookup(name) == nil {
                 return [LeibrixError(.undefinedObject, "mirror \"\(name.text)\" does not exist, skipping")]

@@ -37,6 +37,18 @@ extension StreamHandler {
         }
     }
 
+    /// ALTER SINK name PAUSE | RESUME
+    func setPaused(_ isPaused: Bool, sink name: SQLSyntax.ObjectName, _ host: StreamHost) async throws(LeibrixError) {
+        let last = try context.names.streamName(name)
+        guard let object = host.object(last.name), object.kind == .sink else {
+            throw LeibrixError(
+                .streamUndefined, "sink \"\(last.name)\" does not exist", hint: "SHOW SINKS lists what there is.",
+                position: last.position)
+        }
+        try context.privileges.requireOwner(object.owner, "sink", object.name)
+        try await host.pool.run { () throws(LeibrixError) in try host.setPaused(isPaused, sink: object) }
+    }
+
     /// A view is kept up to date by itself; one that has lost its tables' changes begins anew.
     func refresh(_ name: SQLSyntax.ObjectName, _ host: StreamHost) async throws(LeibrixError) -> [LeibrixError] {
         if let view = try ComputedViewHandler(context).computedView(name) {

@@ -3,7 +3,7 @@ internal import Platform
 internal import TableEngine
 
 struct MirrorStatus: Sendable {
-    enum State: String { case connecting, snapshotting, streaming, retrying }
+    enum State: String { case connecting, snapshotting, streaming, retrying, paused }
 
     var state = State.connecting
     var lagBytes: Int64?
@@ -29,6 +29,13 @@ final class CatalogWorker: Sendable {
         async throws(LeibrixError)
     {
         try await pool.run { [self] () throws(LeibrixError) in try withReplication(check: check, body) }
+    }
+
+    /// Gives up slots that could not be dropped. Needs no source.
+    func forget(_ marks: [SlotMark]) async throws(LeibrixError) {
+        try await pool.run { [self] () throws(LeibrixError) in
+            for mark in marks { try configuration.tables.forget(mark) }
+        }
     }
 
     /// Returns when the thread has left the table engine. Blocks.
@@ -70,6 +77,7 @@ final class CatalogWorker: Sendable {
         try withReplication { replication in
             try replication.dropUnusedSlots()
             try replication.follow { shouldYield }
+            while replication.isPaused, !shouldYield { rest(MirrorLimits.idleMS) }
         }
     }
 

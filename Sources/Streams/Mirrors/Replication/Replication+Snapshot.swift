@@ -29,6 +29,11 @@ extension Replication {
 
     /// Loads these mirrors again, and any other that turns out to need it. Throws the failure of `requested`.
     func snapshot(_ ids: Set<TableID>, creating new: MirroredTable? = nil, requested: TableID? = nil) throws {
+        guard !isPaused else {
+            throw LeibrixError(
+                .objectInUse, "the mirrors of catalog \"\(catalog)\" are paused",
+                hint: "A snapshot advances all of them: ALTER MIRROR … RESUME first.", sqlState: "55000")
+        }
         report { $0 = MirrorStatus(state: .snapshotting) }
         var ids = ids
         while true {

@@ -16,6 +16,17 @@ struct Replication {
     var mirrors: [MirroredTable] { MirroredTable.all(in: engine.catalog).filter { $0.origin.catalog == catalog } }
     var running: [MirroredTable] { mirrors.filter { $0.origin.failure == nil } }
 
+    private var pauseName: String? { running.first.map { SlotMark(slot: $0.origin.slot, catalog: catalog).pauseName } }
+    var isPaused: Bool { pauseName.flatMap(engine.sinkEpoch) != nil }
+
+    func setPaused(_ wanted: Bool) throws(LeibrixError) {
+        guard let pauseName, wanted != isPaused else { return }
+        let transaction = try MirrorTransaction(engine)
+        try wanted ? transaction.base.setSinkEpoch(pauseName, 1) : transaction.base.dropSinkEpoch(pauseName)
+        try transaction.commit()
+        report { $0 = MirrorStatus() }
+    }
+
     /// Drops the slots that no running mirror reads: they would make the source keep its log for ever.
     func dropUnusedSlots() throws(LeibrixError) {
         source.close()
@@ -43,7 +54,7 @@ struct Replication {
     private func applyLog(until shouldYield: () -> Bool) throws {
         var version = engine.catalog.version
         let followed = running
-        guard let slot = followed.first?.origin.slot else { return }
+        guard let slot = followed.first?.origin.slot, !isPaused else { return }
         let mark = SlotMark(slot: slot, catalog: catalog)
         let start = engine.sinkEpoch(mark.name) ?? 0
         try checkSchemas(followed)
@@ -127,6 +138,7 @@ extension TableEngine {
     func forget(_ mark: SlotMark) throws(LeibrixError) {
         let transaction = try MirrorTransaction(self)
         try transaction.base.dropSinkEpoch(mark.name)
+        if sinkEpoch(mark.pauseName) != nil { try transaction.base.dropSinkEpoch(mark.pauseName) }
         try transaction.commit()
     }
 }

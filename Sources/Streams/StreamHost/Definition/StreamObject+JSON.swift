@@ -21,6 +21,7 @@ extension StreamObject {
         if table != nil { members.append(.init("copies_input", .bool(mayCopyInput))) }
         add("emit", emit.map(Self.text))
         add("late", lateName)
+        if isPaused { members.append(.init("paused", .bool(true))) }
         add("input", input)
         add("connector", connector)
         add("format", format)
@@ -65,6 +66,7 @@ extension StreamObject {
             guard let meaning = QueryMeaning(json: written) else { return nil }
             self.meaning = meaning
         }
+        isPaused = json["paused"] == .bool(true)
         lateName = json["late"]?.string
         input = json["input"]?.string
         connector = json["connector"]?.string

@@ -68,6 +68,8 @@ public struct StreamObject: Sendable, Hashable {
     public var table: [String]?
     /// A sink into a table may keep a copy of its input. Those of earlier releases have none in their checkpoints.
     var mayCopyInput = true
+    /// ALTER SINK … PAUSE
+    var isPaused = false
 
     /// Why it could not be made again after a restart. It rests, and keeps its name, until it is made anew or dropped.
     public var failure: String?

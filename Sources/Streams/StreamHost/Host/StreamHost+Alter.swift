@@ -53,6 +53,23 @@ extension StreamHost {
     /// `column` is nil for the object's own.
     public func setComment(_ text: String?, of name: String, column: String?) throws(LeibrixError) { try amend(name) { $0.comments[column ?? ""] = text } }
 
+    /// After a pause has returned, the sink writes nothing more. Blocks.
+    package func setPaused(_ isPaused: Bool, sink: StreamObject) throws(LeibrixError) {
+        guard let runner = state.withLock({ $0.sinks[sink.name] }) else { throw Self.failed(sink) }
+        // First, because a statement that waits for this sink's backlog may hold the definitions.
+        if !isPaused { runner.setPaused(false) }
+        do throws(LeibrixError) {
+            try amend(sink.name) { object in
+                object.isPaused = isPaused
+                runner.setPaused(isPaused)
+            }
+        } catch {
+            runner.setPaused(sink.isPaused)
+            throw error
+        }
+        if isPaused { runner.waitForCurrentWrite() } else { runner.wake() }
+    }
+
     /// Changes what no row depends on.
     private func amend(_ name: String, _ change: (inout StreamObject) -> Void) throws(LeibrixError) {
         try defining { () throws(LeibrixError) in

@@ -16,10 +16,10 @@ extension StreamHost {
             throw LeibrixError(.streamUndefined, "source \"\(source)\" does not exist", hint: "SHOW SOURCES lists what there is.")
         }
         if object.failure != nil { throw Self.failed(object) }
+        try waitForSinks(mayReject: true)
         let screen = SourceScreen(self, object)
         let batches = try screen.admit(batches.filter { $0.rowCount > 0 }, isFromConnector: !position.isEmpty)
         guard !batches.isEmpty || !position.isEmpty else { return state.withLock { $0.position } }
-        try waitForSinks()
         var payload = log == nil ? [] : InputRecord.rows(micros: 0, object: object.number, position: position, batches[...])
         let check = { () throws(LeibrixError) in try self.checkRows(batches, for: source) }
         let made = try recorded(&payload, InputRecord.rowsKind, urgency: .now, checking: check) { () throws(LeibrixError) in
@@ -129,7 +129,7 @@ extension StreamHost {
 
     @inline(__always)
     private func pushAtOnce(_ port: SourcePort, _ push: (SourceHandle) -> Void) throws(LeibrixError) -> Int64 {
-        try waitForSinks()
+        try waitForSinks(mayReject: true)
         var number: Int64 = -1
         var made = TouchedOutputs()
         order.withLock { _ in
@@ -200,11 +200,12 @@ extension StreamHost {
     }
 
     /// Rows wait where a sink is too far behind.
-    func waitForSinks() throws(LeibrixError) {
+    func waitForSinks(mayReject: Bool = false) throws(LeibrixError) {
         while state.withLock({ state in
             !state.sinks.isEmpty && state.buffers.values.contains { $0.heldRows > StreamHostLimits.sinkLagRowsMax }
         }) {
             if state.withLock({ $0.isClosed }) { throw LeibrixError(.shuttingDown, "the server is shutting down") }
+            if mayReject { try rejectIfPausedSinkIsFull() }
             Pause.milliseconds(2)
         }
     }

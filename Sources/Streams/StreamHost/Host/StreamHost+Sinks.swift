@@ -20,6 +20,7 @@ extension StreamHost {
             let changes = engine.changes(of: name) ?? .append
             let writer = try writer(object, columns, changes)
             let runner = SinkRunner(object.name, writer, buffer, createdAt: object.createdAt, clock: configuration.clock)
+            runner.setPaused(object.isPaused)
             state.withLock { $0.sinks[object.name] = runner }
         } catch {
             if object.query != nil { try dropHidden(object) }
@@ -93,6 +94,16 @@ extension StreamHost {
                     .streamRejected, "sink \"\(name)\" does not take its rows", detail: runner.status.error, hint: "leibrix.sinks shows its error; DROP SINK ends it.")
             }
             Pause.milliseconds(2)
+        }
+    }
+
+    /// A pause has no end that a push could wait for, and waiting pushes would occupy the threads that RESUME needs.
+    func rejectIfPausedSinkIsFull() throws(LeibrixError) {
+        for (name, sink) in state.withLock({ $0.sinks })
+        where sink.isPaused && sink.backlogRows > StreamHostLimits.sinkLagRowsMax {
+            throw LeibrixError(
+                .streamRejected, "over \(StreamHostLimits.sinkLagRowsMax) rows wait for the paused sink \"\(name)\"",
+                hint: "ALTER SINK … RESUME or DROP SINK, then send the rows again.")
         }
     }
 

@@ -12,6 +12,7 @@ final class SinkRunner: Sendable {
         var isOpen = false
         var isScheduled = false
         var isStopped = false
+        var isPaused = false
         var failedNanos: UInt64 = 0
         /// Rows before this cursor are written however few they are.
         var flushEnd = 0
@@ -47,14 +48,30 @@ final class SinkRunner: Sendable {
         state = Lock(State(cursor: cursor))
     }
 
-    var status: SinkStatus { state.withLock { $0.status } }
+    var status: SinkStatus {
+        var status = state.withLock { $0.status }
+        if isPaused { status.state = "PAUSED" }
+        return status
+    }
+
+    /// A paused sink keeps its hold on the buffer, so checkpoints save its backlog and need not wait for it.
+    var isPaused: Bool { state.withLock { $0.isPaused } }
+    var backlogRows: Int { buffer.end - state.withLock { $0.cursor } }
+
+    func setPaused(_ isPaused: Bool) { state.withLock { $0.isPaused = isPaused } }
+
+    func waitForCurrentWrite() {
+        let bell = Doorbell()
+        pool.start { bell.ring() }
+        bell.wait()
+    }
 
     /// Looks for rows, soon. Any thread.
     func wake() {
         let now = clock.monotonicNanos()
         let end = writer.batching == nil ? 0 : buffer.end
         let isWanted = state.withLock { state -> Bool in
-            if state.isStopped || state.isScheduled { return false }
+            if state.isStopped || state.isScheduled || state.isPaused && state.isOpen { return false }
             if state.status.error != nil, now &- state.failedNanos < Self.retryNanos { return false }
             if let batching = writer.batching {
                 if now < state.dueNanos, end - state.cursor < batching.rowsMax { return false }
@@ -74,6 +91,7 @@ final class SinkRunner: Sendable {
     }
 
     private var hasRowsDue: Bool {
+        if isPaused { return false }
         let (cursor, flushEnd) = state.withLock { ($0.cursor, $0.flushEnd) }
         return buffer.end - cursor >= (cursor < flushEnd ? 1 : writer.preferredRows ?? 1)
     }
@@ -149,6 +167,7 @@ final class SinkRunner: Sendable {
 
     /// Whether a checkpoint at `position` need not wait for this sink. If it must, the rows are due at once.
     func flush(through position: Int64) -> Bool {
+        if isPaused { return true }
         guard writer.batching != nil else { return isIdle && status.error == nil }
         let (cursor, isOpen) = state.withLock { ($0.cursor, $0.isOpen) }
         if isOpen, buffer.take(cursor, rowsMax: 1).entries.allSatisfy({ $0.position > position }) { return true }
@@ -169,7 +188,7 @@ final class SinkRunner: Sendable {
         pool.start { [self] in
             // No later checkpoint would write what a dropped sink has collected.
             let collects = writer.preferredRows != nil || writer.batching != nil && !isInOutage
-            if isDropped, collects, state.withLock({ $0.isOpen }) {
+            if isDropped, collects, state.withLock({ $0.isOpen && !$0.isPaused }) {
                 do throws(LeibrixError) { _ = try step() } catch {
                     Log.warning("streams.sink", .text("error", error.message))
                 }
