@@ -162,12 +162,17 @@ extension Parser {
         case .semicolon: true
         case .word:
             isEmitClause || isAt("allow", "lateness") || isAt("allowed_lateness") || isAt("late", "data")
-                || isAt("with", "data") || isAt("with", "no")
+                || isAt("with", "data") || isAt("with", "no") || isStateTTLClause
         default: false
         }
     }
 
     private var endsSinkQuery: Bool { isAt("into") || isAt("format") || isAt("with") && token(after: 1).kind == .leftParen }
+
+    /// `state ttl` without an interval is a column or table with an alias.
+    private var isStateTTLClause: Bool {
+        isAt("state", "ttl") && (token(after: 2).isString || text.isWord(token(after: 2), "interval"))
+    }
 
     private var isEmitClause: Bool {
         guard isAt("emit") else { return false }
@@ -184,6 +189,8 @@ extension Parser {
             } else if accept("allow", "lateness") || accept("allowed_lateness") {
                 _ = acceptSymbol("=")
                 clauses.latenessMicros = try interval()
+            } else if accept("state", "ttl") {
+                clauses.stateTTLMicros = try interval()
             } else if accept("late", "data") {
                 try expect("to")
                 clauses.lateTarget = try objectName("a stream")

@@ -102,6 +102,8 @@ public struct EmissionClauses: Sendable, Hashable {
     public var latenessMicros: Int64 = 0
     /// LATE DATA TO
     public var lateTarget: ObjectName?
+    /// STATE TTL
+    public var stateTTLMicros: Int64?
 
     public init() {}
 }

@@ -90,7 +90,9 @@ struct StreamExplainHandler: StatementWork {
             guard isCreate || mustBe || mayReadStreams(parsed.text, range) else { return nil }
             let inner = try context.server.parsed.parse(prefix + parsed.text.string(range))
             guard case .stream(let statement) = inner.statement, let (object, query) = try made(statement, inner) else { return nil }
-            let hasClauses = object.emit != nil || object.latenessMicros != 0 || object.lateName != nil
+            let hasClauses =
+                object.emit != nil || object.latenessMicros != 0 || object.lateName != nil
+                || object.stateTTLMicros != nil
             if isCreate || mustBe || hasClauses { return try await checked(object, query, host) }
             let names = try await relations(object, query, host)
             guard names.contains(where: { (host.object($0) ?? host.object($0.lowercased())).map { $0.kind != .view && $0.kind != .sink } ?? false }) else { return nil }

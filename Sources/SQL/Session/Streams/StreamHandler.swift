@@ -298,6 +298,7 @@ struct StreamHandler: StatementWork {
     private func take(_ emission: EmissionClauses, into object: inout StreamObject) throws(LeibrixError) {
         object.emit = emission.emit.map(EmitMode.init)
         object.latenessMicros = emission.latenessMicros
+        object.stateTTLMicros = emission.stateTTLMicros
         if let late = emission.lateTarget {
             object.lateName = try context.names.streamName(late).name
         }

@@ -49,7 +49,8 @@ extension StreamReport {
         let bounds = bounds(at: position)
         guard !bounds.isEmpty else { return "keeps nothing" }
         return bounds.map { bound in
-            let time = bound.timeToLiveMicros.map { "for \(Self.duration($0)) of event time" } ?? "as long as the stream"
+            let clock = bound.isProcessingTime ? "without a row" : "of event time"
+            let time = bound.timeToLiveMicros.map { "for \(Self.duration($0)) \(clock)" } ?? "as long as the stream"
             return "\(bound.bytes) bytes a \(bound.unit), at most \(bound.countMax), \(time)"
         }.joined(separator: "; ")
     }

@@ -65,6 +65,8 @@ class Operator {
     /// What it may keep.
     var bounds: [OperatorBound] { [] }
 
+    var stateTTL: StateTTL? { nil }
+
     /// Writes what must survive. Stateless operators write nothing.
     func save(_ writer: inout StateWriter) {}
 

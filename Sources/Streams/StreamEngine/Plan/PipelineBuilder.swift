@@ -89,6 +89,10 @@ struct PipelineBuilder {
     private mutating func buildGroup(_ child: PlanNode, _ plan: AggregatePlan, _ mode: EmitMode, _ next: Operator) {
         let scalars = plan.keys + plan.arguments
         let input = AggregateInput(ProgramCompiler.compile(scalars, inputTypes: child.types), keyCount: plan.keys.count, argumentCount: plan.arguments.count)
+        if let ttl = plan.ttl {
+            let made = ExpiringGroupOperator(input, plan, ttl, mode: mode, limit: keysMax, next: next)
+            return build(child, next: add(made), needed: columns(scalars))
+        }
         let made = GroupOperator(input, layout: plan.layout, resultKinds: plan.resultTypes.map { $0.laneKind ?? .int }, mode: mode, retracts: plan.retracts, isWhole: plan.isWhole, limit: keysMax, next: next)
         build(child, next: add(made), needed: columns(scalars))
     }

@@ -38,6 +38,7 @@ struct AggregatePlan: Sendable, Hashable {
     var retracts = false
     /// Without keys the one group is there before its first row.
     var isWhole = false
+    var ttl: StateTTL?
 }
 
 struct WindowPlan: Sendable, Hashable {

@@ -205,6 +205,8 @@ extension StreamPlanner {
                     hint: "GROUP BY tumble(ts, INTERVAL '…'), or EMIT ON UPDATE, CHANGES, EVERY or FINAL.")
             }
             if options.latenessMicros != 0 { throw LeibrixError(.streamWindow, "ALLOW LATENESS needs a window") }
+            var plan = plan
+            plan.ttl = try stateTTL(of: plan, mode, relation)
             result.node = PlanNode(kind: .group(relation.node, plan, mode), types: keyTypes + plan.resultTypes)
             result.times = [:]
             result.changes = mode == .changes ? .retract : mode == .final ? .append : .upsert

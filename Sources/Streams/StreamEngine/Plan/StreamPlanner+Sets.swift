@@ -10,7 +10,9 @@ extension StreamPlanner {
         let types = relation.node.types
         let (binder, keys, shown) = try groups(relation, by: types)
         var result = relation
-        result.node = group(relation, keys, binder)
+        let ttl = try stateTTL(keys, relation, retracts: false)
+        if ttl?.retracts == true { result.changes = .retract }
+        result.node = group(relation, keys, binder, ttl: ttl)
         if !binder.resultTypes.isEmpty { result.node = PlanNode(kind: .project(result.node, shown), types: types) }
         result.times = [:]
         return result
@@ -25,8 +27,11 @@ extension StreamPlanner {
         return (binder, keys, shown)
     }
 
-    private func group(_ relation: PlannedRelation, _ keys: [Scalar], _ binder: AggregateBinder) -> PlanNode {
-        let plan = AggregatePlan(keys: keys, arguments: binder.arguments, layout: binder.layout, resultTypes: binder.resultTypes, retracts: relation.changes == .retract)
+    private func group(_ relation: PlannedRelation, _ keys: [Scalar], _ binder: AggregateBinder, ttl: StateTTL? = nil)
+        -> PlanNode
+    {
+        var plan = AggregatePlan(keys: keys, arguments: binder.arguments, layout: binder.layout, resultTypes: binder.resultTypes, retracts: relation.changes == .retract)
+        plan.ttl = ttl
         return PlanNode(kind: .group(relation.node, plan, .changes), types: keys.map(\.type) + binder.resultTypes)
     }
 

@@ -70,10 +70,12 @@ extension StreamPlanner {
         for (index, key) in keys.enumerated() {
             if case .column(let column, _) = key, let lag = relation.times[column] { (plan.timeKey, plan.timeLag) = (index, lag) }
         }
+        if plan.timeKey == nil { plan.ttl = try stateTTL(keys, relation, retracts: !order.isEmpty) }
         var result = relation
         result.node = PlanNode(kind: .top(relation.node, plan), types: relation.node.types)
         result.times = [:]
         result.changes = plan.isFinal || order.isEmpty && !plan.retracts ? .append : .retract
+        if plan.ttl?.retracts == true { result.changes = .retract }
         return result
     }
 

@@ -12,6 +12,8 @@ public struct StreamOptions: Sendable, Hashable {
     /// Without EMIT, of groups that have no window.
     public var groupEmit = EmitMode.onUpdate
     public var latenessMicros: Int64
+    /// Keys that get no row for so long are forgotten; nil: they stay.
+    public var stateTTLMicros: Int64?
     /// Groups each operator may hold.
     public var keysMax: Int
     /// State is kept as checkpoints of older releases have it: what is taken back of a NaN or a large number spoils sums of DOUBLE, and rows do not go by the clock.
@@ -66,6 +68,7 @@ struct StreamPlanner {
     func plan(_ query: Query) throws(LeibrixError) -> PlannedRelation {
         let planned = try plan(query, [:])
         try checkEmit(planned)
+        try checkStateTTL(planned.node)
         return planned
     }
 

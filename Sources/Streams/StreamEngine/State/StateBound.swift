@@ -18,6 +18,8 @@ public struct StateBound: Sendable, Hashable {
     public var timeToLiveMicros: Int64?
     /// When it goes.
     public var note: String
+    /// The time to live is a STATE TTL, and so goes by the clock instead.
+    public var isProcessingTime = false
 }
 
 /// A bound as its operator knows it: time in units of event time.
@@ -134,9 +136,13 @@ extension StreamPipeline {
         let operators = Array(cores[0].reversed())
         return operators.indices.flatMap { position in
             operators[position].bounds.map { bound in
-                StateBound(
+                var shown = StateBound(
                     stream: name, position: position, kind: operators[position].name, unit: bound.unit, bytes: bound.bytes, countMax: bound.countMax,
                     timeToLiveMicros: bound.timeToLive.map { $0.multipliedReportingOverflow(by: relation.microsPerUnit).partialValue }, note: bound.note)
+                if let ttl = operators[position].stateTTL {
+                    (shown.timeToLiveMicros, shown.isProcessingTime) = (ttl.micros, true)
+                }
+                return shown
             }
         }
     }

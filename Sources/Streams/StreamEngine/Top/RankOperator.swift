@@ -38,6 +38,7 @@ final class RankOperator: Operator {
     private let rowOfOne: Lane<Int32>
     private let found: Lane<Memory>
     private let timers = TimerHeap()
+    private let expiry: KeyExpiry?
     private var outRows = 0
     private var mark = Int64.min
     private let arena = Arena()
@@ -47,7 +48,9 @@ final class RankOperator: Operator {
         self.rank = rank
         self.limit = limit
         program = ProgramCompiler.compile(plan.keys + plan.order.map(\.scalar), inputTypes: child.types)
-        directory = KeyTable(kinds: plan.keys.map { $0.type.laneKind ?? .int }, stateBytes: 8, limit: limit)
+        let stateBytes = 8 + (plan.ttl == nil ? 0 : KeyExpiry.recordBytes)
+        directory = KeyTable(kinds: plan.keys.map { $0.type.laneKind ?? .int }, stateBytes: stateBytes, limit: limit)
+        expiry = plan.ttl.map { [directory] in KeyExpiry($0, directory, offset: directory.stateOffset + 8) }
         columnCount = child.kinds.count
         kinds = child.kinds + plan.order.map { $0.scalar.type.laneKind ?? .int }
         let first = plan.order.enumerated().map {
@@ -63,7 +66,8 @@ final class RankOperator: Operator {
         super.init("rank", next: next)
     }
 
-    override var stateBytes: Int { directory.byteCount + tree.store.byteCount }
+    override var stateBytes: Int { directory.byteCount + tree.store.byteCount + (expiry?.byteCount ?? 0) }
+    override var stateTTL: StateTTL? { plan.ttl }
     override var stateKeys: Int { tree.count }
     override var bounds: [OperatorBound] {
         let note = plan.retracts ? "goes when it is taken back" : "those with numbers up to \(plan.count)"
@@ -73,6 +77,7 @@ final class RankOperator: Operator {
     override func push(_ chunk: Chunk) {
         directory.heap.settle()
         tree.store.heap.settle()
+        expiry?.expire { expire($0) }
         program.run(chunk)
         counts.rowsIn += chunk.count
         mark = max(mark, chunk.mark)
@@ -94,6 +99,7 @@ final class RankOperator: Operator {
         let groups = directory.count
         guard weight < 0 || tree.count < limit, directory.locate(keys, rowOfOne, 1, into: found) else { return counts.fail(1, HotPathError.stateFull.rawValue) }
         let key = found[0]
+        expiry?.touch(key)
         if directory.count != groups, let timeKey = plan.timeKey, !keys[timeKey].isNull(row) { timers.add(keys[timeKey].ints[row], Int64(directory.number(of: key))) }
         let root = key.load(directory.stateOffset, as: UInt.self)
         if weight < 0 && tree.find(root, staged, row) == nil {
@@ -195,16 +201,34 @@ final class RankOperator: Operator {
     override func advance(_ watermark: Int64) {
         if plan.timeKey != nil && !plan.isFinal {
             while timers.count > 0, timers.earliest.addingReportingOverflow(plan.timeLag).partialValue < watermark {
-                let number = Int(timers.removeFirst().owner)
-                let key = directory.record(number)
-                let root = key.load(directory.stateOffset, as: UInt.self)
-                counts.buffered -= Int(tree.rows(root))
-                counts.emitted += Int(tree.rows(root))
-                tree.remove(root)
-                directory.remove(key, number: number)
+                close(Int(timers.removeFirst().owner))
             }
         }
         super.advance(watermark)
+    }
+
+    private func close(_ number: Int) {
+        let key = directory.record(number)
+        let root = key.load(directory.stateOffset, as: UInt.self)
+        counts.buffered -= Int(tree.rows(root))
+        counts.emitted += Int(tree.rows(root))
+        tree.remove(root)
+        directory.remove(key, number: number)
+    }
+
+    override func tick(_ now: Int64) {
+        if let expiry {
+            expiry.expire { expire($0) }
+            flush()
+            next!.settle()
+        }
+        super.tick(now)
+    }
+
+    private func expire(_ key: Memory) {
+        read(key.load(directory.stateOffset, as: UInt.self), into: before)
+        for row in 0..<before.count { emit(before, row, -1) }
+        close(directory.number(of: key))
     }
 
     override func finish() {
@@ -227,6 +251,7 @@ final class RankOperator: Operator {
             directory.saveKeys(key, &writer)
             tree.save(key.load(directory.stateOffset, as: UInt.self), &writer)
         }
+        expiry?.save(&writer)
     }
 
     override func load(_ reader: inout StateReader) throws(LeibrixError) {
@@ -244,5 +269,6 @@ final class RankOperator: Operator {
             key.store(root, at: directory.stateOffset)
             counts.buffered += Int(tree.rows(root))
         }
+        try expiry?.load(&reader)
     }
 }

@@ -20,6 +20,7 @@ final class TopOperator: Operator {
     private let selection: Lane<Int32>
     private let found: Lane<Memory>
     private let timers = TimerHeap()
+    private let expiry: KeyExpiry?
     private var outRows = 0
     private var mark = Int64.min
     private let arena = Arena()
@@ -31,7 +32,9 @@ final class TopOperator: Operator {
         self.plan = plan
         self.limit = limit
         program = ProgramCompiler.compile(plan.keys + plan.order.map(\.scalar), inputTypes: child.types)
-        directory = KeyTable(kinds: plan.keys.map { $0.type.laneKind ?? .int }, stateBytes: 16, limit: limit)
+        let stateBytes = 16 + (plan.ttl == nil ? 0 : KeyExpiry.recordBytes)
+        directory = KeyTable(kinds: plan.keys.map { $0.type.laneKind ?? .int }, stateBytes: stateBytes, limit: limit)
+        expiry = plan.ttl.map { [directory] in KeyExpiry($0, directory, offset: directory.stateOffset + 16) }
         lengthOffset = directory.stateOffset + 8
         columnCount = child.kinds.count
         let kinds = child.kinds + plan.order.map { $0.scalar.type.laneKind ?? .int }
@@ -45,7 +48,8 @@ final class TopOperator: Operator {
         super.init("top", next: next)
     }
 
-    override var stateBytes: Int { directory.byteCount + rows.byteCount }
+    override var stateBytes: Int { directory.byteCount + rows.byteCount + (expiry?.byteCount ?? 0) }
+    override var stateTTL: StateTTL? { plan.ttl }
     override var stateKeys: Int { rows.count }
     override var bounds: [OperatorBound] {
         let note = "\(plan.count) rows a group at most"
@@ -58,6 +62,7 @@ final class TopOperator: Operator {
     override func push(_ chunk: Chunk) {
         directory.heap.settle()
         rows.heap.settle()
+        expiry?.expire { expire($0) }
         program.run(chunk)
         counts.rowsIn += chunk.count
         mark = max(mark, chunk.mark)
@@ -76,6 +81,7 @@ final class TopOperator: Operator {
         }
         let isWhole = directory.locate(keys, selection, count, into: found)
         for index in 0..<count {
+            if let expiry, found[index].address != directory.trash.address { expiry.touch(found[index]) }
             if !isWhole && found[index].address == directory.trash.address || rows.count >= limit {
                 counts.fail(1, HotPathError.stateFull.rawValue)
             } else {
@@ -167,7 +173,7 @@ final class TopOperator: Operator {
         if outRows == 0 { return }
         var chunk = out.chunk(outRows, mark: mark)
         chunk.weights = out.weights
-        chunk.hasWeights = !plan.isFinal && !plan.order.isEmpty
+        chunk.hasWeights = !plan.isFinal && !plan.order.isEmpty || expiry?.ttl.retracts == true
         counts.rowsOut += outRows
         outRows = 0
         next!.push(chunk)
@@ -192,6 +198,24 @@ final class TopOperator: Operator {
             rows.remove(record)
         }
         directory.remove(key, number: number)
+    }
+
+    override func tick(_ now: Int64) {
+        if let expiry {
+            expiry.expire { expire($0) }
+            flush()
+            next!.settle()
+        }
+        super.tick(now)
+    }
+
+    private func expire(_ key: Memory) {
+        var link = key.load(directory.stateOffset, as: UInt.self)
+        while link != 0, plan.ttl?.retracts == true {
+            emit(Memory(address: link), -1)
+            link = Memory(address: link).next
+        }
+        close(directory.number(of: key))
     }
 
     override func finish() {
@@ -221,6 +245,7 @@ final class TopOperator: Operator {
                 link = Memory(address: link).next
             }
         }
+        expiry?.save(&writer)
     }
 
     override func load(_ reader: inout StateReader) throws(LeibrixError) {
@@ -241,6 +266,7 @@ final class TopOperator: Operator {
             key.store(Int64(length + 1), at: lengthOffset)
             counts.buffered += 1
         }
+        try expiry?.load(&reader)
     }
 }
 

@@ -20,6 +20,7 @@ struct TopPlan: Sendable {
     /// Rows that come may be taken back: all are kept.
     var retracts = false
     var rank: Rank?
+    var ttl: StateTTL?
     /// Which keys decide the core.
     var partition: [Int] = []
 }

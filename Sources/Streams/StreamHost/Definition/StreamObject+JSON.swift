@@ -21,6 +21,7 @@ extension StreamObject {
         if table != nil { members.append(.init("copies_input", .bool(mayCopyInput))) }
         add("emit", emit.map(Self.text))
         add("late", lateName)
+        if let stateTTLMicros { members.append(.init("state_ttl", .integer(stateTTLMicros))) }
         if isPaused { members.append(.init("paused", .bool(true))) }
         add("input", input)
         add("connector", connector)
@@ -67,6 +68,7 @@ extension StreamObject {
             self.meaning = meaning
         }
         isPaused = json["paused"] == .bool(true)
+        stateTTLMicros = json["state_ttl"]?.integer
         lateName = json["late"]?.string
         input = json["input"]?.string
         connector = json["connector"]?.string

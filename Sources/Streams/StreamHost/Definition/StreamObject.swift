@@ -48,6 +48,7 @@ public struct StreamObject: Sendable, Hashable {
     var backing: ViewBacking?
     public var emit: EmitMode?
     public var latenessMicros: Int64 = 0
+    public var stateTTLMicros: Int64?
     /// Tables that the query follows.
     public var tables: [TableInput] = []
     /// Tables and datasets that its joins ask by key.

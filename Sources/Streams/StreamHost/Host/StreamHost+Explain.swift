@@ -69,6 +69,7 @@ extension StreamHost {
     /// What the engine is told of a stream beside its query.
     static func options(_ object: StreamObject) -> StreamOptions {
         var options = StreamOptions(emit: object.emit, latenessMicros: object.latenessMicros)
+        options.stateTTLMicros = object.stateTTLMicros
         options.hasPlainSums = object.meaning == nil
         options.roundsNumerics = object.meaning?.roundsNumerics ?? false
         if object.kind == .view {

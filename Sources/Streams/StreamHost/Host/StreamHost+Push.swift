@@ -211,10 +211,11 @@ extension StreamHost {
     }
 
     /// Tells the time to streams that wait for it. Called by the clock; does nothing where no stream does.
-    func tick() {
+    func tick(expiringState: Bool = false) {
         let isWanted = state.withLock { state in
             !state.isClosed && (!state.timed.isEmpty || state.objects.values.contains { object in
                 if case .every? = object.emit { return true }
+                if expiringState, object.stateTTLMicros != nil { return true }
                 return object.eventTime?.idleMicros != nil
             })
         }

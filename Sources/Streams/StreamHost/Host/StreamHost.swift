@@ -211,9 +211,10 @@ public final class StreamHost: @unchecked Sendable {
         background.start { [weak self] in self?.followMissing() }
         let clock = configuration.clock
         let last = Lock(clock.monotonicNanos())
+        let ticks = Atomic<Int>(0)
         ticker = Ticker(name: "stream-clock", milliseconds: StreamHostLimits.tickMS) { [weak self] in
             guard let self else { return }
-            tick()
+            tick(expiringState: ticks.add(1, ordering: .relaxed).newValue % StreamHostLimits.expiryTicks == 0)
             wakeSinks()
             if engine.budget.hasStopped { StreamMemory(self).dropStoppedSoon() }
             let now = clock.monotonicNanos()

@@ -27,6 +27,8 @@ public enum StreamHostLimits {
     static let listenerLagRowsMax = 65_536
     /// How often the clock is told to streams that need it, and rows that wait for a sink are looked for.
     static let tickMS = 50
+    /// Streams with a state TTL get one tick in so many, since each is a record of the log.
+    static let expiryTicks = 20
     /// Between two checkpoints, when something has changed.
     public static let checkpointMS = 10_000
     /// How long a checkpoint waits for the sinks.
