@@ -21,7 +21,7 @@ enum KafkaLimits {
     static let partitionRows = 1_024
     static let partitionsMax = 4_096
     /// Fetched and not yet decoded, over all partitions; and produced and not yet acknowledged.
-    static let bufferBytes = 64 << 20
+    static let bufferBytes = (4 << 20)...(64 << 20)
     static let requestMS: Int32 = 5_000
     static let transactionMS: Int32 = 20_000
     /// Between two looks for new partitions.

@@ -33,7 +33,9 @@ package enum LakeConnector {
         guard spec.format?.lowercased() ?? "parquet" == "parquet" else {
             throw LeibrixError(.streamConnector, "\(kind) tables hold Parquet", hint: "Leave FORMAT out.")
         }
-        let storage = LakeStorage(s3: try S3Client(&options), extensions: extensions, checkPlace: context.checkPlace)
+        let storage = LakeStorage(
+            s3: try S3Client(&options), extensions: extensions, checkPlace: context.checkPlace,
+            memory: try context.reserveBuffer(LakeStorage.memoryBytes, for: spec))
         if kind == "ICEBERG", options.has("uri") { return IcebergTable(try RESTCatalog(&options), storage) }
         let path = try storage.resolve(try options.required("path", of: kind, example: "s3://bucket/sales/orders"))
         return kind == "DELTA" ? DeltaTable(path, storage) : IcebergTable(FolderCatalog(path, storage), storage)

@@ -23,7 +23,7 @@ enum WebSocketLimits {
     static let timeoutMS = 5_000
     static let pingNanos: UInt64 = 20_000_000_000
     /// Messages that wait for a source, and that a sink keeps for its readers.
-    static let bufferBytes = 16 << 20
+    static let bufferBytes = (2 << 20)...(16 << 20)
 }
 
 enum WebSocketEndpoint {

@@ -11,7 +11,7 @@ final class WebSocketSink: TransactionalSink {
     let batching = SinkBatching(rowsMax: 8_192, intervalMS: 0)
     private let endpoint: WebSocketEndpoint
     private let encoder: RecordEncoder
-    private var bufferBytes = WebSocketLimits.bufferBytes
+    private var buffer: ConnectorMemory.Reservation?
     private var client: Client?
     private var serving: (server: WebSocketServer, backlog: EpochBacklog)?
 
@@ -45,7 +45,10 @@ final class WebSocketSink: TransactionalSink {
     init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ options: inout OptionReader) throws(LeibrixError) {
         endpoint = try WebSocketEndpoint(spec, context, &options)
         encoder = RecordEncoder(.json, spec.columns, hasChanges: false)
-        if case .server = endpoint, let bytes = try options.size("buffer") { bufferBytes = Int(min(bytes, 1 << 30)) }
+        if case .server = endpoint {
+            let requested = try options.size("buffer")
+            buffer = try context.reserveBuffer(WebSocketLimits.bufferBytes, requested: requested, for: spec)
+        }
     }
 
     /// No peer stores an epoch.
@@ -56,7 +59,7 @@ final class WebSocketSink: TransactionalSink {
         case .client(let service, let target, let token):
             client = Client(try .dial(service, target: target, token: token))
         case .server(let port, let token):
-            let backlog = EpochBacklog(after: epoch, bytesMax: bufferBytes)
+            let backlog = EpochBacklog(after: epoch, bytesMax: buffer?.bytes ?? 0)
             serving = (try WebSocketServer(port: port, token: token, backlog.serve), backlog)
         }
     }

@@ -10,6 +10,9 @@ final class WebSocketSource: SourceConnector {
     /// What the server's connections have read. While it is full they read no more, which slows their senders.
     private final class Inbox: Sendable {
         let state = Lock((messages: [[UInt8]](), bytes: 0, isOpen: true))
+        private let bytesMax: Int
+
+        init(bytesMax: Int) { self.bytesMax = bytesMax }
 
         func fill(from connection: WebSocketConnection) throws(HTTPFailure) {
             while state.withLock({ $0.isOpen }) {
@@ -18,7 +21,7 @@ final class WebSocketSource: SourceConnector {
                     state.messages += messages
                     state.bytes += messages.reduce(0) { $0 + $1.count + 64 }
                 }
-                while state.withLock({ $0.isOpen && $0.bytes > WebSocketLimits.bufferBytes / 2 }) {
+                while state.withLock({ $0.isOpen && $0.bytes > bytesMax }) {
                     Pause.milliseconds(10)
                 }
             }
@@ -32,6 +35,7 @@ final class WebSocketSource: SourceConnector {
     private var subscription: String?
     private let decoder: RecordDecoder
     private let builder: BatchBuilder
+    private let buffer: ConnectorMemory.Reservation
     private var client: WebSocketConnection?
     private var serving: (server: WebSocketServer, inbox: Inbox)?
     private var unread: ArraySlice<[UInt8]> = []
@@ -41,6 +45,7 @@ final class WebSocketSource: SourceConnector {
     {
         try BatchBuilder.checkRead(spec.columns)
         schema = spec.columns
+        buffer = try context.reserveBuffer(WebSocketLimits.bufferBytes, for: spec)
         endpoint = try WebSocketEndpoint(spec, context, &options)
         decoder = try RecordDecoder(.json, schema, ignoresUnknown: try options.ignoresUnknown())
         builder = try BatchBuilder(schema.map(\.type), capacity: runner.batchRows)
@@ -55,7 +60,7 @@ final class WebSocketSource: SourceConnector {
                 throw LeibrixError(webSocket: error)
             }
         case .server(let port, let token):
-            let inbox = Inbox()
+            let inbox = Inbox(bytesMax: buffer.bytes / 2)
             let server = try WebSocketServer(port: port, token: token) { (connection, _) throws(HTTPFailure) in
                 try inbox.fill(from: connection)
             }

@@ -5,6 +5,8 @@ public enum ConnectorLimits {
     public static let batchRowsMax = 65_536
     /// Rows in one commit of a sink: half of what may wait for it before pushes are held back.
     static let commitRowsMax: Int64 = 250_000
+    /// The option `buffer`.
+    static let bufferBytesMax: Int64 = 1 << 30
     /// Columns that are inferred for a source.
     static let inferredColumnsMax = 1_000
     /// Text of one column of a batch, after which the batch ends early.

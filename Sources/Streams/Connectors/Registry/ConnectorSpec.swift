@@ -45,6 +45,7 @@ public struct ConnectorContext: Sendable {
     /// Formats the host has an engine for, by name in lower case (`parquet`).
     public var tableFormats: [String: any TableFileFormat] = [:]
     public var clock = Clock.system
+    package var memory = ConnectorMemory()
 
     public init() {}
 }

@@ -47,13 +47,16 @@ extension KafkaClient {
         case end(Int64)
     }
 
-    static func consumer(_ options: KafkaOptions, partitionBytes: Int) throws(LeibrixError) -> KafkaClient {
-        try KafkaClient(
+    static func consumer(_ options: KafkaOptions, partitions: Int, bufferBytes: Int) throws(LeibrixError) -> KafkaClient {
+        let partitionBytes = bufferBytes / partitions
+        return try KafkaClient(
             options,
             [
                 "isolation.level": "read_committed", "enable.partition.eof": "true", "auto.offset.reset": "error",
                 "enable.auto.commit": "false", "auto.commit.enable": "false", "enable.auto.offset.store": "false",
                 "fetch.wait.max.ms": "25", "fetch.error.backoff.ms": "25",
+                // A fetch comes on top of the queues, and is 50 MB by default.
+                "fetch.max.bytes": String(min(max(bufferBytes / 16, 1 << 20), 50 << 20)),
                 "queued.max.messages.kbytes": String(max(partitionBytes >> 10, 64)),
                 // The library spends some 300 bytes on each record beside its payload.
                 "queued.min.messages": String(max(partitionBytes / 300, 256)),

@@ -24,11 +24,13 @@ final class KafkaSink: TransactionalSink {
     private let key: [Int]
     private let headers: [Int]
     private let compression: Compression
+    private let buffer: ConnectorMemory.Reservation
     private var producer: Producer?
 
     init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ reader: inout OptionReader) throws(LeibrixError) {
         options = try KafkaOptions(spec, context, &reader)
         columns = spec.columns
+        buffer = try context.reserveBuffer(KafkaLimits.bufferBytes, for: spec)
         key = try reader.columns("key", among: columns)
         headers = try reader.columns("headers", among: columns)
         compression = try reader.choice("compression", default: .lz4)
@@ -52,7 +54,7 @@ final class KafkaSink: TransactionalSink {
             options, isProducer: true,
             [
                 "transactional.id": identity, "compression.codec": compression.rawValue,
-                "queue.buffering.max.kbytes": String(KafkaLimits.bufferBytes >> 10),
+                "queue.buffering.max.kbytes": String(buffer.bytes >> 10),
                 "message.timeout.ms": String(KafkaLimits.transactionMS),
                 // A key goes to the partition that Java's producer would choose.
                 "partitioner": "murmur2_random",

@@ -34,7 +34,7 @@ enum KafkaInference {
     }
 
     private static func samples(_ options: KafkaOptions) throws(LeibrixError) -> [JSON] {
-        let client = try KafkaClient.consumer(options, partitionBytes: 0)
+        let client = try KafkaClient.consumer(options, partitions: 1, bufferBytes: 0)
         guard let count = try client.partitionCount() else { throw client.missingTopic }
         var samples: [JSON] = []
         var bytes: [UInt8] = []

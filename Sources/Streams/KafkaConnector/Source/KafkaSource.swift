@@ -23,7 +23,7 @@ final class KafkaSource: SourceConnector {
     private let options: KafkaOptions
     private let start: Start
     private let onDataLoss: DataLoss
-    private let bufferBytes: Int
+    private let buffer: ConnectorMemory.Reservation
     private let decoder: MessageDecoder
     private let output: BatchBuilder
     /// Among the decoder's columns.
@@ -44,7 +44,7 @@ final class KafkaSource: SourceConnector {
         options = try KafkaOptions(spec, context, &reader)
         start = try Self.start(&reader)
         onDataLoss = try reader.choice("on_data_loss", default: .fail)
-        bufferBytes = try reader.size("buffer").map { Int(min($0, 1 << 30)) } ?? KafkaLimits.bufferBytes
+        buffer = try context.reserveBuffer(KafkaLimits.bufferBytes, requested: try reader.size("buffer"), for: spec)
         let decoder = try MessageDecoder(
             options, schema, ignoresUnknown: try reader.ignoresUnknown())
         self.decoder = decoder
@@ -70,7 +70,7 @@ final class KafkaSource: SourceConnector {
         _ = output.take()
         try decoder.open()
         let count = try KafkaClient(options).partitionCount() ?? 1
-        client = try KafkaClient.consumer(options, partitionBytes: bufferBytes / Int(max(count, 1)))
+        client = try KafkaClient.consumer(options, partitions: Int(max(count, 1)), bufferBytes: buffer.bytes)
     }
 
     func close() { (client, readers) = (nil, []) }

@@ -1,21 +1,23 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Connectors
 internal import DuckDBKit
 internal import Glibc
 internal import Platform
 
 /// A table's files, on a local disk or in S3, and a small DuckDB of the connector's own for Parquet and Avro.
 final class LakeStorage {
-    private static let memoryBytes = 256 << 20
+    static let memoryBytes = (64 << 20)...(256 << 20)
 
+    private let memory: ConnectorMemory.Reservation
     private let s3: S3Client?
     private let extensions: String
     private let checkPlace: PlaceCheck?
     private var engine: (connection: Connection, relations: RelationCatalog)?
 
-    init(s3: S3Client?, extensions: String, checkPlace: PlaceCheck?) {
-        (self.s3, self.extensions, self.checkPlace) = (s3, extensions, checkPlace)
+    init(s3: S3Client?, extensions: String, checkPlace: PlaceCheck?, memory: ConnectorMemory.Reservation) {
+        (self.s3, self.extensions, self.checkPlace, self.memory) = (s3, extensions, checkPlace, memory)
     }
 
     /// An absolute path or an s3:// address that the tenant may use. Metadata can name anything, so every path comes
@@ -45,8 +47,8 @@ final class LakeStorage {
         let path = try resolve(location)
         if let s3 = client(for: path) { return try s3.request("GET", path, expected: [404]) }
         guard let status = Files.status(path) else { return nil }
-        guard status.size <= Self.memoryBytes else {
-            throw LeibrixError(.limitExceeded, "\(path) is larger than \(Self.memoryBytes) bytes")
+        guard status.size <= memory.bytes else {
+            throw LeibrixError(.limitExceeded, "\(path) is larger than \(memory.bytes) bytes")
         }
         return try Files.read(path)
     }
@@ -110,7 +112,7 @@ final class LakeStorage {
         let settings = ["allow_persistent_secrets": "false", "enable_external_file_cache": "false"]
         // One thread: rows come in their file's order.
         let connection = try Database(
-            DatabaseConfiguration(threads: 1, memoryLimit: Self.memoryBytes, settings: settings)
+            DatabaseConfiguration(threads: 1, memoryLimit: memory.bytes, settings: settings)
         ).connect()
         try connection.execute("SET TimeZone = 'UTC'; SET temp_directory = ''")
         for name in s3 == nil ? ["avro"] : ["avro", "httpfs"] {

@@ -9,6 +9,7 @@ extension StreamHost {
         context.variables = configuration.variables
         context.secrets = configuration.secrets()
         context.checkPlace = configuration.checkPlace
+        context.memory = connectorMemory
     }
 
     /// The places and variables that a tenant's sources, sinks and lookup tables name, as CREATE left them in the control store.

@@ -28,12 +28,16 @@ extension StreamHost {
         columns.map { "\($0.name) \($0.type == .numeric ? "NUMERIC" : $0.type.description)" }.joined(separator: ", ")
     }
 
+    private func bufferBytes(of object: StreamObject) -> Value {
+        .optional(connectorMemory.bytes(of: object.name).map { Int64($0) })
+    }
+
     private var sourcesTable: SystemTable {
         let columns: [DataType.Field] = [
             .init("tenant", .varchar), .init("source", .varchar), .init("columns", .varchar), .init("event_time", .varchar), .init("delay_ms", .bigInt),
             .init("idle_timeout_ms", .bigInt), .init("connector", .varchar), .init("format", .varchar), .init("rows", .bigInt),
             .init("state", .varchar), .init("bad_records", .bigInt), .init("error", .varchar), .init("dead_letters", .varchar), .init("owner", .varchar), .init("created_at", .timestampTZ),
-            .init("lag", .bigInt),
+            .init("lag", .bigInt), .init("buffer_bytes", .bigInt),
         ]
         return table("sources", columns) { host throws(LeibrixError) in
             let report = host.engine.report
@@ -45,6 +49,7 @@ extension StreamHost {
                     .optional(report.offset(of: object.name).map { Int64($0) }),
                 ] + SourceScreen(host, object).status(report) + [
                     .string(object.owner), .timestampTZ(object.createdMicros), .optional(host.runner(object.name)?.lag),
+                    host.bufferBytes(of: object),
                 ]
             }
         }
@@ -123,6 +128,7 @@ extension StreamHost {
         let columns: [DataType.Field] = [
             .init("tenant", .varchar), .init("sink", .varchar), .init("reads", .varchar), .init("target", .varchar), .init("state", .varchar),
             .init("epoch", .bigInt), .init("rows", .bigInt), .init("error", .varchar), .init("owner", .varchar), .init("created_at", .timestampTZ), .init("query", .varchar),
+            .init("backlog_rows", .bigInt), .init("buffer_bytes", .bigInt),
         ]
         return table("sinks", columns) { host throws(LeibrixError) in
             let report = host.engine.report
@@ -138,6 +144,8 @@ extension StreamHost {
                     .string(object.tenant), .string(object.name), .string(host.reads(object, report).joined(separator: ", ")), .string(object.target),
                     .string(status.state), .integer(status.position), .integer(Int64(status.rows)), .optional(status.error), .string(object.owner),
                     .timestampTZ(object.createdMicros), .optional(object.query),
+                    .optional(host.state.withLock { $0.sinks[object.name] }.map { Int64($0.backlogRows) }),
+                    host.bufferBytes(of: object),
                 ]
             }
         }

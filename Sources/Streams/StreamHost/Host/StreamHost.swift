@@ -131,6 +131,7 @@ public final class StreamHost: @unchecked Sendable {
     public let pool = BlockingPool(name: "streams", threads: 8)
     let follower = TableFollower()
     let lookups = LookupRecorder()
+    let connectorMemory = ConnectorMemory()
     let suspensions = ViewSuspensions()
     /// By the number of the source.
     let rejected = Lock<[Int64: RejectedRows]>([:])

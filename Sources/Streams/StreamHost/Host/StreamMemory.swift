@@ -1,6 +1,7 @@
 // Streams that outgrow the memory limit. The engine's budget stops the largest at once, in the middle of a record, and
 // from then on it shows no rows. Here its state is freed and the reason is stored, so that no restart grows it again.
 internal import Base
+internal import Connectors
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
@@ -14,7 +15,10 @@ package struct StreamMemory: Sendable {
 
     package init(_ host: StreamHost) { self.host = host }
 
-    package func setLimit(_ bytes: Int) { host.engine.budget.bytesMax = bytes }
+    package func setLimit(_ bytes: Int) {
+        host.engine.budget.bytesMax = bytes
+        host.connectorMemory.bytesMax = bytes / 2
+    }
 
     /// Why an object was stopped, until it is dropped from the engine.
     func stopReason(_ object: StreamObject) -> LeibrixError? {
