@@ -105,6 +105,7 @@ let rooms: [Room] = [
     Room(3, "Streams/Nexmark", uses: ["Base", "Columnar", "DuckDBKit"]),
     Room(3, "Streams/StreamEngine", uses: ["CLinux", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning"]),
     Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
+    Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
     Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "TableEngine"]),
     Room(3, "Streams/PostgresConnector", uses: [
         "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
@@ -124,6 +125,7 @@ let rooms: [Room] = [
     ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
+        "LookupCache",
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
@@ -216,6 +218,7 @@ let tests: [(path: String, uses: [String])] = [
     ("SQL/PostgresCatalogTests", ["PostgresCatalog", "SQLSyntax", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/StreamEngineTests", ["CAllocations", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Streams/LookupCacheTests", ["LookupCache", "Columnar", "Base", "Platform"]),
     ("Streams/StreamOracleTests", ["Nexmark", "StreamEngine", "DuckDBKit", "SQLPlanning", "Columnar", "Base", "Platform"]),
     ("Streams/StreamHostTests", [
         "CAllocations", "StreamHost", "StreamEngine", "TableEngine", "WriteAheadLog", "DuckDBKit", "ControlStore", "Catalog", "Columnar", "Base", "Platform",

@@ -83,6 +83,14 @@ final class FileLookup: LookupConnector {
             let rows = keys.map { "(\($0.map(\.duckDBLiteral).joined(separator: ", ")))" }
             sql += keys.isEmpty ? " WHERE false" : " WHERE (\(names.joined(separator: ", "))) IN (\(rows.joined(separator: ", ")))"
         }
+        return try run(sql)
+    }
+
+    func keys(columns wanted: [Int], limit: Int) throws(LeibrixError) -> [[Value]] {
+        try run("SELECT \(LookupSources.list(wanted.map { columns[$0] })) FROM \(relation) t LIMIT \(limit)")
+    }
+
+    private func run(_ sql: String) throws(LeibrixError) -> [[Value]] {
         do throws(LeibrixError) {
             return try pool.run { (connection) throws(LeibrixError) in
                 try checkFiles(connection)

@@ -89,6 +89,13 @@ final class PostgresLookup: LookupConnector {
         } catch { throw LookupSources.told(error, "table \(table) of PostgreSQL") }
     }
 
+    func keys(columns wanted: [Int], limit: Int) throws(LeibrixError) -> [[Value]] {
+        try pool.run { (connection) throws(LeibrixError) in
+            try attach(connection)
+            return try connection.rows(select(wanted.map { columns[$0] }, " LIMIT \(limit)"))
+        }
+    }
+
     /// A key that the server's column cannot hold has no row, and must not cost the other keys theirs: the server refuses the whole question for it,
     /// so the keys are asked for in halves until it stands alone.
     private func rows(_ wanted: [Int], _ keys: ArraySlice<String>?, _ connection: Connection) throws(LeibrixError) -> [[Value]] {
@@ -108,11 +115,13 @@ final class PostgresLookup: LookupConnector {
     private static func isUnread(_ error: LeibrixError) -> Bool { error.message.contains("Failed to prepare query") }
 
     private func query(_ wanted: [Int], _ keys: ArraySlice<String>?) -> String {
-        var asked = "SELECT \(columns.map(Self.item).joined(separator: ", ")) FROM \(table)"
-        if let keys {
-            let names = wanted.map { sqlIdentifier(columns[$0].name) }.joined(separator: ", ")
-            asked += keys.isEmpty ? " WHERE false" : " WHERE (\(names)) IN (\(keys.joined(separator: ", ")))"
-        }
+        guard let keys else { return select(columns, "") }
+        let names = wanted.map { sqlIdentifier(columns[$0].name) }.joined(separator: ", ")
+        return select(columns, keys.isEmpty ? " WHERE false" : " WHERE (\(names)) IN (\(keys.joined(separator: ", ")))")
+    }
+
+    private func select(_ columns: [DataType.Field], _ clauses: String) -> String {
+        let asked = "SELECT \(columns.map(Self.item).joined(separator: ", ")) FROM \(table)\(clauses)"
         return "SELECT \(LookupSources.list(columns)) FROM postgres_query('\(attached)', \(Value.string(asked).duckDBLiteral)) t"
     }
 

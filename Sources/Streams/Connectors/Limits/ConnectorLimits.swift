@@ -29,6 +29,7 @@ public enum ConnectorLimits {
     static let sinkBufferBytes = 64 << 10
     /// What a lookup table may keep, and for how long, unless it says otherwise.
     static let lookupBytes = 64 << 20
+    static let lookupDiskBytes = 1_000_000...(64 << 30)
     static let lookupTTLMicros: Int64 = 60_000_000
     /// Rows of an epoch in one file of a sink whose format is written whole (PARQUET).
     static let wholeFileRows = 122_880

@@ -146,7 +146,8 @@ public final class ConnectorRegistry: Sendable {
     public func makeLookup(_ spec: ConnectorSpec, _ context: ConnectorContext) throws(LeibrixError) -> (connector: any LookupConnector, settings: LookupSettings) {
         guard let lookup = state.withLock({ $0.lookups[spec.kind.lowercased()] }) else { throw Self.unknown("lookup", spec.kind, lookupKinds) }
         var options = try OptionReader(try spec.expanded(context), subject: "\(spec.kind.uppercased()) lookup table", code: .streamConfiguration)
-        let settings = try LookupSettings.take(lookup.isWhole ? .replicated : .onDemand, from: &options)
+        var settings = try LookupSettings.take(lookup.isWhole ? .replicated : .onDemand, from: &options)
+        if settings.strategy == .onDemand { settings.bytesMax = min(settings.bytesMax, context.memory.bytesMax) }
         let connector = try lookup.make(spec, context, &options)
         try options.finish(allowed: lookup.options + LookupSettings.options)
         return (connector, settings)

@@ -11,12 +11,16 @@ public struct LookupSettings: Sendable {
         case onDemand = "on-demand"
     }
 
-    static let options = ["strategy", "cache.memory", "cache.ttl"]
+    static let options = ["strategy", "cache.memory", "cache.ttl", "cache.disk", "cache.filter"]
 
     public var strategy = Strategy.onDemand
     public var bytesMax = ConnectorLimits.lookupBytes
     /// No answer is older.
     public var ttlMicros = ConnectorLimits.lookupTTLMicros
+    /// The size of a file for rows that are evicted from memory.
+    public var diskBytesMax: Int?
+    /// Whether absent keys are answered by a filter of the table's keys.
+    public var hasKeyFilter = false
 
     /// Takes its options. Throws `streamConfiguration` for values they cannot have.
     static func take(_ otherwise: Strategy, from options: inout OptionReader) throws(LeibrixError) -> LookupSettings {
@@ -37,6 +41,20 @@ public struct LookupSettings: Sendable {
                 throw options.invalid(option, takes: "a duration such as '30 seconds', or 0 for no rows that are kept")
             }
         }
+        try settings.takeTiers(from: &options)
         return settings
+    }
+
+    private mutating func takeTiers(from options: inout OptionReader) throws(LeibrixError) {
+        diskBytesMax = try options.size("cache.disk").map { Int(clamping: $0) }
+        hasKeyFilter = try options.boolean("cache.filter") ?? false
+        guard diskBytesMax.map(ConnectorLimits.lookupDiskBytes.contains) ?? true else {
+            throw LeibrixError(.streamConfiguration, "cache.disk is between 1MB and 64GB", hint: "For example: '1GB'.")
+        }
+        guard diskBytesMax == nil && !hasKeyFilter || strategy == .onDemand && ttlMicros > 0 else {
+            throw LeibrixError(
+                .streamConfiguration, "cache.disk and cache.filter need an on-demand cache",
+                hint: "Say strategy = 'on-demand', with a cache.ttl above 0.")
+        }
     }
 }

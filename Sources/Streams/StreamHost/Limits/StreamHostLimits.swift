@@ -37,6 +37,8 @@ public enum StreamHostLimits {
     static let futureWarningMicros: Int64 = 86_400_000_000
     /// Views that are expanded into the query of one materialized view.
     static let expandedViewsMax = 64
+    /// Rows of a lookup table with a key filter. Its keys are in memory while the filter is built.
+    static let filterKeysMax = 2_000_000
     /// Checkpoints kept beside the newest.
     static let checkpointsKept = 2
 }

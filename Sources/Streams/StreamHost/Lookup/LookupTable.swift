@@ -2,12 +2,12 @@
 //
 // `replicated`: all rows, in one map for each list of columns that was asked by. When the rows are older than half their time a thread reads
 // them anew meanwhile; whoever finds them older than all of it waits for that.
-// `on-demand`: what was asked for, a key that has no rows too. When there is no room, what was asked longest ago goes first, but for what was asked
-// again since it came (second chance).
+// `on-demand`: see OnDemandLookup.
 internal import Base
 internal import Columnar
 internal import Connectors
 internal import DuckDBKit
+internal import LookupCache
 internal import Platform
 internal import StreamEngine
 
@@ -18,21 +18,13 @@ final class LookupTable: LookupSource {
         var bytes = 0
         var hits = 0
         var misses = 0
+        /// Among the hits.
+        var diskHits = 0
+        var filterHits = 0
+        var filterKeys: Int?
         /// Microseconds since 1970; nil before the first rows.
         var loadedMicros: Int64?
         var error: String?
-    }
-
-    struct Key: Hashable {
-        var columns: [Int]
-        var values: [Value]
-    }
-
-    private struct Entry {
-        var rows: [[Value]]
-        var bytes: Int
-        var expires: Int64
-        var isWanted = false
     }
 
     private struct State {
@@ -44,10 +36,6 @@ final class LookupTable: LookupSource {
         /// A thread reads the table now; who else wants it waits for its bell.
         var isBeingRead = false
         var waiting: [Doorbell] = []
-        // Of one that is asked.
-        var entries: [Key: Entry] = [:]
-        var queue: [Key] = []
-        var first = 0
     }
 
     let columns: [DataType.Field]
@@ -57,13 +45,20 @@ final class LookupTable: LookupSource {
     private let connector: any LookupConnector
     private let clock: Clock
     private let state = Lock(State())
-    private static let readers = BlockingPool(name: "lookup-tables", threads: 2, isBackground: true)
+    private let onDemand: OnDemandLookup?
+    static let readers = BlockingPool(name: "lookup-tables", threads: 2, isBackground: true)
 
-    init(_ connector: any LookupConnector, columns: [DataType.Field], settings: LookupSettings, clock: Clock) {
+    init(
+        _ connector: any LookupConnector, columns: [DataType.Field], settings: LookupSettings, clock: Clock,
+        directory: String?
+    ) throws(LeibrixError) {
+        onDemand =
+            settings.strategy == .onDemand
+            ? try OnDemandLookup(connector, columns, settings, directory: directory) : nil
         (self.connector, self.columns, self.settings, self.clock) = (connector, columns, settings, clock)
     }
 
-    var statistics: Statistics { state.withLock { $0.statistics } }
+    var statistics: Statistics { onDemand?.statistics ?? state.withLock { $0.statistics } }
 
     private var isWhole: Bool { settings.strategy != .onDemand }
 
@@ -74,7 +69,10 @@ final class LookupTable: LookupSource {
 
     func lookUp(_ keys: Batch, columns wanted: [Int]) throws(LeibrixError) -> LookupAnswer {
         let asked = (0..<keys.rowCount).map { row in wanted.indices.map { keys.value(row: row, column: $0) } }
-        let found = isWhole ? try fromAll(asked, wanted) : try fromServer(asked, wanted)
+        let found =
+            if let onDemand { try onDemand.rows(of: asked, columns: wanted, now: clock.wallMicros()) } else {
+                try fromAll(asked, wanted)
+            }
         var rows: [[Value]] = []
         var keyRows: [Int32] = []
         for (place, answer) in found.enumerated() {
@@ -164,7 +162,7 @@ final class LookupTable: LookupSource {
         let began = clock.wallMicros()
         do throws(LeibrixError) {
             let rows = try connector.rows(columns: [], keys: nil)
-            let bytes = rows.reduce(0) { $0 + Self.bytes($1) }
+            let bytes = rows.reduce(0) { $0 + CachedRows.bytes($1) }
             guard bytes <= settings.bytesMax else {
                 throw LeibrixError(
                     .streamStateFull, "the table's rows take \(bytes) bytes, more than its cache may have", hint: "Raise cache.memory, or say strategy = 'on-demand'.")
@@ -177,80 +175,6 @@ final class LookupTable: LookupSource {
         } catch {
             state.withLock { ($0.isReading, $0.statistics.error) = (false, error.message) }
             throw error
-        }
-    }
-
-    // MARK: on demand
-
-    private func fromServer(_ asked: [[Value]], _ wanted: [Int]) throws(LeibrixError) -> [[[Value]]] {
-        let now = clock.wallMicros()
-        var answers: [[[Value]]?] = state.withLock { state in asked.map { kept(Key(columns: wanted, values: $0), now, &state) } }
-        var missing: [[Value]: [Int]] = [:]
-        for place in asked.indices where answers[place] == nil { missing[asked[place], default: []].append(place) }
-        guard !missing.isEmpty else { return answers.map { $0 ?? [] } }
-        var found: [[Value]: [[Value]]] = [:]
-        do throws(LeibrixError) {
-            // In the order they were asked, so that equal rows make equal questions.
-            let keys = missing.sorted { $0.value[0] < $1.value[0] }.map(\.key)
-            for row in try connector.rows(columns: wanted, keys: keys) { found[wanted.map { row[$0] }, default: []].append(row) }
-        } catch {
-            state.withLock { $0.statistics.error = error.message }
-            throw error
-        }
-        state.withLock { state in
-            (state.statistics.loadedMicros, state.statistics.error) = (now, nil)
-            for (key, places) in missing {
-                let rows = found[key] ?? []
-                for place in places { answers[place] = rows }
-                keep(rows, Key(columns: wanted, values: key), now, &state)
-            }
-        }
-        return answers.map { $0 ?? [] }
-    }
-
-    private func kept(_ key: Key, _ now: Int64, _ state: inout State) -> [[Value]]? {
-        guard let entry = state.entries[key], entry.expires > now else {
-            state.statistics.misses += 1
-            return nil
-        }
-        state.entries[key]?.isWanted = true
-        state.statistics.hits += 1
-        return entry.rows
-    }
-
-    private func keep(_ rows: [[Value]], _ key: Key, _ now: Int64, _ state: inout State) {
-        if let old = state.entries[key] { forget(old, &state) } else { state.queue.append(key) }
-        let entry = Entry(rows: rows, bytes: 64 + Self.bytes(key.values) + rows.reduce(0) { $0 + Self.bytes($1) }, expires: now + settings.ttlMicros)
-        state.entries[key] = entry
-        state.statistics.bytes += entry.bytes
-        state.statistics.rows += rows.count
-        while state.statistics.bytes > settings.bytesMax, state.first < state.queue.count {
-            let oldest = state.queue[state.first]
-            state.first += 1
-            guard let old = state.entries[oldest] else { continue }
-            if old.isWanted {
-                state.entries[oldest]?.isWanted = false
-                state.queue.append(oldest)
-            } else {
-                forget(old, &state)
-                state.entries[oldest] = nil
-            }
-        }
-        if state.first > 1_024, state.first * 2 > state.queue.count {
-            state.queue.removeFirst(state.first)
-            state.first = 0
-        }
-    }
-
-    private func forget(_ entry: Entry, _ state: inout State) {
-        state.statistics.bytes -= entry.bytes
-        state.statistics.rows -= entry.rows.count
-    }
-
-    /// What a row takes, about.
-    private static func bytes(_ row: [Value]) -> Int {
-        row.reduce(32) { sum, value in
-            if case .string(let text) = value { sum + 40 + text.utf8.count } else { sum + 40 }
         }
     }
 }

@@ -16,7 +16,9 @@ extension StreamHost {
         context.clock = configuration.clock
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: object.columns)
         let (connector, settings) = try configuration.connectors.makeLookup(spec, context)
-        return LookupTable(connector, columns: object.columns, settings: settings, clock: configuration.clock)
+        return try LookupTable(
+            connector, columns: object.columns, settings: settings, clock: configuration.clock,
+            directory: configuration.directory)
     }
 
     /// Makes it known to the engine. After a restart its connector may lack something: rows that ask then fail, with that for a reason.

@@ -11,6 +11,7 @@ extension StreamHost {
             .init("tenant", .varchar), .init("lookup", .varchar), .init("columns", .varchar), .init("key", .varchar), .init("connector", .varchar),
             .init("strategy", .varchar), .init("rows", .bigInt), .init("bytes", .bigInt), .init("hits", .bigInt), .init("misses", .bigInt),
             .init("loaded_at", .timestampTZ), .init("error", .varchar), .init("owner", .varchar), .init("created_at", .timestampTZ),
+            .init("disk_hits", .bigInt), .init("filter_hits", .bigInt), .init("filter_keys", .bigInt),
         ]
         return table("lookups", columns) { host throws(LeibrixError) in
             let tables = host.state.withLock { $0.lookupTables }
@@ -18,10 +19,14 @@ extension StreamHost {
                 let made = tables[object.name]
                 let statistics = made?.statistics ?? LookupTable.Statistics()
                 let counts = [statistics.rows, statistics.bytes, statistics.hits, statistics.misses].map { Value.integer(Int64($0)) }
-                return [
+                let tiers = [statistics.diskHits, statistics.filterHits, statistics.filterKeys].map {
+                    Value.optional($0.map { Int64($0) })
+                }
+                let row: [Value] = [
                     .string(object.tenant), .string(object.name), .string(host.shown(object.columns)), .string(object.key.joined(separator: ", ")),
                     .optional(object.connector), .optional(made?.strategy),
                 ] + counts + [statistics.loadedMicros.map { .timestampTZ($0) } ?? .null, .optional(statistics.error), .string(object.owner), .timestampTZ(object.createdMicros)]
+                return row + tiers
             }
         }
     }
