@@ -117,7 +117,11 @@ let rooms: [Room] = [
         "CKafka", "Base", "Platform", "Columnar", "HTTPClient", "PostgresInput", "DuckDBKit", "Catalog", "Avro",
         "Connectors",
     ]),
+    Room(3, "Streams/ObjectStore", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "Catalog", "Connectors",
+    ]),
     Room(3, "Streams/LakeConnector", uses: [
+        "ObjectStore",
         "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "DuckDBKit", "Catalog", "IcebergWriter", "Connectors",
     ]),
     Room(3, "Streams/WebSocketConnector", uses: [
@@ -172,6 +176,7 @@ let rooms: [Room] = [
         "HTTPClient", "TokenAuth", "Tracing",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "ResourceControl",
+        "ObjectStore",
         "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",

@@ -2,6 +2,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 package import Connectors
+internal import ObjectStore
 
 package enum LakeConnector {
     /// Adds ICEBERG and DELTA as sources and as sinks. `extensions` is the folder of DuckDB's.

@@ -3,10 +3,11 @@ internal import HTTPClient
 public import TokenAuth
 internal import Tracing
 
-/// `mysql`, `jwt.*` and `otel.*`.
+/// `mysql`, `jwt.*`, `checkpoint.*` and `otel.*`.
 public struct IntegrationSettings: Sendable {
     public var mysql: ListenAddress?
     public var tokens = TokenSettings()
+    public var checkpoints = CheckpointSettings()
     /// Base URL of an OTLP/HTTP receiver; nil turns tracing off.
     public var traceEndpoint: String?
     public var traceSampleRatio = 0.0

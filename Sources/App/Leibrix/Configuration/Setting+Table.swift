@@ -45,6 +45,20 @@ extension Setting {
         Setting(
             "otel.sample_ratio", \.integrations.traceSampleRatio, .ratio,
             "Share of statements traced among those that come without a traceparent."),
+        Setting(
+            "checkpoint.url", \.integrations.checkpoints.url, .text("URL"),
+            "s3://bucket/folder that checkpoints are copied to. An empty data directory is restored from it."),
+        Setting(
+            "checkpoint.endpoint", \.integrations.checkpoints.endpoint, .url, default: "Amazon S3",
+            "Address of that object store."),
+        Setting(
+            "checkpoint.region", \.integrations.checkpoints.region, .text("NAME"), default: "us-east-1",
+            "Region of that bucket."),
+        Setting(
+            "checkpoint.credentials_file", \.integrations.checkpoints.credentialsFile, .path,
+            "File with KEY:SECRET or KEY:SECRET:SESSION_TOKEN for that bucket."),
+        Setting(
+            "checkpoint.interval", \.integrations.checkpoints.intervalMS, .duration, "Pause between two uploads."),
         Setting("threads", \.threads, .count(1...1_024), default: "processors", "Threads that execute statements."),
         Setting("stream_cores", \.streamCores, .count(1...64), "Processors that keyed streams are spread over; with 1 they run where rows are pushed."),
         Setting("reactors", \.reactors, .count(1...256), default: "half the processors, two at least", "Event loops that serve connections."),

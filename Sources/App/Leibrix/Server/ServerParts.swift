@@ -39,6 +39,7 @@ final class ServerParts: Sendable {
     private let serves: @Sendable (String) -> Bool
     /// A worker's.
     let shards: ShardKeeper?
+    private let remoteCheckpoints = Lock<RemoteCheckpoints?>(nil)
 
     /// What doors open sessions at.
     var servers: TenantServers { tenants.servers }
@@ -47,10 +48,15 @@ final class ServerParts: Sendable {
     convenience init(_ configuration: Configuration, cluster: WorkerStore? = nil) throws(LeibrixError) {
         let directory = Files.absolute(configuration.dataDirectory ?? "")
         try Files.createDirectory(directory)
+        let remote = try RemoteCheckpoints(
+            configuration.integrations.checkpoints, directory: directory, isInCluster: cluster != nil)
+        try remote?.restoreIfEmpty()
         let store: any ControlStore = if let cluster { cluster } else { try SQLiteControlStore(directory: directory) }
         try Files.removeTree(directory + "/scratch")
         let context = cluster.map { ClusterContext(member: $0, feed: ClusterFeed(following: $0.client)) }
         try self.init(configuration, directory, store, nil, context, TenantRecord.defaultName)
+        remoteCheckpoints.withLock { $0 = remote }
+        remote?.start(metrics)
     }
 
     /// Those of one tenant's process. Blocks.
@@ -217,6 +223,7 @@ final class ServerParts: Sendable {
         closeProcesses(deadlineMS: 0)
         home.close()
         tenants.close()
+        remoteCheckpoints.withLock { $0 }?.close()
         store?.close()
         IntegrationSettings.flushTraces()
     }

@@ -4,6 +4,7 @@ internal import Columnar
 internal import Connectors
 internal import DuckDBKit
 internal import Glibc
+internal import ObjectStore
 internal import Platform
 
 /// A table's files, on a local disk or in S3, and a small DuckDB of the connector's own for Parquet and Avro.

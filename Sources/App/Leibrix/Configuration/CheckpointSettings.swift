@@ -1,0 +1,47 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import HTTPClient
+internal import ObjectStore
+internal import Platform
+
+/// `checkpoint.*`: the object store that a single server copies its checkpoints to.
+public struct CheckpointSettings: Sendable, Equatable {
+    /// s3://bucket/folder; nil turns it off.
+    public var url: String?
+    public var endpoint: String?
+    public var region: String?
+    public var credentialsFile: String?
+    public var intervalMS = 60_000
+
+    func validate(isInCluster: Bool) throws(LeibrixError) {
+        if self == CheckpointSettings() { return }
+        func require(_ holds: Bool, _ message: String, _ hint: String) throws(LeibrixError) {
+            if !holds { throw LeibrixError(.configuration, message, hint: hint) }
+        }
+        let path = url?.hasPrefix("s3://") == true ? String(url?.dropFirst(5) ?? "") : ""
+        try require(
+            path.parts(between: "/").count > 1 && HTTPService.escaped(path, keeping: "/") == path,
+            "checkpoint.url is missing or malformed", "Write s3://bucket/folder, with letters, digits and -._ only.")
+        try require(credentialsFile != nil, "checkpoint.credentials_file is not set", "It holds KEY:SECRET.")
+        try require(
+            (1_000...86_400_000).contains(intervalMS), "checkpoint.interval is out of range", "Give 1s to 24h.")
+        try require(!isInCluster, "checkpoint.url is for a single server", "A cluster has standbys and leibrix backup.")
+    }
+
+    /// Reads the credentials each time, so that they can be rotated.
+    func makeArchive() throws(LeibrixError) -> FolderArchive {
+        let text = String(decoding: try Files.read(credentialsFile ?? ""), as: UTF8.self)
+        let words = text.filter { !$0.isWhitespace }.parts(between: ":")
+        var values = Dictionary(uniqueKeysWithValues: zip(["key", "secret", "session_token"], words))
+        (values["endpoint"], values["region"]) = (endpoint, region)
+        var options = try OptionReader(
+            values.map { SpecOption($0, .string($1)) }, subject: "checkpoint", code: .configuration)
+        guard let url, (2...3).contains(words.count), let client = try S3Client(&options) else {
+            throw LeibrixError(
+                .configuration, "checkpoint.credentials_file is malformed",
+                hint: "Write KEY:SECRET or KEY:SECRET:SESSION_TOKEN.")
+        }
+        return FolderArchive(client, location: "s3://" + url.parts(between: "/").dropFirst().joined(separator: "/"))
+    }
+}
