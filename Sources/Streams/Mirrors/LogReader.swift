@@ -1,6 +1,7 @@
-package import Base
+public import Base
 
 /// Reads a replication message. Throws `sourceCorrupt` instead of reading past its end.
+@usableFromInline
 package struct LogReader {
     package private(set) var rest: ArraySlice<UInt8>
 
@@ -10,11 +11,16 @@ package struct LogReader {
         LeibrixError(.sourceCorrupt, "the source sent a malformed replication message")
     }
 
-    @discardableResult
+    @discardableResult @inlinable
     package mutating func take(_ count: some BinaryInteger) throws(LeibrixError) -> ArraySlice<UInt8> {
+        try take(bytes: Int(clamping: count))
+    }
+
+    @usableFromInline
+    mutating func take(bytes count: Int) throws(LeibrixError) -> ArraySlice<UInt8> {
         guard count >= 0, count <= rest.count else { throw Self.malformed }
-        defer { rest = rest.dropFirst(Int(count)) }
-        return rest.prefix(Int(count))
+        defer { rest = rest.dropFirst(count) }
+        return rest.prefix(count)
     }
 
     package mutating func byte() throws(LeibrixError) -> UInt8 {
@@ -30,6 +36,7 @@ package struct LogReader {
         try take(count).reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
 
+    @inlinable
     package mutating func text(_ count: some BinaryInteger) throws(LeibrixError) -> String {
         String(decoding: try take(count), as: UTF8.self)
     }

@@ -72,9 +72,29 @@ enum ValueText {
 
     /// A number beyond the type is no infinity.
     static func double(_ bytes: borrowing [UInt8], _ range: Range<Int>) throws(Misfit) -> Double {
+        if let number = shortDecimal(bytes, range) { return number }
         guard let number = Double(String(decoding: bytes[range], as: UTF8.self)) else { throw .type }
         if number.isInfinite, bytes[range].contains(where: { $0 &- 48 < 10 }) { throw .range }
         return number
+    }
+
+    /// [-]digits[.digits] of up to 15 characters. Digits and divisor are exact doubles, so the quotient is rounded
+    /// correctly.
+    private static func shortDecimal(_ bytes: borrowing [UInt8], _ range: Range<Int>) -> Double? {
+        guard (1...15).contains(range.count), bytes[range.upperBound - 1] &- 48 < 10 else { return nil }
+        let isNegative = bytes[range.lowerBound] == UInt8(ascii: "-")
+        var (digits, divisor) = (0, 0)
+        for index in range.dropFirst(isNegative ? 1 : 0) {
+            if bytes[index] &- 48 < 10 {
+                (digits, divisor) = (digits * 10 + Int(bytes[index] - 48), divisor * 10)
+            } else if bytes[index] == UInt8(ascii: "."), divisor == 0 {
+                divisor = 1
+            } else {
+                return nil
+            }
+        }
+        let magnitude = Double(digits) / Double(max(divisor, 1))
+        return isNegative ? -magnitude : magnitude
     }
 
     static func boolean(_ bytes: borrowing [UInt8], _ range: Range<Int>) -> Bool? {

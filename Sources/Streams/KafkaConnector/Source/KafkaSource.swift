@@ -117,6 +117,7 @@ final class KafkaSource: SourceConnector {
 
     /// The partition whose next record is due; nil where the poll has to end.
     private func nextReader(_ client: KafkaClient) throws(LeibrixError) -> PartitionReader? {
+        if readers.count == 1, !readers[0].isEmpty { return readers[0] }
         var earliest: (reader: PartitionReader, time: Int64)?
         for step in readers.indices {
             let reader = readers[(turn + step) % readers.count]

@@ -80,6 +80,7 @@ extension SourceTable.Column {
                 String(decoding: text.utf8.dropLast(text.utf8.reversed().prefix { $0 == 32 }.count), as: UTF8.self))
         }
         if type.base == .varchar { return .string(text) }
+        if type == .integer || type == .bigInt, let number = Int64(text) { return .integer(number) }
         do throws(LeibrixError) {
             let value = try ValueInput(zone: .utc).value(text, type)
             if case .list(let items) = value, case .list? = items.first {
