@@ -28,9 +28,19 @@ final class ChildProcess {
     }
 
     /// Resident bytes, mapped files included.
-    var residentBytes: Int {
+    var residentBytes: Int { bytes("VmRSS:") }
+    var peakResidentBytes: Int { bytes("VmHWM:") }
+
+    /// User and system time so far.
+    var processorSeconds: Double {
+        let text = (try? String(contentsOfFile: "/proc/\(id)/stat", encoding: .utf8)) ?? ""
+        let fields = text.split(separator: ")").last?.split(separator: " ") ?? []
+        return fields.dropFirst(11).prefix(2).compactMap { Double($0) }.reduce(0, +) / Double(sysconf(Int32(_SC_CLK_TCK)))
+    }
+
+    private func bytes(_ field: String) -> Int {
         let text = (try? String(contentsOfFile: "/proc/\(id)/status", encoding: .utf8)) ?? ""
-        guard let line = text.split(separator: "\n").first(where: { $0.hasPrefix("VmRSS:") }) else { return 0 }
+        guard let line = text.split(separator: "\n").first(where: { $0.hasPrefix(field) }) else { return 0 }
         return (line.split(separator: " ").compactMap { Int($0) }.first ?? 0) * 1024
     }
 

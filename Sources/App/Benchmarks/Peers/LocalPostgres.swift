@@ -14,7 +14,7 @@ final class LocalPostgres {
     static var isInstalled: Bool { FileManager.default.isExecutableFile(atPath: "\(binaries)/postgres") }
 
     /// `isDurable`: with fsync, as PostgreSQL comes.
-    init(_ context: BenchContext, isDurable: Bool = false) throws {
+    init(_ context: BenchContext, isDurable: Bool = false, walLevel: String = "replica") throws {
         folder = try context.temporaryFolder("postgres")
         port = 20_000 + Int(getpid()) % 20_000
         let asPostgres = getuid() == 0 ? ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : []
@@ -28,6 +28,7 @@ final class LocalPostgres {
         let serve = command([
             "\(LocalPostgres.binaries)/postgres", "-D", "\(folder)/pg", "-p", "\(port)", "-h", "127.0.0.1", "-k", folder, "-c", "shared_buffers=1GB",
             "-c", "work_mem=64MB", "-c", "fsync=\(isDurable ? "on" : "off")", "-c", "max_connections=200", "-c", "max_wal_size=8GB",
+            "-c", "wal_level=\(walLevel)",
         ])
         child = try ChildProcess(serve.0, serve.1, log: NSTemporaryDirectory() + "leibrix-bench-postgres.log")
         let deadline = Date().addingTimeInterval(30)
