@@ -4,39 +4,21 @@ import decimal
 import json
 import os
 import shutil
-import signal
 
 import boto3
 import pyarrow as pa
 from check import done, equal
 from deltalake import DeltaTable, write_deltalake
-from peers import DEPS, FOLDER, Leibrix, Peer, checked, eventually, free_port, running
+from peers import FOLDER, WEED, Leibrix, ObjectStore, checked, eventually, running
 from pyiceberg.catalog.rest import RestCatalog
 from pyiceberg.catalog.sql import SqlCatalog
 from pyiceberg.table import StaticTable
 
-WEED = f"{DEPS}/seaweedfs/bin/weed"
 TYPED = {
     "'é'": "é", "-1.50::numeric(9,2)": decimal.Decimal("-1.50"), "true": True, "0.5::float8": 0.5, "NULL::bigint": None,
     "date '2026-01-02'": dt.date(2026, 1, 2), "timestamp '2026-01-02 03:00'": dt.datetime(2026, 1, 2, 3),
     "timestamptz '2026-01-02 03:00Z'": dt.datetime(2026, 1, 2, 3, tzinfo=dt.UTC), "7::smallint": 7,
 }
-
-
-class ObjectStore(Peer):
-    """SeaweedFS: S3, and an Iceberg REST catalog."""
-
-    stop_signal = signal.SIGKILL
-
-    def prepare(self):
-        self.catalog_port = free_port()
-        keys = {"accessKey": "test", "secretKey": "testtest"}
-        with open(f"{self.folder}/s3.json", "w") as file:
-            json.dump({"identities": [{"name": "test", "credentials": [keys], "actions": ["Admin"]}]}, file)
-        ports = [f"{part}.port{kind}" for part in ("master", "volume", "filer") for kind in ("", ".grpc")]
-        return [WEED, "server", "-dir=.", "-ip=127.0.0.1", "-s3", "-s3.config=s3.json", f"-s3.port={self.port}",
-                f"-s3.port.iceberg={self.catalog_port}", "-master.volumeSizeLimitMB=64", "-volume.max=50",
-                "-master.telemetry=false", *(f"-{name}={free_port()}" for name in [*ports, "s3.port.grpc"])]
 
 
 def ids(*numbers, **more):

@@ -19,6 +19,7 @@ import own_server
 import psycopg
 
 DEPS = f"{lakes.root}/.deps"
+WEED = f"{DEPS}/seaweedfs/bin/weed"
 PACKAGES = glob.glob(f"{DEPS}/venv-connectors/lib/*/site-packages")[0]
 sys.path.append(PACKAGES)
 PROGRAM, FOLDER, *ONLY = sys.argv[1:]
@@ -127,9 +128,25 @@ class Postgres(Peer):
         return self.execute(sql).fetchall()
 
 
+class ObjectStore(Peer):
+    """SeaweedFS: S3, and an Iceberg REST catalog."""
+
+    stop_signal = signal.SIGKILL
+
+    def prepare(self):
+        self.catalog_port = free_port()
+        keys = {"accessKey": "test", "secretKey": "testtest"}
+        with open(f"{self.folder}/s3.json", "w") as file:
+            json.dump({"identities": [{"name": "test", "credentials": [keys], "actions": ["Admin"]}]}, file)
+        ports = [f"{part}.port{kind}" for part in ("master", "volume", "filer") for kind in ("", ".grpc")]
+        return [WEED, "server", "-dir=.", "-ip=127.0.0.1", "-s3", "-s3.config=s3.json", f"-s3.port={self.port}",
+                f"-s3.port.iceberg={self.catalog_port}", "-master.volumeSizeLimitMB=64", "-volume.max=50",
+                "-master.telemetry=false", *(f"-{name}={free_port()}" for name in [*ports, "s3.port.grpc"])]
+
+
 class Leibrix(own_server.Server):
-    def __init__(self):
-        super().__init__(PROGRAM, FOLDER)
+    def __init__(self, *options: str, folder: str = FOLDER) -> None:
+        super().__init__(PROGRAM, folder, *options)
         running.enter_context(self)
 
     def run(self, script):

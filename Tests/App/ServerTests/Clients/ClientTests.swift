@@ -61,7 +61,8 @@ import Testing
     }
 
     /// Each starts a server of its own, and the systems that it connects to.
-    @Test(arguments: ["kafka", "postgres", "mysql", "lake", "websocket"]) func connectors(name: String) throws {
+    @Test(arguments: ["kafka", "postgres", "mysql", "lake", "websocket", "operations"])
+    func connectors(name: String) throws {
         let folder = TemporaryFolder("connectors")
         let arguments = ["\(Self.folder)/connectors/\(name).py", BuiltExecutable.leibrix, folder.path]
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
