@@ -72,23 +72,23 @@ package final class MirrorEngine: Sendable {
     }
 
     /// Before a catalog is dropped: the last chance to drop its slots. A source that is gone does not prevent it.
-    package func release(catalog: String) async throws(LeibrixError) -> [LeibrixError] {
+    package func release(catalog: String) async throws(LeibrixError) -> LeibrixError? {
         if let mirror = tables.catalog.tables.first(where: { $0.mirror?.catalog == catalog }) {
             throw LeibrixError(
                 .objectInUse, "mirror \"\(mirror.name)\" depends on catalog \"\(catalog)\"", hint: "DROP MIRROR first.",
                 sqlState: "2BP01")
         }
-        guard let worker = workers.withLock({ $0?[catalog] }) else { return [] }
+        guard let worker = workers.withLock({ $0?[catalog] }) else { return nil }
         try? await worker.perform { try $0.dropUnusedSlots() }
         retire(catalog)
         let left = SlotMark.all(in: tables).filter { $0.catalog == catalog }
         try await worker.forget(left)
-        return left.map { mark in
-            Log.warning("mirrors.slot_left", .text("catalog", catalog), .text("slot", mark.slot))
-            return LeibrixError(
-                .sourceUnavailable, "replication slot \(mark.slot) could not be dropped, and retains the source's log",
-                hint: "Run there: SELECT pg_drop_replication_slot('\(mark.slot)'); DROP PUBLICATION \(mark.slot)")
-        }
+        if left.isEmpty { return nil }
+        for mark in left { Log.warning("mirrors.slot_left", .text("catalog", catalog), .text("slot", mark.slot)) }
+        let statements = left.map { "SELECT pg_drop_replication_slot('\($0.slot)'); DROP PUBLICATION \($0.slot);" }
+        return LeibrixError(
+            .sourceUnavailable, "a replication slot could not be dropped, and retains the source's log",
+            hint: "Run there: " + statements.joined(separator: " "))
     }
 
     private func retire(_ catalog: String) { workers.withLock { $0?.removeValue(forKey: catalog) }?.retire() }

@@ -131,7 +131,7 @@ with running:
             (f"{queries['sums']} STATE TTL '0 seconds'", "between 1 second"),
         ]:
             server.refuses(f"CREATE MATERIALIZED VIEW refused AS {query}", words)
-        server.run("CREATE STREAM aliased AS SELECT state ttl FROM (SELECT k AS state FROM e) q;\nDROP SOURCE e CASCADE")
+        server.run("CREATE STREAM named AS SELECT state ttl FROM (SELECT k AS state FROM e) q;\nDROP SOURCE e CASCADE")
 
     @checked
     def lookups() -> None:

@@ -30,7 +30,8 @@ final class MirrorBench {
             ALTER TABLE pgbench_history REPLICA IDENTITY FULL
             """)
         _ = try source.query("CREATE DATABASE subscriber TEMPLATE postgres")
-        subscriber = try PostgresConnection(host: "127.0.0.1", port: postgres.port, user: "admin", database: "subscriber")
+        subscriber = try PostgresConnection(
+            host: "127.0.0.1", port: postgres.port, user: "admin", database: "subscriber")
     }
 
     func figures() throws -> [BenchFigure] {

@@ -35,7 +35,8 @@ final class ChildProcess {
     var processorSeconds: Double {
         let text = (try? String(contentsOfFile: "/proc/\(id)/stat", encoding: .utf8)) ?? ""
         let fields = text.split(separator: ")").last?.split(separator: " ") ?? []
-        return fields.dropFirst(11).prefix(2).compactMap { Double($0) }.reduce(0, +) / Double(sysconf(Int32(_SC_CLK_TCK)))
+        return fields.dropFirst(11).prefix(2).compactMap { Double($0) }.reduce(0, +)
+            / Double(sysconf(Int32(_SC_CLK_TCK)))
     }
 
     private func bytes(_ field: String) -> Int {

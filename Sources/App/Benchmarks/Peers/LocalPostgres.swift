@@ -27,8 +27,8 @@ final class LocalPostgres {
         _ = try ChildProcess.output(make.0, make.1, folder: NSTemporaryDirectory())
         let serve = command([
             "\(LocalPostgres.binaries)/postgres", "-D", "\(folder)/pg", "-p", "\(port)", "-h", "127.0.0.1", "-k", folder, "-c", "shared_buffers=1GB",
-            "-c", "work_mem=64MB", "-c", "fsync=\(isDurable ? "on" : "off")", "-c", "max_connections=200", "-c", "max_wal_size=8GB",
             "-c", "wal_level=\(walLevel)",
+            "-c", "work_mem=64MB", "-c", "fsync=\(isDurable ? "on" : "off")", "-c", "max_connections=200", "-c", "max_wal_size=8GB",
         ])
         child = try ChildProcess(serve.0, serve.1, log: NSTemporaryDirectory() + "leibrix-bench-postgres.log")
         let deadline = Date().addingTimeInterval(30)

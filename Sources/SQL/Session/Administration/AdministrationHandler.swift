@@ -54,9 +54,9 @@ struct AdministrationHandler: StatementWork {
         case .rollup(let rollup): return try await RollupHandler(context).run(rollup, datasets)
         case .dropCatalog(let name, let ifExists):
             if ifExists, !datasets.catalogNames.contains(name.name) { return missing("catalog", name) }
-            let notices = try await context.server.mirrors.withLock({ $0 })?.release(catalog: name.name)
+            let notice = try await context.server.mirrors.withLock({ $0 })?.release(catalog: name.name)
             try await located(name) { () async throws(LeibrixError) in try await datasets.dropCatalog(name.name) }
-            return notices ?? []
+            return notice
         case .createDataset(let create):
             let name = Identifier(try context.names.createdDataset(create.name).key, position: create.name.position)
             if create.ifNotExists, datasets.datasetNames.contains(name.name) { return exists("dataset", name) }

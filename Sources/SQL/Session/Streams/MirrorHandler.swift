@@ -13,8 +13,8 @@ package protocol MirrorAdministration: Sendable {
         async throws(LeibrixError)
     /// Returns notices.
     func setPaused(_ isPaused: Bool, _ table: TableDefinition) async throws(LeibrixError) -> [LeibrixError]
-    /// Before a catalog is dropped. Throws while it has mirrors. Returns a notice for each slot that is left.
-    func release(catalog: String) async throws(LeibrixError) -> [LeibrixError]
+    /// Before a catalog is dropped. Throws while it has mirrors. Returns a notice if a slot is left.
+    func release(catalog: String) async throws(LeibrixError) -> LeibrixError?
 }
 
 /// CREATE, ALTER, REFRESH and DROP MIRROR.

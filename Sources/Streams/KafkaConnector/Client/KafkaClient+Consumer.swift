@@ -47,7 +47,8 @@ extension KafkaClient {
         case end(Int64)
     }
 
-    static func consumer(_ options: KafkaOptions, partitions: Int, bufferBytes: Int) throws(LeibrixError) -> KafkaClient {
+    static func consumer(_ options: KafkaOptions, partitions: Int, bufferBytes: Int) throws(LeibrixError) -> KafkaClient
+    {
         let partitionBytes = bufferBytes / partitions
         return try KafkaClient(
             options,

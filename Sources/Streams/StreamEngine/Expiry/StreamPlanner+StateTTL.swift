@@ -19,7 +19,8 @@ extension StreamPlanner {
         }
     }
 
-    func stateTTL(of plan: AggregatePlan, _ mode: EmitMode, _ input: PlannedRelation) throws(LeibrixError) -> StateTTL? {
+    func stateTTL(of plan: AggregatePlan, _ mode: EmitMode, _ input: PlannedRelation) throws(LeibrixError) -> StateTTL?
+    {
         let ttl = try stateTTL(plan.keys, input, retracts: mode == .changes)
         guard ttl == nil || plan.layout.distinctArguments.isEmpty else {
             throw refusal(

@@ -30,7 +30,9 @@ extension StreamPlanner {
     private func group(_ relation: PlannedRelation, _ keys: [Scalar], _ binder: AggregateBinder, ttl: StateTTL? = nil)
         -> PlanNode
     {
-        var plan = AggregatePlan(keys: keys, arguments: binder.arguments, layout: binder.layout, resultTypes: binder.resultTypes, retracts: relation.changes == .retract)
+        var plan = AggregatePlan(
+            keys: keys, arguments: binder.arguments, layout: binder.layout, resultTypes: binder.resultTypes,
+            retracts: relation.changes == .retract)
         plan.ttl = ttl
         return PlanNode(kind: .group(relation.node, plan, .changes), types: keys.map(\.type) + binder.resultTypes)
     }

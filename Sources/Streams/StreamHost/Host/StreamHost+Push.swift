@@ -215,11 +215,11 @@ extension StreamHost {
         let isWanted = state.withLock { state in
             !state.isClosed && (!state.timed.isEmpty || state.objects.values.contains { object in
                 if case .every? = object.emit { return true }
-                if expiringState, object.stateTTLMicros != nil { return true }
                 return object.eventTime?.idleMicros != nil
             })
         }
-        guard isWanted, !isTicking.exchange(true, ordering: .acquiringAndReleasing) else { return }
+        let expires = expiringState && state.withLock { $0.hasStateTTL && !$0.isClosed }
+        guard isWanted || expires, !isTicking.exchange(true, ordering: .acquiringAndReleasing) else { return }
         background.start { [weak self] in
             guard let self else { return }
             defer { isTicking.store(false, ordering: .releasing) }

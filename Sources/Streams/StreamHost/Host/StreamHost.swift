@@ -90,6 +90,8 @@ public final class StreamHost: @unchecked Sendable {
         var voided: [VoidEpochs] = []
         var isClosed = false
 
+        var hasStateTTL: Bool { objects.values.contains { $0.stateTTLMicros != nil } }
+
         /// Without the copies that sinks keep of their input.
         var namedViews: [String: StreamView] { views.filter { objects[$0.key]?.kind == .view } }
     }

@@ -19,7 +19,9 @@ final class KeyFilters: Sendable {
     private let ttlMicros: Int64
     private let entries = Lock<[[Int]: Entry]>([:])
 
-    init(_ connector: any LookupConnector, ttlMicros: Int64) { (self.connector, self.ttlMicros) = (connector, ttlMicros) }
+    init(_ connector: any LookupConnector, ttlMicros: Int64) {
+        (self.connector, self.ttlMicros) = (connector, ttlMicros)
+    }
 
     var status: (keyCount: Int?, error: String?) {
         entries.withLock { ($0.values.compactMap(\.filter?.keyCount).max(), $0.values.compactMap(\.error).first) }

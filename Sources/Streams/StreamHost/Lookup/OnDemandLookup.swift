@@ -3,6 +3,7 @@
 internal import Base
 internal import Columnar
 internal import Connectors
+internal import DuckDBKit
 internal import LookupCache
 internal import Platform
 
@@ -63,7 +64,9 @@ final class OnDemandLookup: Sendable {
         }
         if missing.isEmpty { return answers.map { $0 ?? [] } }
         do throws(LeibrixError) {
-            for row in try connector.rows(columns: wanted, keys: missing) { fetched[wanted.map { row[$0] }]?.append(row) }
+            for row in try connector.rows(columns: wanted, keys: missing) {
+                fetched[wanted.map { row[$0] }]?.append(row)
+            }
         } catch {
             state.withLock { $0.statistics.error = error.message }
             throw error

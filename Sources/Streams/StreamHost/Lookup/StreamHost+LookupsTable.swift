@@ -22,11 +22,15 @@ extension StreamHost {
                 let tiers = [statistics.diskHits, statistics.filterHits, statistics.filterKeys].map {
                     Value.optional($0.map { Int64($0) })
                 }
-                let row: [Value] = [
+                let definition: [Value] = [
                     .string(object.tenant), .string(object.name), .string(host.shown(object.columns)), .string(object.key.joined(separator: ", ")),
                     .optional(object.connector), .optional(made?.strategy),
-                ] + counts + [statistics.loadedMicros.map { .timestampTZ($0) } ?? .null, .optional(statistics.error), .string(object.owner), .timestampTZ(object.createdMicros)]
-                return row + tiers
+                ]
+                let status: [Value] = [
+                    statistics.loadedMicros.map { .timestampTZ($0) } ?? .null, .optional(statistics.error),
+                    .string(object.owner), .timestampTZ(object.createdMicros),
+                ]
+                return definition + counts + status + tiers
             }
         }
     }
