@@ -105,6 +105,7 @@ let rooms: [Room] = [
     Room(3, "Streams/Nexmark", uses: ["Base", "Columnar", "DuckDBKit"]),
     Room(3, "Streams/StreamEngine", uses: ["CLinux", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning"]),
     Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
+    Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
     Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "TableEngine"]),
     Room(3, "Streams/PostgresConnector", uses: [
         "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
@@ -116,7 +117,11 @@ let rooms: [Room] = [
         "CKafka", "Base", "Platform", "Columnar", "HTTPClient", "PostgresInput", "DuckDBKit", "Catalog", "Avro",
         "Connectors",
     ]),
+    Room(3, "Streams/ObjectStore", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "Catalog", "Connectors",
+    ]),
     Room(3, "Streams/LakeConnector", uses: [
+        "ObjectStore",
         "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "DuckDBKit", "Catalog", "IcebergWriter", "Connectors",
     ]),
     Room(3, "Streams/WebSocketConnector", uses: [
@@ -124,6 +129,7 @@ let rooms: [Room] = [
     ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
+        "LookupCache",
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
@@ -170,6 +176,7 @@ let rooms: [Room] = [
         "HTTPClient", "TokenAuth", "Tracing",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "ResourceControl",
+        "ObjectStore",
         "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
@@ -216,6 +223,7 @@ let tests: [(path: String, uses: [String])] = [
     ("SQL/PostgresCatalogTests", ["PostgresCatalog", "SQLSyntax", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/StreamEngineTests", ["CAllocations", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Streams/LookupCacheTests", ["LookupCache", "Columnar", "Base", "Platform"]),
     ("Streams/StreamOracleTests", ["Nexmark", "StreamEngine", "DuckDBKit", "SQLPlanning", "Columnar", "Base", "Platform"]),
     ("Streams/StreamHostTests", [
         "CAllocations", "StreamHost", "StreamEngine", "TableEngine", "WriteAheadLog", "DuckDBKit", "ControlStore", "Catalog", "Columnar", "Base", "Platform",

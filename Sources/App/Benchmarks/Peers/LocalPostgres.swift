@@ -14,7 +14,7 @@ final class LocalPostgres {
     static var isInstalled: Bool { FileManager.default.isExecutableFile(atPath: "\(binaries)/postgres") }
 
     /// `isDurable`: with fsync, as PostgreSQL comes.
-    init(_ context: BenchContext, isDurable: Bool = false) throws {
+    init(_ context: BenchContext, isDurable: Bool = false, walLevel: String = "replica") throws {
         folder = try context.temporaryFolder("postgres")
         port = 20_000 + Int(getpid()) % 20_000
         let asPostgres = getuid() == 0 ? ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : []
@@ -27,6 +27,7 @@ final class LocalPostgres {
         _ = try ChildProcess.output(make.0, make.1, folder: NSTemporaryDirectory())
         let serve = command([
             "\(LocalPostgres.binaries)/postgres", "-D", "\(folder)/pg", "-p", "\(port)", "-h", "127.0.0.1", "-k", folder, "-c", "shared_buffers=1GB",
+            "-c", "wal_level=\(walLevel)",
             "-c", "work_mem=64MB", "-c", "fsync=\(isDurable ? "on" : "off")", "-c", "max_connections=200", "-c", "max_wal_size=8GB",
         ])
         child = try ChildProcess(serve.0, serve.1, log: NSTemporaryDirectory() + "leibrix-bench-postgres.log")

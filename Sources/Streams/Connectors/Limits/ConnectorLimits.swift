@@ -5,6 +5,8 @@ public enum ConnectorLimits {
     public static let batchRowsMax = 65_536
     /// Rows in one commit of a sink: half of what may wait for it before pushes are held back.
     static let commitRowsMax: Int64 = 250_000
+    /// The option `buffer`.
+    static let bufferBytesMax: Int64 = 1 << 30
     /// Columns that are inferred for a source.
     static let inferredColumnsMax = 1_000
     /// Text of one column of a batch, after which the batch ends early.
@@ -27,6 +29,7 @@ public enum ConnectorLimits {
     static let sinkBufferBytes = 64 << 10
     /// What a lookup table may keep, and for how long, unless it says otherwise.
     static let lookupBytes = 64 << 20
+    static let lookupDiskBytes = 1_000_000...(64 << 30)
     static let lookupTTLMicros: Int64 = 60_000_000
     /// Rows of an epoch in one file of a sink whose format is written whole (PARQUET).
     static let wholeFileRows = 122_880

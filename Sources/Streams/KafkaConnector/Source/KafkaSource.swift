@@ -23,7 +23,7 @@ final class KafkaSource: SourceConnector {
     private let options: KafkaOptions
     private let start: Start
     private let onDataLoss: DataLoss
-    private let bufferBytes: Int
+    private let buffer: ConnectorMemory.Reservation
     private let decoder: MessageDecoder
     private let output: BatchBuilder
     /// Among the decoder's columns.
@@ -44,7 +44,7 @@ final class KafkaSource: SourceConnector {
         options = try KafkaOptions(spec, context, &reader)
         start = try Self.start(&reader)
         onDataLoss = try reader.choice("on_data_loss", default: .fail)
-        bufferBytes = try reader.size("buffer").map { Int(min($0, 1 << 30)) } ?? KafkaLimits.bufferBytes
+        buffer = try context.reserveBuffer(KafkaLimits.bufferBytes, requested: try reader.size("buffer"), for: spec)
         let decoder = try MessageDecoder(
             options, schema, ignoresUnknown: try reader.ignoresUnknown())
         self.decoder = decoder
@@ -70,7 +70,7 @@ final class KafkaSource: SourceConnector {
         _ = output.take()
         try decoder.open()
         let count = try KafkaClient(options).partitionCount() ?? 1
-        client = try KafkaClient.consumer(options, partitionBytes: bufferBytes / Int(max(count, 1)))
+        client = try KafkaClient.consumer(options, partitions: Int(max(count, 1)), bufferBytes: buffer.bytes)
     }
 
     func close() { (client, readers) = (nil, []) }
@@ -117,6 +117,7 @@ final class KafkaSource: SourceConnector {
 
     /// The partition whose next record is due; nil where the poll has to end.
     private func nextReader(_ client: KafkaClient) throws(LeibrixError) -> PartitionReader? {
+        if readers.count == 1, !readers[0].isEmpty { return readers[0] }
         var earliest: (reader: PartitionReader, time: Int64)?
         for step in readers.indices {
             let reader = readers[(turn + step) % readers.count]

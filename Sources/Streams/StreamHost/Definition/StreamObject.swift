@@ -48,6 +48,7 @@ public struct StreamObject: Sendable, Hashable {
     var backing: ViewBacking?
     public var emit: EmitMode?
     public var latenessMicros: Int64 = 0
+    public var stateTTLMicros: Int64?
     /// Tables that the query follows.
     public var tables: [TableInput] = []
     /// Tables and datasets that its joins ask by key.
@@ -68,6 +69,8 @@ public struct StreamObject: Sendable, Hashable {
     public var table: [String]?
     /// A sink into a table may keep a copy of its input. Those of earlier releases have none in their checkpoints.
     var mayCopyInput = true
+    /// ALTER SINK … PAUSE
+    var isPaused = false
 
     /// Why it could not be made again after a restart. It rests, and keeps its name, until it is made anew or dropped.
     public var failure: String?

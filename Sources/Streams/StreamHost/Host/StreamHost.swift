@@ -90,6 +90,8 @@ public final class StreamHost: @unchecked Sendable {
         var voided: [VoidEpochs] = []
         var isClosed = false
 
+        var hasStateTTL: Bool { objects.values.contains { $0.stateTTLMicros != nil } }
+
         /// Without the copies that sinks keep of their input.
         var namedViews: [String: StreamView] { views.filter { objects[$0.key]?.kind == .view } }
     }
@@ -131,6 +133,7 @@ public final class StreamHost: @unchecked Sendable {
     public let pool = BlockingPool(name: "streams", threads: 8)
     let follower = TableFollower()
     let lookups = LookupRecorder()
+    let connectorMemory = ConnectorMemory()
     let suspensions = ViewSuspensions()
     /// By the number of the source.
     let rejected = Lock<[Int64: RejectedRows]>([:])
@@ -211,9 +214,10 @@ public final class StreamHost: @unchecked Sendable {
         background.start { [weak self] in self?.followMissing() }
         let clock = configuration.clock
         let last = Lock(clock.monotonicNanos())
+        let ticks = Atomic<Int>(0)
         ticker = Ticker(name: "stream-clock", milliseconds: StreamHostLimits.tickMS) { [weak self] in
             guard let self else { return }
-            tick()
+            tick(expiringState: ticks.add(1, ordering: .relaxed).newValue % StreamHostLimits.expiryTicks == 0)
             wakeSinks()
             if engine.budget.hasStopped { StreamMemory(self).dropStoppedSoon() }
             let now = clock.monotonicNanos()
