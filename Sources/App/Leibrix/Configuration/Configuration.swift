@@ -56,7 +56,7 @@ public struct Configuration: Sendable {
     /// Whether streams are to survive a crash.
     var keepsStreamLog = true
     /// Functions of the program's own.
-    var functions: [ScalarFunction] = []
+    var functions = UserFunctions()
     /// Connectors that CREATE SOURCE and CREATE SINK may name.
     var connectors = ConnectorRegistry()
     /// Called at named steps of streams' checkpoints.

@@ -65,7 +65,10 @@ public struct LeibrixBuilder: Sendable {
     public func function(
         _ name: String, _ parameters: [DataType], returns: DataType, isVolatile: Bool = false, _ body: @escaping @Sendable ([Value]) throws(LeibrixError) -> Value
     ) -> LeibrixBuilder {
-        with { $0.configuration.functions.append(ScalarFunction(name.lowercased(), parameters, returns: returns, isVolatile: isVolatile, body: body)) }
+        with {
+            $0.configuration.functions.scalars.append(
+                ScalarFunction(name.lowercased(), parameters, returns: returns, isVolatile: isVolatile, body: body))
+        }
     }
 
     private mutating func register(_ change: @escaping @Sendable (ConnectorRegistry) -> Void) { connectors.append(change) }

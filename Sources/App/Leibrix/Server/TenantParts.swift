@@ -64,7 +64,7 @@ final class TenantParts: Sendable {
         let engine = try Database(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         shards?.install(into: connection)
-        for function in configuration.functions { try connection.register(function) }
+        for function in configuration.functions.scalars { try connection.register(function) }
         streams =
             name != nil
             ? nil
@@ -94,6 +94,7 @@ final class TenantParts: Sendable {
             }, home: home, tenant: isHome ? nil : tenant.name)
         description.completed(by: sql)
         sql.mirrors.withLock { [mirrors] in $0 = mirrors }
+        for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try relations.publish(systemRows.relations)

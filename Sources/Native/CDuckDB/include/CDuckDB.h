@@ -13,3 +13,4 @@
 #include "lbx_scan.h"
 #include "lbx_stages.h"
 #include "lbx_system.h"
+#include "lbx_user_aggregate.h"

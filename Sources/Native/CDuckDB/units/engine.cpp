@@ -16,3 +16,4 @@
 #include "../named.cpp"
 #include "../paths.cpp"
 #include "../postgres/drafts.cpp"
+#include "../user_aggregate.cpp"

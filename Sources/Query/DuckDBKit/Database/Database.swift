@@ -27,6 +27,8 @@ public final class Database: @unchecked Sendable {
     private var handle: duckdb_database?
     /// How often macros were made or dropped.
     let macroChanges = Atomic<Int>(0)
+    /// User-defined aggregates by name.
+    let aggregates = Mutex<[String: AggregateFunction]>([:])
 
     public init(_ configuration: DatabaseConfiguration = .init()) throws(LeibrixError) {
         var settings = [

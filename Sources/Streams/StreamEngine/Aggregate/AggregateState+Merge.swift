@@ -16,6 +16,7 @@ extension AggregateState {
         case .sumInt, .sumHuge: into.storeHuge(into.loadHuge(0) &+ from.loadHuge(0), at: 0)
         case .sumDouble: into.store(into.load(0, as: Double.self) + from.load(0, as: Double.self), at: 0)
         case .sumExact: ExactSum.merge(from, into: into)
+        case .foreign: foreign[primitive.offset]?.merge(from, into: into)
         case .sumOpen: mergeOpenSums(from, into)
         case .least, .greatest, .first, .last: mergeValue(primitive, from, into)
         case .atLeast, .atGreatest: mergeExtreme(primitive, from, into)

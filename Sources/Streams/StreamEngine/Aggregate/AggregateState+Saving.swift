@@ -35,7 +35,7 @@ extension AggregateState {
             let primitive = primitives[index]
             let state = record.advanced(by: Int(primitive.offset))
             switch primitive.code {
-            case .least, .greatest, .first, .last, .powerSums: saveValue(primitive.kind, state, &writer)
+            case .least, .greatest, .first, .last, .powerSums, .foreign: saveValue(primitive.kind, state, &writer)
             case .atLeast, .atGreatest, .sumOpen:
                 saveValue(primitive.kind, state, &writer)
                 saveValue(primitive.byKind, state.advanced(by: Kernel.flagOffset(primitive.kind) + 8), &writer)
@@ -57,7 +57,8 @@ extension AggregateState {
             let primitive = primitives[index]
             let state = record.advanced(by: Int(primitive.offset))
             switch primitive.code {
-            case .least, .greatest, .first, .last, .powerSums: try loadValue(primitive.kind, state, &reader, scratch)
+            case .least, .greatest, .first, .last, .powerSums, .foreign:
+                try loadValue(primitive.kind, state, &reader, scratch)
             case .atLeast, .atGreatest, .sumOpen:
                 try loadValue(primitive.kind, state, &reader, scratch)
                 let second = state.advanced(by: Kernel.flagOffset(primitive.kind) + 8)

@@ -103,6 +103,8 @@ extension AggregateState {
             }
         case .sumOpen: applyOpenSums(primitive, records, selection, count, hasWeights ? weights : nil)
         case .powerSums: applyPowerSums(primitive, records, selection, count, hasWeights ? weights : nil)
+        case .foreign:
+            foreign[primitive.offset]?.apply(arguments, records, selection, count, hasWeights ? weights : nil)
         case .comoments: applyPairs(primitive, records, selection, count, weights, hasWeights)
         case .tree: applyTree(primitive, records, selection, count, weights, hasWeights)
         default: applyValues(primitive, records, selection, count)

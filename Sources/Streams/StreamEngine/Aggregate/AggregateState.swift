@@ -8,6 +8,7 @@ final class AggregateState {
     let distinctSets: [DistinctSet]
     /// One for each primitive that keeps its values.
     let trees: [RowTree]
+    let foreign: [Int32: ForeignAggregateRunner]
     private let treeRow: Lane<Vector>
     /// Different values that DISTINCT and trees may hold.
     let limit: Int
@@ -47,6 +48,7 @@ final class AggregateState {
         joined = layout.joined.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
         for (index, final) in layout.finals.enumerated() { finals[index] = final.moved(by: table.stateOffset + layout.headerBytes) }
         let places = layout.placed(from: table.stateOffset + layout.headerBytes)
+        foreign = ForeignAggregateRunner.all(layout, places, heap)
         isFlat = layout.headerBytes == 0 && layout.keyKinds.count <= KeyTable.bitKeysMax && !layout.keyKinds.contains(.text) && layout.primitives.allSatisfy(\.isFlat)
         distinctSets = layout.distinctArguments.enumerated().map { number, argument in
             DistinctSet(
@@ -110,7 +112,7 @@ final class AggregateState {
             let primitive = primitives[index]
             let state = record.advanced(by: Int(primitive.offset))
             switch primitive.code {
-            case .least, .greatest, .first, .last, .powerSums: Kernel.clear(primitive.kind, state, heap)
+            case .least, .greatest, .first, .last, .powerSums, .foreign: Kernel.clear(primitive.kind, state, heap)
             case .atLeast, .atGreatest, .sumOpen:
                 Kernel.clear(primitive.kind, state, heap)
                 Kernel.clear(primitive.byKind, state.advanced(by: Kernel.flagOffset(primitive.kind) + 8), heap)

@@ -29,6 +29,8 @@ struct Primitive: Hashable, Sendable {
         case tree(LaneKind), pairTree(LaneKind, LaneKind)
         /// 1,024 registers of HyperLogLog (Flajolet et al. 2007).
         case distinctSketch
+        /// The serialized state of a user-defined aggregate, as a text.
+        case foreign(ForeignAggregateCall)
     }
 
     var operation: Operation
@@ -47,7 +49,7 @@ struct Primitive: Hashable, Sendable {
         case .atLeast(let kind, let by), .atGreatest(let kind, let by): max(kind.width, 8) + max(by.width, 8) + 16
         case .sumOpen: 48
         case .sumExact: ExactSum.stateBytes
-        case .moments, .powerSums: 24
+        case .moments, .powerSums, .foreign: 24
         case .powers: 40
         case .comoments: 48
         case .distinctSketch: 1_024
@@ -58,6 +60,7 @@ struct Primitive: Hashable, Sendable {
     var isFlat: Bool {
         switch operation {
         case .least, .greatest, .first, .last, .atLeast, .atGreatest, .tree, .pairTree, .sumOpen, .powerSums: false
+        case .foreign: false
         default: true
         }
     }
@@ -75,6 +78,7 @@ struct Primitive: Hashable, Sendable {
         switch operation {
         case .rows, .count, .sumInt, .sumHuge, .sumDouble, .sumExact, .sumOpen, .moments, .powers, .comoments, .tree, .pairTree: true
         case .powerSums: true
+        case .foreign(let call): call.aggregate.canRetract
         default: false
         }
     }
@@ -85,7 +89,7 @@ struct PlacedPrimitive: BitwiseCopyable, Sendable {
     enum Code: UInt8, BitwiseCopyable {
         case rows, count, sumInt, sumHuge, sumDouble, least, greatest, first, last, atLeast, atGreatest
         case moments, powers, comoments, allTrue, anyTrue, bitAnd, bitOr, bitXor, product, distinctSketch, tree, sumExact, sumOpen
-        case powerSums
+        case powerSums, foreign
     }
 
     var code: Code
@@ -119,6 +123,7 @@ struct PlacedPrimitive: BitwiseCopyable, Sendable {
         case .powers: code = .powers
         case .comoments: code = .comoments
         case .powerSums(let of): (code, kinds.0, sums) = (.powerSums, .text, of)
+        case .foreign: (code, kinds.0) = (.foreign, .text)
         case .allTrue: code = .allTrue
         case .anyTrue: code = .anyTrue
         case .bitAnd: code = .bitAnd

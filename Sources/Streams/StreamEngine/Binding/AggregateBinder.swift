@@ -50,6 +50,12 @@ struct AggregateBinder {
         if let index = known[bare] { return (index, resultTypes[index]) }
         if Self.joins.contains(call.name) { return try join(call, bare) }
         guard call.order.isEmpty else { throw Binder.unsupported("ORDER BY inside \(call.name)()", expression) }
+        if let aggregate = binder.scope.library?.aggregate(named: call.name) {
+            layout.add(try foreign(aggregate, call, expression))
+            resultTypes.append(.blob)
+            known[bare] = resultTypes.count - 1
+            return (resultTypes.count - 1, .blob)
+        }
         var bound: [Scalar] = []
         for argument in call.arguments { bound.append(try binder.bind(argument)) }
         if let filter = call.filter {
@@ -62,6 +68,33 @@ struct AggregateBinder {
         resultTypes.append(type)
         known[bare] = resultTypes.count - 1
         return (resultTypes.count - 1, type)
+    }
+
+    /// The state of a user-defined aggregate. `Scope.aggregateResult` turns it into the result.
+    private mutating func foreign(
+        _ aggregate: any ForeignAggregate, _ call: FunctionCall, _ expression: Expression
+    ) throws(LeibrixError) -> Final {
+        guard call.arguments.count == aggregate.parameters.count else {
+            throw binder.mismatch("\(call.name)()", try call.arguments.map(binder.bind).map(\.type), expression)
+        }
+        if call.isDistinct && call.arguments.count > 1 {
+            throw Binder.unsupported("DISTINCT over several arguments of \(call.name)()", expression)
+        }
+        guard !retracts || aggregate.canRetract else {
+            throw LeibrixError(
+                .streamOverChanges, "\(call.name)() cannot retract rows, and its input does",
+                hint: "Make its accumulator a RetractableAccumulator.", position: expression.location.map { $0 + 1 })
+        }
+        var bound: [Scalar] = []
+        for (given, type) in zip(call.arguments, aggregate.parameters) {
+            bound.append(try binder.bind(Expression(.cast(given, type, isTry: false))))
+        }
+        if let filter = call.filter {
+            let type = bound[0].type
+            bound[0] = .choose([.init(try binder.boolean(filter), bound[0])], otherwise: .null(type), type)
+        }
+        let made = ForeignAggregateCall(name: call.name, aggregate: aggregate, arguments: bound.map { argument($0) })
+        return Final(.value, place(.foreign(made), bound[0], distinct: call.isDistinct), lane: .text)
     }
 
     /// The number of a result that is one of the values of a group.

@@ -26,6 +26,9 @@ public protocol FunctionLibrary: AnyObject, Sendable {
 
     /// The rows that `unnest(sql)` makes of each row, a column an expression; as a lookup that is asked by all its columns. Throws as above.
     func elements(_ sql: [String], _ types: [DataType], functions: [String]) throws(LeibrixError) -> (columns: [DataType], source: any LookupSource)
+
+    /// The user-defined aggregate of this name.
+    func aggregate(named name: String) -> (any ForeignAggregate)?
 }
 
 extension FunctionLibrary {
@@ -34,6 +37,7 @@ extension FunctionLibrary {
     public var isExact: Bool { false }
     public var provesDigits: Bool { false }
     public var planVersion: StreamPlanVersion { .current }
+    public func aggregate(named name: String) -> (any ForeignAggregate)? { nil }
 }
 
 /// One expression of a library. Several threads may evaluate it.

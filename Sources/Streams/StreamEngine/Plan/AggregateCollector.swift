@@ -45,11 +45,11 @@ final class AggregateCollector {
     func boolean(_ expression: Expression) throws(LeibrixError) -> Scalar { try binder.boolean(expression) }
 
     private func special(_ expression: Expression) throws(LeibrixError) -> Scalar? {
-        if case .call(let call) = expression.kind, AggregateBinder.names.contains(call.name) {
+        if case .call(let call) = expression.kind, planner.aggregateFinder.isAggregate(call.name) {
             if let guarded = try finite(call) { return guarded }
             if let composed = try exact(call) { return composed }
             let (index, type) = try builder.add(call, expression)
-            return .column(resultStart + index, type)
+            return input.scope.aggregateResult(call.name, .column(resultStart + index, type))
         }
         if case .call(let call) = expression.kind, Self.unbounded.contains(call.name) {
             throw Binder.unsupported(
@@ -69,7 +69,7 @@ final class AggregateCollector {
             return .column(keys.count + (bound == .start ? 0 : 1), window.type)
         }
         // A key is whatever binds to the same scalar; what names input columns and is none, is not grouped.
-        if AggregateFinder.contains(expression) { return nil }
+        if planner.aggregateFinder.contains(expression) { return nil }
         if let scalar = try? input.bind(expression) {
             if let index = keys.firstIndex(of: scalar) { return .column(index, keys[index].type) }
             if input.scope.needsKey(scalar.type), keys.contains(try input.scope.key(scalar)) {
@@ -149,10 +149,20 @@ final class AggregateCollector {
     }
 }
 
-enum AggregateFinder {
+extension StreamPlanner {
+    var aggregateFinder: AggregateFinder { AggregateFinder(library: library) }
+}
+
+struct AggregateFinder {
+    let library: (any FunctionLibrary)?
+
+    func isAggregate(_ name: String) -> Bool {
+        AggregateBinder.names.contains(name) || library?.aggregate(named: name) != nil
+    }
+
     /// Whether an aggregate is called anywhere in it.
-    static func contains(_ expression: Expression) -> Bool {
-        if case .call(let call) = expression.kind, AggregateBinder.names.contains(call.name) { return true }
+    func contains(_ expression: Expression) -> Bool {
+        if case .call(let call) = expression.kind, isAggregate(call.name) { return true }
         if case .window = expression.kind { return false }
         return expression.children.contains(where: contains)
     }

@@ -27,6 +27,12 @@ struct OverCollector {
 
     /// The column of a window function's result, behind the relation's own.
     mutating func column(_ window: WindowCall, _ expression: Expression) throws(LeibrixError) -> Scalar {
+        let column = try operatorColumn(window, expression)
+        return binder.scope.aggregateResult(window.call.name, column)
+    }
+
+    private mutating func operatorColumn(_ window: WindowCall, _ expression: Expression) throws(LeibrixError) -> Scalar
+    {
         var bare = expression
         bare.alias = nil
         bare.location = nil
@@ -128,7 +134,7 @@ struct OverCollector {
             }
             return (call.name.hasPrefix("first") ? .first(frame: frame, argument: index) : .last(frame: frame, argument: index), value.type)
         default:
-            guard AggregateBinder.names.contains(call.name) else {
+            guard AggregateFinder(library: relation.library).isAggregate(call.name) else {
                 throw refusal("\(call.name)() OVER", "row_number, rank, dense_rank, lag, lead, first_value, last_value, nth_value and aggregates are.", location)
             }
             let frame = try frame(window, location)

@@ -23,7 +23,7 @@ extension StreamPlanner {
             relation.node = PlanNode(kind: .filter(relation.node, predicate), types: relation.node.types)
         }
         relation = try matching(relation, asking, tables)
-        if select.grouping == .none, select.having == nil, !select.list.contains(where: AggregateFinder.contains),
+        if select.grouping == .none, select.having == nil, !select.list.contains(where: aggregateFinder.contains),
             let made = try numbered(relation, try expand(select.list, relation), qualify: select.qualify)
         {
             return made
@@ -33,12 +33,14 @@ extension StreamPlanner {
                 throw refusal("QUALIFY beside GROUP BY", "Put the aggregation into a subquery.", qualify.location)
             }
             let list = try expand(select.list, relation)
-            if list.contains(where: Self.hasWindow) || !Self.isTop(qualify) { return try projectOver(list, relation, qualify: qualify) }
+            if list.contains(where: Self.hasWindow) || !isTop(qualify) {
+                return try projectOver(list, relation, qualify: qualify)
+            }
             relation = try qualified(relation, qualify)
         }
         let list = try expand(select.list, relation)
         var isAggregate = select.grouping != .none || select.having != nil
-        for item in list where AggregateFinder.contains(item) { isAggregate = true }
+        for item in list where aggregateFinder.contains(item) { isAggregate = true }
         let isOver = list.contains(where: Self.hasWindow)
         if isAggregate && isOver { throw refusal("a window function beside an aggregation", "Put the aggregation into a subquery.") }
         if isAggregate { return try aggregate(select, list, relation, tables) }
@@ -220,7 +222,7 @@ extension StreamPlanner {
     private func groupKeys(_ select: Select, _ list: [Expression], _ relation: PlannedRelation) throws(LeibrixError) -> [Expression] {
         switch select.grouping {
         case .none: return []
-        case .all: return list.filter { !AggregateFinder.contains($0) && !WindowFunctions.isBoundary($0) }
+        case .all: return list.filter { !aggregateFinder.contains($0) && !WindowFunctions.isBoundary($0) }
         case .keys(let keys), .sets(let keys, _):
             var result: [Expression] = []
             for key in keys {

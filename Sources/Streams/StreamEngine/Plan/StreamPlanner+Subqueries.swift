@@ -95,7 +95,8 @@ extension StreamPlanner {
         // One row is enough to exist.
         if isExists, query.limit?.offset == nil, case .constant(.integer(1...), _)? = query.limit?.count?.kind { (query.limit, query.order) = (nil, []) }
         guard case .select(let select) = query.body, query.distinct == nil || isExists, query.limit == nil, query.commonTables.isEmpty, select.grouping == .none,
-            select.having == nil, select.qualify == nil, !select.list.contains(where: { AggregateFinder.contains($0) || Self.hasWindow($0) })
+            select.having == nil, select.qualify == nil,
+            !select.list.contains(where: { aggregateFinder.contains($0) || Self.hasWindow($0) })
         else {
             let relation = try inner.plan(query, tables)
             return Asked(relation: relation, outputs: relation.columns.enumerated().map { .column($0.offset, $0.element.type) })
@@ -167,7 +168,7 @@ extension StreamPlanner {
         _ subquery: Subquery, _ outer: PlannedRelation?, _ tables: [String: PlannedRelation], _ location: Int?
     ) throws(LeibrixError) -> Answer {
         guard case .select(var select) = subquery.query.body, subquery.query.limit == nil, subquery.query.distinct == nil, select.grouping == .none, select.having == nil,
-            select.qualify == nil, select.list.count == 1, AggregateFinder.contains(select.list[0])
+            select.qualify == nil, select.list.count == 1, aggregateFinder.contains(select.list[0])
         else {
             throw refusal("a subquery that may have several rows", "Make it one aggregate, like (SELECT max(v) FROM t WHERE …), or LEFT JOIN it.", location)
         }

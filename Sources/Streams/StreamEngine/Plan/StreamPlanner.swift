@@ -137,7 +137,11 @@ struct StreamPlanner {
 
     /// Whether a SELECT does more with its rows than pass them on one by one.
     func keepsRows(_ select: Select) -> Bool {
-        if select.grouping != .none || select.having != nil || select.qualify != nil || select.list.contains(where: AggregateFinder.contains) { return true }
+        if select.grouping != .none || select.having != nil || select.qualify != nil
+            || select.list.contains(where: aggregateFinder.contains)
+        {
+            return true
+        }
         if select.list.contains(where: Self.hasWindow) { return true }
         if case .join = select.from.kind { return true }
         if let filter = select.filter, Self.hasSubquery(filter) { return true }

@@ -48,6 +48,11 @@ final class EngineFunctions: FunctionLibrary {
         }
     }
 
+    func aggregate(named name: String) -> (any ForeignAggregate)? {
+        guard let function = engine.database.aggregate(named: name) else { return nil }
+        return StreamAggregate(function) { [weak self] error in self?.last.withLock { $0 = error.message } }
+    }
+
     /// What reads JSON as a list of this type.
     func lists(_ type: DataType) throws(LeibrixError) -> ListReader {
         ListReader(try queried("CAST(CAST(c0 AS JSON) AS \(type))", [.varchar]))
