@@ -1,8 +1,25 @@
+#define _GNU_SOURCE
 #include "CMariaDB.h"
 
+#include <dlfcn.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+// The archive and the wheel bring their own client library, with its authentication plugins in a folder beside it.
+static void use_bundled_plugins(MYSQL *connection) {
+	Dl_info library;
+	const char *slash = dladdr((void *)mysql_init, &library) ? strrchr(library.dli_fname, '/') : NULL;
+	if (!slash)
+		return;
+	char folder[PATH_MAX];
+	snprintf(folder, sizeof folder, "%.*s/mariadb-plugins", (int)(slash - library.dli_fname), library.dli_fname);
+	if (access(folder, X_OK) == 0)
+		mysql_options(connection, MYSQL_PLUGIN_DIR, folder);
+}
 
 static void initialize(void) {
 	mysql_library_init(0, NULL, NULL);
@@ -24,6 +41,7 @@ MYSQL *lbx_mysql_new(int uses_tls, int verifies_server) {
 	mysql_options(connection, MYSQL_SET_CHARSET_NAME, "utf8mb4");
 	mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &tls);
 	mysql_options(connection, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verify);
+	use_bundled_plugins(connection);
 	return connection;
 }
 
