@@ -61,6 +61,7 @@ let rooms: [Room] = [
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
+    Room(0, "Native/CLeibrix", .c),
     Room(0, "Native/CRSA", .c, links: ["crypto"]),
     Room(0, "Native/CPostgresGrammar", .c, links: ["pg_query"], headers: ["postgres/include"]),
     // Floor 1: no engine yet.
@@ -176,6 +177,10 @@ let rooms: [Room] = [
         "SessionLink", "FlightDoor", "MySQLDoor",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
     ]),
+    Room(6, "App/LeibrixC", uses: [
+        "CLeibrix", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "DatasetEngine", "Connectors", "StreamHost",
+        "ValueFormats", "Leibrix",
+    ]),
     Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
         "Leibrix", "Benchmarks", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
@@ -284,10 +289,16 @@ let unoptimized: [CXXSetting] = [.unsafeFlags(["-O0"], .when(configuration: .deb
 let linkPaths: [LinkerSetting] = [
     .unsafeFlags(deps.flatMap { ["-L\($0)/duckdb/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/duckdb/lib"] })
 ]
+/// libleibrix.so exports the functions of leibrix.h and nothing else.
+let sharedLibrary: [LinkerSetting] = [
+    .unsafeFlags(["-Xlinker", "--version-script=\(Context.packageDirectory)/scripts/packaging/exports.map"]),
+    // Its threads outlive a dlclose.
+    .unsafeFlags(["-Xlinker", "-soname=libleibrix.so", "-Xlinker", "-z", "-Xlinker", "nodelete"]),
+]
 
 func target(_ room: Room) -> Target {
     let dependencies = room.uses.map { Target.Dependency.target(name: $0) }
-    let links = room.links.map { LinkerSetting.linkedLibrary($0) }
+    let links = room.links.map { LinkerSetting.linkedLibrary($0) } + (room.name == "LeibrixC" ? sharedLibrary : [])
     switch room.kind {
     case .c, .system:
         return .target(
@@ -311,6 +322,7 @@ let package = Package(
         ? []
         : [
             .library(name: "Leibrix", targets: ["Leibrix"]),
+            .library(name: "leibrix-c", type: .dynamic, targets: ["LeibrixC"]),
             .executable(name: "leibrix", targets: ["leibrix-cli"]),
         ],
     targets: wantedRooms().map(target) + [.target(name: "Waiting", path: "Tests/Waiting", swiftSettings: swiftSettings)]

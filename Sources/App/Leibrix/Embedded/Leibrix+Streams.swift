@@ -1,10 +1,10 @@
 public import Base
 internal import Columnar
 internal import Platform
-internal import StreamHost
+package import StreamHost
 
 extension Leibrix {
-    var streams: StreamHost { parts.streams }
+    package var streams: StreamHost { parts.streams }
 
     /// A writer of records for a source that CREATE SOURCE made. Members are columns by their names, as spelled or without regard to case.
     public func source<Record: Encodable>(_ name: String, of type: Record.Type) throws(LeibrixError) -> SourceWriter<Record> {
@@ -61,7 +61,7 @@ extension Leibrix {
     }
 
     /// Names outside quotes mean their lower case, as in SQL.
-    static func folded(_ name: String) -> String {
+    package static func folded(_ name: String) -> String {
         name.hasPrefix("\"") && name.hasSuffix("\"") && name.count > 1 ? String(name.dropFirst().dropLast()) : name.lowercased()
     }
 }

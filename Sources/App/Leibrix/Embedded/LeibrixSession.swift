@@ -29,7 +29,7 @@ public final class LeibrixSession: Sendable {
         try await query(sql, parameters, closesSession: false)
     }
 
-    func execute(_ sql: String, _ parameters: [Value]) async throws(LeibrixError) -> String {
+    package func execute(_ sql: String, _ parameters: [Value]) async throws(LeibrixError) -> String {
         let texts = try session.split(sql)
         guard texts.count == 1 || parameters.isEmpty else {
             throw LeibrixError(.syntax, "parameters go with one statement, not \(texts.count)", hint: "Execute them one by one.")
@@ -43,7 +43,9 @@ public final class LeibrixSession: Sendable {
         return tag
     }
 
-    func query(_ sql: String, _ parameters: [Value], closesSession: Bool) async throws(LeibrixError) -> QueryRows {
+    package func query(_ sql: String, _ parameters: [Value], closesSession: Bool) async throws(LeibrixError)
+        -> QueryRows
+    {
         let texts = try session.split(sql)
         guard texts.count == 1 else {
             throw LeibrixError(.syntax, "a query is one statement, not \(texts.count)", hint: "execute(…) runs several.")

@@ -15,6 +15,9 @@ public enum LoaderMain {
     /// For the main function of a program that runs `run()` when its first argument is `loader`.
     public static func isKnownHere() { known.withLock { $0 = "/proc/self/exe" } }
 
+    /// For a library whose host program does not know the command.
+    package static func use(program: String) { known.withLock { $0 = program } }
+
     /// The command that every program with `loaderProgram` must know. Returns when the engine is gone, or has no more use for it.
     public static func run() -> Int32 {
         let link = ChildProcess.linkToParent()

@@ -13,7 +13,7 @@ package struct ArrowMessage {
     private let context: FormatContext
     private let bytesMax: Int
     var nodes: [(rows: Int, nulls: Int)] = []
-    private var buffers: [(offset: Int, bytes: Int)] = []
+    private(set) var buffers: [(offset: Int, bytes: Int)] = []
     private let body: ByteBuffer
 
     init(_ context: FormatContext, bytesMax: Int = bodyBytesMax, body: ByteBuffer = ByteBuffer()) {
@@ -55,7 +55,7 @@ package struct ArrowMessage {
         }
     }
 
-    private mutating func add(_ batch: Batch, _ rows: Range<Int>, as columns: [ResultColumn]) throws(LeibrixError) {
+    mutating func add(_ batch: Batch, _ rows: Range<Int>, as columns: [ResultColumn]) throws(LeibrixError) {
         for (column, told) in zip(batch.columns, columns) {
             let kind = ArrowType.of(told.type).kind
             guard kind == .text || Self.fits(column.type, told.type) else {
