@@ -7,7 +7,7 @@ BUILD = LD_PRELOAD=libmimalloc.so.2 MIMALLOC_LARGE_OS_PAGES=1 $(SWIFT) build
 # Tests/XCTMain.swift finds them without an index.
 BUILD_TESTS = $(BUILD) --disable-index-store --build-tests
 
-.PHONY: setup build run test check lint bench docs fmt fuzz soak examples install package clean
+.PHONY: setup build library run test check lint bench docs fmt fuzz soak examples install package clean
 
 setup:
 	@scripts/setup
@@ -15,6 +15,10 @@ setup:
 # SCRATCH=FOLDER builds there, and not in .build, which one build at a time can use.
 build: setup
 	$(BUILD) -c release --product leibrix $(if $(SCRATCH),--scratch-path $(SCRATCH))
+
+# The C library, as libleibrix-c.so beside the executable. It is installed as libleibrix.so.
+library: build
+	$(BUILD) -c release --product leibrix-c $(if $(SCRATCH),--scratch-path $(SCRATCH))
 
 # The demo: TPC-H as Iceberg tables, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
 # FROM=PATH_OR_URI serves your own tables instead.
@@ -66,17 +70,17 @@ examples:
 	@scripts/setup
 	for name in Trades FraudDetection IoT; do $(SWIFT) run --package-path Examples --scratch-path .build $$name || exit 1; done
 
-# BINARY=PATH takes another build than the release.
+# BINARY=PATH takes another build than the release, with the libleibrix-c.so beside it.
 BINARY ?= .build/release/leibrix
 PREFIX ?= /usr/local
 
 # An installation that needs nothing of this checkout. DESTDIR is put before PREFIX.
-install: $(if $(filter .build/release/leibrix,$(BINARY)),build)
+install: $(if $(filter .build/release/leibrix,$(BINARY)),library)
 	@scripts/setup --package
 	scripts/install $(BINARY) "$(DESTDIR)" $(PREFIX)
 
-# dist/: a .deb and a .tar.gz for any Debian 12.
-package: $(if $(filter .build/release/leibrix,$(BINARY)),build)
+# dist/: a .deb, a .tar.gz and a Python wheel for any Debian 12.
+package: $(if $(filter .build/release/leibrix,$(BINARY)),library)
 	@scripts/setup --package
 	scripts/package $(BINARY)
 
