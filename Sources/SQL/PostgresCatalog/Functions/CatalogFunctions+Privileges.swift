@@ -108,6 +108,8 @@ extension CatalogFunctions {
         if case .string(let name) = value {
             if name == "public" { return DescribedRole(oid: 0, name: name, isSuperuser: false, roles: []) }
             if let role = model.role(named: name) { return role }
+            // psql's \l+ and \db+ ask about it. It has no members.
+            if name == "pg_read_all_stats" { return DescribedRole(oid: 0, name: name, isSuperuser: false, roles: []) }
             throw LeibrixError(.undefinedObject, "role \"\(name)\" does not exist", hint: "SHOW USERS lists them.")
         }
         return model.roles.first { $0.oid == value.number }
