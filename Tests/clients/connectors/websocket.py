@@ -1,6 +1,7 @@
 """WebSocket sources and sinks against the websockets package. usage: websocket.py LEIBRIX FOLDER [CHECK...]"""
 import json
 import queue
+import socket
 import threading
 
 from check import done, equal
@@ -97,7 +98,10 @@ with running:
         port = free_port()
         server.run(f"""CREATE SOURCE bulk (s text);
             CREATE SINK bulky AS SELECT s FROM bulk INTO WEBSOCKET (listen = {port}, token = 't', buffer = '1MB')""")
-        with dial(port, max_queue=1) as reader:
+        # Left to itself the kernel may buffer all that is sent.
+        narrow = socket.create_connection(("127.0.0.1", port))
+        narrow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 17)
+        with dial(port, max_queue=1, sock=narrow) as reader:
             for _ in range(24):
                 server.execute("INSERT INTO bulk VALUES (repeat(chr(1), 100000))")
             server.execute("CHECKPOINT")
