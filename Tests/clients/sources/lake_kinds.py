@@ -174,13 +174,13 @@ delta("by_column", by_column, BY[0])
 
 
 def refused():
-    pq.write_table(pa.table({"ts": [1700000000]}), f"{folder}/pq/seconds.parquet")
+    pq.write_table(pa.table({"ts": [17]}), f"{folder}/pq/numbers.parquet")
     try:
-        lake.load("kinds_pq.seconds", BY[0])
+        lake.load("kinds_pq.numbers", BY[0])
     except psycopg.Error as error:
-        return equal((error.diag.sqlstate, error.diag.message_hint), ("42804", "It must be a DATE or a TIMESTAMP."))
+        return equal((error.diag.sqlstate, "a DATE or a TIMESTAMP" in error.diag.message_hint), ("42804", True))
     return False
 
 
-check("a time column of integers is refused", refused)
+check("a time column of integers that are no Unix times is refused", refused)
 done()
