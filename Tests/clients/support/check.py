@@ -1,6 +1,10 @@
 """What the client scripts share: named checks, and an exit status that says whether all held."""
+import signal
 import sys
 import traceback
+
+# The threads of the Swift tests block signals. Servers started here would inherit that, and never see SIGTERM.
+signal.pthread_sigmask(signal.SIG_SETMASK, [])
 
 failures = 0
 passed = 0
