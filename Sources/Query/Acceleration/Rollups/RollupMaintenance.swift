@@ -41,6 +41,8 @@ final class RollupMaintenance: @unchecked Sendable {
             accelerator.isStopped
         }
         for check in checks where (try? check.agrees(builder)) == false {
+            // Before, for whoever sees the quarantine; after, for results that the rollup gave meanwhile.
+            accelerator.distrustResults()
             quarantine(check.rollup, of: status)
             accelerator.distrustResults()
         }
