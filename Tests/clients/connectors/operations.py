@@ -34,7 +34,8 @@ with running:
         """a paused sink writes nothing, through checkpoints and a kill, and then every row once"""
         postgres.execute("CREATE TABLE sunk (id int)")
         server.run(f"""CREATE SOURCE fed (id int);\nCREATE TABLE sunk (id int);
-            CREATE SINK far FROM fed INTO POSTGRES ({postgres.options}, table = 'sunk');
+            CREATE STREAM passed AS SELECT * FROM fed;
+            CREATE SINK far FROM passed INTO POSTGRES ({postgres.options}, table = 'sunk');
             CREATE SINK near FROM fed INTO TABLE sunk;
             INSERT INTO fed VALUES (0);\nCHECKPOINT;\nALTER SINK far PAUSE;\nALTER SINK near PAUSE""")
         for n in range(5):
@@ -46,7 +47,7 @@ with running:
             equal(target.rows("TABLE sunk"), [(0,)])
             server.run(f"ALTER SINK {sink} RESUME;\nCHECKPOINT")
             equal(sorted(target.rows("TABLE sunk")), [(n,) for n in range(51)])
-        server.run("DROP SINK far;\nALTER SINK near PAUSE")
+        server.run("DROP STREAM passed CASCADE;\nALTER SINK near PAUSE")
         feed("fed", 0, 500_000)
         server.refuses("INSERT INTO fed VALUES (1)", 'paused sink "near"')
         server.refuses("ALTER SINK fed PAUSE", "does not exist")

@@ -115,7 +115,9 @@ extension StreamHost {
             count += 1
         }
         for (name, view) in views { part(1, name) { view.save(to: &$0) } }
-        for (name, buffer) in buffers {
+        for (name, object) in objects {
+            // The rows of a sink's own query are in its target by now, unless it is paused.
+            guard let buffer = buffers[object.isPaused ? object.hiddenStream : name] else { continue }
             part(3, name) { bytes in
                 let saved = buffer.saved()
                 bytes.append(integer: UInt64(bitPattern: saved.lostThrough))
@@ -156,13 +158,14 @@ extension StreamHost {
             offset += count
             guard let name = names[number] else { continue }
             through = max(through, position)
+            let stream = objects[name].flatMap { $0.kind == .sink ? $0.hiddenStream : nil } ?? name
             if kind == 1 {
                 if let view = views[name] { loads.append((name, view, position, start)) }
-            } else if let buffer = buffers[name] {
+            } else if let buffer = buffers[stream] {
                 let (part, types) = (Array(bytes[start..<offset]), buffer.columns.map(\.type.carried))
                 do throws(LeibrixError) {
                     if kind == 3 { try load(part, into: buffer, types: types) } else { try loadEntries(part, into: buffer, types: types) }
-                    skips[name] = position
+                    skips[stream] = position
                 } catch { failures.append((name, error)) }
             }
         }
