@@ -175,6 +175,7 @@ let rooms: [Room] = [
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
         "HTTPClient", "TokenAuth", "Tracing",
+        "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "ResourceControl",
         "ObjectStore",

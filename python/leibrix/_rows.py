@@ -92,7 +92,9 @@ def arrow_stream(rows: Pushable) -> Capsule:
 def parameter_batch(values: Sequence[object]) -> Handle | None:
     if not values:
         return None
-    schema, array = pa.record_batch([pa.array([value]) for value in values], [""] * len(values)).__arrow_c_array__()
+    # Like a literal, a small int is an INTEGER: many functions take no BIGINT.
+    columns = [pa.array([value], pa.int32() if type(value) is int and abs(value) < 2**31 else None) for value in values]
+    schema, array = pa.record_batch(columns, [""] * len(values)).__arrow_c_array__()
     return Handle("batch", "batch_import", Capsule(array, b"arrow_array"), Capsule(schema, b"arrow_schema"))
 
 

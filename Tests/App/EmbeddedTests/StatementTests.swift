@@ -150,4 +150,10 @@ internal import Testing
         #expect(try await second.query("SELECT sum(id) AS s FROM t", as: [String: Int].self) == [["s": 499_500]])
         await second.shutdown()
     }
+
+    @Test func aNumberForATextParameterIsItsDigits() async throws {
+        let db = try await Leibrix.open()
+        #expect(try await db.query("SELECT $1", 42).collect().map(\.values) == [["42"]])
+        await db.shutdown()
+    }
 }

@@ -34,7 +34,7 @@ def run(source: Path) -> str:
 def _() -> None:
     """libleibrix.so exports the functions of leibrix.h, and nothing else"""
     declared = set(re.findall(r"(leibrix_\w+)\(", (include / "leibrix.h").read_text()))
-    equal(set(output("nm", "-D", "--defined-only", "-j", library).split()) ^ declared, set())
+    equal(set(output("nm", "-Dg", "--defined-only", "-j", library).split()) ^ declared, set())
 
 
 @checked

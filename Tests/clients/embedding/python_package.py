@@ -93,6 +93,10 @@ def _() -> None:
     """parameters stay values, results have their types, and a transaction spans calls"""
     for value in True, 1.5, "'; --", b"\0", Decimal("1.25"), NOON, NOON.date(), None, 2**40, dt.time(1, 2):
         equal(db.query("SELECT $1", value).to_tuples(), [(value,)])
+    db.execute("SET TimeZone = 'Asia/Tokyo'")
+    equal(db.query("SELECT $1::timestamptz, repeat('x', $2), 1 = ANY($3)", "2026-01-01 21:00", 2, []).to_tuples(),
+          [(NOON.replace(tzinfo=dt.UTC), "xx", False)])
+    refused("LBX-2001", db.query, "SELECT 1 + $1", "one")
     key = uuid.uuid4()
     equal(db.query("SELECT 2 = ANY($1), $2::uuid, $3 + $4", [1, 2], key, NOON, dt.timedelta(hours=1)).to_tuples(),
           [(True, str(key), NOON.replace(hour=13))])

@@ -1,6 +1,7 @@
 public import Base
 public import Columnar
 internal import Platform
+internal import PostgresInput
 internal import Session
 internal import Synchronization
 
@@ -9,6 +10,7 @@ public final class LeibrixSession: Sendable {
     private let session: SQLSession
     private let servers: TenantServers
     private let isOpen = Atomic<Bool>(true)
+    private let zone = Lock(TimeZone(offset: 0))
 
     init(_ session: SQLSession, _ servers: TenantServers) {
         self.session = session
@@ -29,7 +31,15 @@ public final class LeibrixSession: Sendable {
         try await query(sql, parameters, closesSession: false)
     }
 
-    package func execute(_ sql: String, _ parameters: [Value]) async throws(LeibrixError) -> String {
+    func execute(_ sql: String, _ values: [Value]) async throws(LeibrixError) -> String {
+        try await execute(sql, bound: values.map { .value($0, Self.type($0)) })
+    }
+
+    func query(_ sql: String, _ values: [Value], closesSession: Bool) async throws(LeibrixError) -> QueryRows {
+        try await query(sql, bound: values.map { .value($0, Self.type($0)) }, closesSession: closesSession)
+    }
+
+    package func execute(_ sql: String, bound parameters: [Parameter]) async throws(LeibrixError) -> String {
         let texts = try session.split(sql)
         guard texts.count == 1 || parameters.isEmpty else {
             throw LeibrixError(.syntax, "parameters go with one statement, not \(texts.count)", hint: "Execute them one by one.")
@@ -43,7 +53,7 @@ public final class LeibrixSession: Sendable {
         return tag
     }
 
-    package func query(_ sql: String, _ parameters: [Value], closesSession: Bool) async throws(LeibrixError)
+    package func query(_ sql: String, bound parameters: [Parameter], closesSession: Bool) async throws(LeibrixError)
         -> QueryRows
     {
         let texts = try session.split(sql)
@@ -53,9 +63,11 @@ public final class LeibrixSession: Sendable {
         return try await start(texts[0], parameters, closesSession: closesSession)
     }
 
-    private func start(_ text: StatementText, _ parameters: [Value], closesSession: Bool) async throws(LeibrixError) -> QueryRows {
+    private func start(_ text: StatementText, _ parameters: [Parameter], closesSession: Bool) async throws(LeibrixError)
+        -> QueryRows
+    {
         do throws(LeibrixError) {
-            let statement = try await session.prepare(text, parameterTypes: parameters.map(Self.type))
+            let statement = try await session.prepare(text, parameterTypes: parameters.map(\.declaredType))
             guard statement.parameterTypes.count == parameters.count else {
                 throw LeibrixError(
                     .protocolViolation, "the statement has \(statement.parameterTypes.count) parameters but \(parameters.count) were given",
@@ -67,12 +79,22 @@ public final class LeibrixSession: Sendable {
             case .empty, .command: columns = []
             case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Push into a source, or INSERT.")
             }
-            let execution = try await session.execute(statement, parameters: parameters).finished()
+            let zone = currentZone()
+            let values = try zip(parameters, statement.parameterTypes).map { parameter, type throws(LeibrixError) in
+                try parameter.value(as: type, in: zone)
+            }
+            let execution = try await session.execute(statement, parameters: values).finished()
             return QueryRows(columns.map { DataType.Field($0.name, $0.type) }, execution, session, closesSession ? self : nil)
         } catch {
             try? await session.endImplicitTransaction(failed: true).finished()
             throw error
         }
+    }
+
+    private func currentZone() -> TimeZone {
+        let changed = session.takeParameterStatus().last { $0.name.lowercased() == "timezone" }
+        if let named = changed.flatMap({ TimeZone(named: $0.value) }) { zone.withLock { $0 = named } }
+        return zone.withLock { $0 }
     }
 
     /// The type a value has by itself; nil leaves it to the statement.

@@ -11,7 +11,7 @@ public func leibrix_execute(_ connection: OpaquePointer?, _ sql: CText, _ parame
     status {
         unsafe tag?.pointee = nil
         let (sql, values) = try unsafe (string(sql), BatchHandle.parameters(parameters))
-        let last = try unsafe ConnectionHandle.from(connection).withSession { try await $0.execute(sql, values) }
+        let last = try unsafe ConnectionHandle.from(connection).withSession { try await $0.execute(sql, bound: values) }
         unsafe tag?.pointee = strdup(last)
     }
 }
@@ -23,7 +23,7 @@ public func leibrix_query(_ connection: OpaquePointer?, _ sql: CText, _ paramete
     unsafe status(handle: out) {
         let (sql, values) = try unsafe (string(sql), BatchHandle.parameters(parameters))
         return try unsafe ConnectionHandle.from(connection).withSession { session -> ResultHandle in
-            let rows = try await session.query(sql, values, closesSession: false)
+            let rows = try await session.query(sql, bound: values, closesSession: false)
             var batches: [Batch] = []
             while let batch = try await rows.nextBatch() { batches.append(batch) }
             return ResultHandle(rows.columns, batches)

@@ -83,13 +83,13 @@ final class ConnectionHandle: Handle, Sendable {
         try sessionTurn.withLock { _ in try call { _, session in try blocking { try await body(session) } } }
     }
 
-    func queryStream(_ sql: String, _ parameters: [Value]) throws -> StreamHandle {
+    func queryStream(_ sql: String, _ parameters: [Parameter]) throws -> StreamHandle {
         try withDatabase { database in
             let session = try database.session()
             state.withLock { $0.sessions[ObjectIdentifier(session)] = session }
             defer { state.withLock { $0.sessions[ObjectIdentifier(session)] = nil } }
             do {
-                let rows = try blocking { try await session.query(sql, parameters, closesSession: true) }
+                let rows = try blocking { try await session.query(sql, bound: parameters, closesSession: true) }
                 return makeStream(QueryBatches(rows: rows, session: session))
             } catch {
                 try blocking { await session.close() }
