@@ -48,7 +48,10 @@ extension ViewMaintenance {
 
     /// The streams, views and sinks that call a function.
     package func callers(of function: FunctionDefinition, in catalog: TableCatalog) -> [StreamObject] {
-        host.namedObjects.filter { catalog.functions(calledBy: $0.query ?? "").contains { $0.id == function.id } }
+        let all = catalog.functions
+        return host.namedObjects.filter {
+            catalog.functions(calledBy: $0.query ?? "", among: all).contains { $0.id == function.id }
+        }
     }
 
     /// The views that must be made again with a transaction's functions: a row must be retracted with the value that
