@@ -104,6 +104,8 @@ with running:
         with dial(port, max_queue=1, sock=narrow) as reader:
             for _ in range(24):
                 server.execute("INSERT INTO bulk VALUES (repeat(chr(1), 100000))")
+                # The latest commit is kept whole, so one commit of all rows would overflow nothing.
+                server.expect("SELECT backlog_rows FROM leibrix.sinks WHERE sink = 'bulky'", [(0,)])
             server.execute("CHECKPOINT")
             failure(lambda: [reader.recv(30) for _ in range(25)])
 
