@@ -56,6 +56,20 @@ with running:
         server.run("DROP SINK near;\nINSERT INTO fed VALUES (1);\nDROP SOURCE fed;\nCHECKPOINT")
 
     @checked
+    def failing_sinks() -> None:
+        """a source that waits behind a failing sink says so, and can be dropped"""
+        postgres.execute("CREATE TABLE gone (id int)")
+        server.run(f"""CREATE SOURCE many (id int);
+            CREATE SINK failing FROM many INTO POSTGRES ({postgres.options}, table = 'gone')""")
+        postgres.execute("DROP TABLE gone")
+        feed("many", 0, 500_000)
+        with open(f"{FOLDER}/waiting.json", "w") as file:
+            file.write('{"id": 1}\n')
+        server.execute(f"CREATE SOURCE waiting (id int) FROM FILES (path = '{file.name}') FORMAT JSON")
+        server.reports("source", "waiting", "BACKPRESSURED")
+        server.run("DROP SOURCE waiting;\nDROP SINK failing;\nDROP SOURCE many;\nCHECKPOINT")
+
+    @checked
     def paused_mirrors() -> None:
         """a catalog's mirrors pause together, keep their slot through a kill, and catch up"""
         postgres.execute("CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY)")

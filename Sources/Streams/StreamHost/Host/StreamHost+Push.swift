@@ -16,6 +16,10 @@ extension StreamHost {
             throw LeibrixError(.streamUndefined, "source \"\(source)\" does not exist", hint: "SHOW SOURCES lists what there is.")
         }
         if object.failure != nil { throw Self.failed(object) }
+        // A connector tries again by itself. While it waited here it could not be paused, dropped or shut down.
+        if !position.isEmpty, isSinkBehind {
+            throw LeibrixError(.streamRejected, "a sink is too far behind", hint: "leibrix.sinks shows its backlog.")
+        }
         try waitForSinks(mayReject: true)
         let screen = SourceScreen(self, object)
         let batches = try screen.admit(batches.filter { $0.rowCount > 0 }, isFromConnector: !position.isEmpty)
@@ -199,11 +203,15 @@ extension StreamHost {
         wakeSinks()
     }
 
+    private var isSinkBehind: Bool {
+        state.withLock { state in
+            !state.sinks.isEmpty && state.buffers.values.contains { $0.heldRows > StreamHostLimits.sinkLagRowsMax }
+        }
+    }
+
     /// Rows wait where a sink is too far behind.
     func waitForSinks(mayReject: Bool = false) throws(LeibrixError) {
-        while state.withLock({ state in
-            !state.sinks.isEmpty && state.buffers.values.contains { $0.heldRows > StreamHostLimits.sinkLagRowsMax }
-        }) {
+        while isSinkBehind {
             if state.withLock({ $0.isClosed }) { throw LeibrixError(.shuttingDown, "the server is shutting down") }
             if mayReject { try rejectIfPausedSinkIsFull() }
             Pause.milliseconds(2)
