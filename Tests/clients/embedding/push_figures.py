@@ -14,16 +14,16 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-# 810.2 seconds of event time, so that the last batches close a window.
-ROWS, KEYS, ROWS_PER_MS, TARGET = 989 * 8192, 1000, 10, 20
+# laminardb stalls with several thousand batches queued.
+BATCHES, KEYS, TARGET = 1000, 1000, 20
+# The event time ends just after 810 s, so the last batches close the windows up to 510 s.
+SPAN_MS, CLOSED_MS = 811_000, 510_000
 SOURCE = "CREATE SOURCE numbers (k BIGINT, v BIGINT, ts BIGINT, WATERMARK FOR ts AS ts - INTERVAL '300' SECOND)"
 QUERIES = {
     "window": """SELECT k, count(*) AS n, sum(v) AS total, avg(v) AS mean FROM numbers
         GROUP BY k, TUMBLE(ts, INTERVAL '10' SECOND) EMIT ON WINDOW CLOSE""",
     "filter": "SELECT v, k AS n FROM numbers WHERE k = 1",
 }
-# What the results' column n adds up to.
-EXPECTED = {"window": (810 - 300) * 1000 * ROWS_PER_MS, "filter": len(range(1, ROWS, KEYS))}
 Push = Callable[[str, pa.RecordBatch], object]
 Receive = Callable[[pa.Table], None]
 subscriptions: list[object] = []
@@ -55,27 +55,29 @@ def open_laminardb(query: str, receive: Receive) -> Push:
     return db.insert
 
 
-def rows(numbers: np.ndarray) -> pa.RecordBatch:
-    return pa.record_batch({"k": numbers % KEYS, "v": numbers, "ts": 1_767_225_600_000 + numbers // ROWS_PER_MS})
-
-
 def measure(engine: str, query: str, size: int) -> float:
     """Rows a second."""
-    batches = [rows(np.arange(start, start + size)) for start in range(0, ROWS, size)]
+    numbers = np.arange(BATCHES * size)
+    times = numbers * SPAN_MS // len(numbers)
+    # Not slices of one table: with those, laminardb does not deliver its results in time.
+    batches = [pa.record_batch({"k": part % KEYS, "v": part.copy(), "ts": 1_767_225_600_000 + times[part]})
+               for part in np.split(numbers, BATCHES)]
+    # What the results' column n adds up to.
+    expected = pc.sum(times < CLOSED_MS if query == "window" else numbers % KEYS == 1).as_py()
     complete, counted = threading.Event(), 0
 
     def receive(results: pa.Table) -> None:
         nonlocal counted
         counted += pc.sum(results["n"], min_count=0).as_py()
-        if counted >= EXPECTED[query]:
+        if counted >= expected:
             complete.set()
 
     push = {"leibrix": open_leibrix, "laminardb": open_laminardb}[engine](QUERIES[query], receive)
     start = time.perf_counter()
     for batch in batches:
         push("numbers", batch)
-    assert complete.wait(25) and counted == EXPECTED[query], f"{engine} counts {counted} of {EXPECTED[query]}"
-    return ROWS / (time.perf_counter() - start)
+    assert complete.wait(25) and counted == expected, f"{engine} counts {counted} of {expected}"
+    return len(numbers) / (time.perf_counter() - start)
 
 
 if sys.argv[1:]:
