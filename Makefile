@@ -59,7 +59,8 @@ fuzz:
 	scripts/fuzz $(or $(SECONDS),60)
 
 # Longer runs of the same tests: clients of every kind for an hour (SECONDS), a thousand refreshes under load, thousands of generated queries.
-soak:
+# It begins with the release build, whose optimiser may fail where a debug build does not.
+soak: build
 	@scripts/setup --tests
 	$(BUILD_TESTS)
 	LEIBRIX_SOAK=1 LEIBRIX_SOAK_SECONDS=$(or $(SECONDS),3600) LEIBRIX_QUERIES=$(or $(QUERIES),5000) \
