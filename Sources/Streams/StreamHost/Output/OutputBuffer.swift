@@ -247,10 +247,11 @@ final class OutputBuffer: Sendable {
     var lostThrough: Int64 { state.withLock { $0.lostThrough } }
 
     /// Waits for a row at the cursor, or the end.
-    func wait(for cursor: Int) async {
+    /// `isCancelled` is read under the lock, so that a `wakeAll` just before the wait is not missed.
+    func wait(for cursor: Int, unless isCancelled: @Sendable () -> Bool = { false }) async {
         await withCheckedContinuation { continuation in
             let isReady = state.withLock { state -> Bool in
-                if cursor < state.durableEnd || cursor < state.first || state.isClosed { return true }
+                if cursor < state.durableEnd || cursor < state.first || state.isClosed || isCancelled() { return true }
                 state.waiters.append(continuation)
                 return false
             }

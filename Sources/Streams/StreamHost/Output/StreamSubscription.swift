@@ -51,7 +51,7 @@ public final class StreamSubscription: Sendable {
                 if let rows = rows(entry) { return rows }
             case .lost: throw behind
             case .closed: return nil
-            case .nothing: await buffer.wait(for: now)
+            case .nothing: await buffer.wait(for: now) { self.isCancelled.load(ordering: .acquiring) }
             }
         }
         return nil
