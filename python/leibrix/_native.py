@@ -7,7 +7,7 @@ from pathlib import Path
 
 _BUNDLED = Path(__file__).parent / "_runtime/lib/libleibrix.so"
 # RTLD_LOCAL keeps our DuckDB apart from that of the duckdb package.
-_library = ctypes.CDLL(os.environ.get("LEIBRIX_LIBRARY") or str(_BUNDLED), mode=os.RTLD_LOCAL)
+_library = ctypes.CDLL(os.environ.get("LIBLEIBRIX_PATH") or str(_BUNDLED), mode=os.RTLD_LOCAL)
 for _name in "version", "last_error", "last_error_code", "last_error_sqlstate", "last_error_hint":
     getattr(_library, f"leibrix_{_name}").restype = c_char_p
 _library.leibrix_is_closed.restype = _library.leibrix_stream_is_active.restype = c_bool

@@ -16,7 +16,7 @@ struct SharedLibraryTests {
         let folder = TemporaryFolder("embedding")
         defer { folder.remove() }
         let command = [
-            "LEIBRIX_LIBRARY=\(library)", "PYTHONPATH=\(ClientTests.folder)/support:\(BuiltExecutable.root)/python",
+            "LIBLEIBRIX_PATH=\(library)", "PYTHONPATH=\(ClientTests.folder)/support:\(BuiltExecutable.root)/python",
             BuiltExecutable.python("venv-lake"), "-B", "\(ClientTests.folder)/embedding/\(script)",
         ]
         let result = try CommandResult.run("/usr/bin/env", command + arguments + [folder.path], seconds: 600)
