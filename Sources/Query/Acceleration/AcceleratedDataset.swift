@@ -59,7 +59,7 @@ final class AcceleratedDataset: Sendable {
         return state.withLock { state in
             state.hasChanged = state.hasChanged || isReplaced || old.declared != status.declared
             state.status = status
-            state.partials.limit(to: new == nil ? 0 : state.budget - state.rollupBytes(declared: false))
+            state.partials.share(new == nil ? 0 : state.budget, withRollupBytes: state.rollupBytes(declared: false))
             return new != nil && (state.hasChanged || !state.checks.isEmpty || state.needsAdvice(at: now))
         }
     }

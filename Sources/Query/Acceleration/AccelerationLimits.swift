@@ -7,6 +7,8 @@ enum AccelerationLimits {
     /// Rows for each group, below which neither a partial nor a rollup saves enough.
     static let reductionMin = 4
 
+    /// With more groups in a row group, computing and merging partials takes several times as long as the plain query.
+    static let rowGroupGroupsMax = 16_384
     /// Automatic rollups and cached partials together take this share of their dataset's size, or the minimum.
     static let memoryShare = 0.2
     static let memoryBytesMin = 8 << 20
@@ -15,8 +17,8 @@ enum AccelerationLimits {
     /// Partials of ragged time edges, for each query shape: a window that moves with now() never asks for one twice.
     static let edgePartialsMax = 16
 
-    /// Merged partials take at most this part of the partials' memory.
-    static let mergedShare = 0.25
+    /// Merged partials take at most this part of the budget that partials share with rollups.
+    static let mergedShare = 0.1
     static let mergedPartialsMax = 256
     static let demandsMax = 512
     static let candidatesMax = 256

@@ -42,7 +42,8 @@ public final class Accelerator: Sendable {
             let rowsMin = isLoneJoin ? AccelerationLimits.joinedSingleEpochRowsMin : AccelerationLimits.datasetRowsMin
             if estimate.rows < rowsMin { return "the dataset has fewer than \(rowsMin) rows" }
             let reduces = estimate.sliceGroups * AccelerationLimits.reductionMin <= estimate.sliceRows
-            return reduces ? nil : "it has nearly as many groups as rows"
+            guard reduces else { return "it has nearly as many groups as rows" }
+            return estimate.sliceGroups <= AccelerationLimits.rowGroupGroupsMax ? nil : "it has too many groups"
         }
     }
 

@@ -62,6 +62,20 @@ import Testing
         #expect(accelerator.plan(facts.aggregates[0]).summary.scannedSlices == 2)
     }
 
+    @Test func aCurrentMergedPartialOutlastsOthersAndARollupBuild() throws {
+        let step = AggregateStep.scan(rows: 0..<100, nil)
+        let partial = try #require(try connection.compute(step, of: bind("sum(v)").aggregates[0], groupsMax: 4))
+        var cache = PartialCache()
+        cache.share(100_000, withRollupBytes: 0)
+        for number in 0..<100 {
+            cache.add(.init(shape: "\(number)", isCurrent: number == 0, slices: [], partial: partial))
+        }
+        cache.share(100_000, withRollupBytes: 120_000)
+        #expect(["0", "1", "99"].map { cache.merged.entries(of: $0).count } == [1, 0, 1] && cache.bytes <= 10_000)
+        cache.share(0, withRollupBytes: 0)
+        #expect(cache.bytes == 0)
+    }
+
     @Test func partialsStayInTheirBudgetAndGoWithTheirEpoch() throws {
         let step = AggregateStep.scan(rows: 0..<100, nil)
         let partial = try #require(try connection.compute(step, of: bind("sum(v)").aggregates[0], groupsMax: 4))

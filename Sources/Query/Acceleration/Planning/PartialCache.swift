@@ -34,6 +34,7 @@ struct PartialCache: Sendable {
     private var shapeBytes: Int = 0
     private(set) var merged = MergedPartials()
     private(set) var bytesMax = 0
+    private var mergedBytesMax: Int = 0
     private var shapes: [String: Shape] = [:]
     /// Counts half-lives.
     private var clock = 0.0
@@ -72,14 +73,18 @@ struct PartialCache: Sendable {
         limit(to: bytesMax)
     }
 
-    private var mergedBytesMax: Int { Int(Double(bytesMax) * AccelerationLimits.mergedShare) }
-
     mutating func keep(epochs: Set<UInt64>) {
         merged.remove { $0.slices.contains { !epochs.contains($0.epoch) } }
         for (name, var shape) in shapes where shape.partials.keys.contains(where: { !epochs.contains($0.epoch) }) {
             shape.partials = shape.partials.filter { epochs.contains($0.key.epoch) }
             store(shape, as: name)
         }
+    }
+
+    /// Merged partials keep their part while rollups and their successors briefly fill the whole budget.
+    mutating func share(_ budget: Int, withRollupBytes rollupBytes: Int) {
+        mergedBytesMax = Int(Double(budget) * AccelerationLimits.mergedShare)
+        limit(to: budget - rollupBytes)
     }
 
     mutating func limit(to budget: Int) {

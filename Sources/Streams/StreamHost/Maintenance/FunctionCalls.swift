@@ -4,7 +4,9 @@ internal import SQLSyntax
 extension TableCatalog {
     /// The users' functions that a text may call, itself or through others. Overloads are not told apart.
     func functions(calledBy sql: String, among all: [FunctionDefinition]? = nil) -> [FunctionDefinition] {
-        var (found, left) = ([FunctionDefinition](), (all ?? functions).filter { !$0.isProcedure && !$0.returnsTrigger })
+        var (found, left) = (
+            [FunctionDefinition](), (all ?? functions).filter { !$0.isProcedure && !$0.returnsTrigger }
+        )
         var texts = [sql]
         while !left.isEmpty, let next = texts.popLast() {
             guard let text = try? SQLText(next) else { continue }
