@@ -57,8 +57,11 @@ public final class TLSClient {
         ERR_clear_error()
         let count = unsafe SSL_read(handle, space.baseAddress, Int32(clamping: space.count))
         if count > 0 { return Int(count) }
-        if unsafe SSL_get_error(handle, count) == SSL_ERROR_ZERO_RETURN { return 0 }
-        throw LeibrixError(.io, "receiving by TLS: \(Self.reason())")
+        let status = unsafe SSL_get_error(handle, count)
+        if status == SSL_ERROR_ZERO_RETURN { return 0 }
+        // The descriptor blocks, so this is its timeout, which a watch must not take for an outage.
+        let reason = status == SSL_ERROR_WANT_READ ? "no answer in time" : Self.reason()
+        throw LeibrixError(.io, "receiving by TLS: \(reason)")
     }
 
     private static func reason() -> String {
