@@ -221,8 +221,27 @@ void RunWholeField(DataChunk &input, ExpressionState &state, Vector &result) {
 	UnaryExecutor::ExecuteWithNulls<T, int64_t>(input.data[1], result, input.size(), extract);
 }
 
+// With the bounds of a year, DuckDB groups by an array instead of a hash table.
+unique_ptr<BaseStatistics> YearBounds(ClientContext &context, FunctionStatisticsInput &input) {
+	auto &times = input.child_stats[1];
+	auto name = KnownText(context, *input.expr.children[0]).value_or("");
+	if (!StringUtil::CIEquals(name, "year") || !NumericStats::HasMinMax(times)) {
+		return nullptr;
+	}
+	auto first = NumericStats::GetMin<date_t>(times), last = NumericStats::GetMax<date_t>(times);
+	if (first > last || first < Date::FromDate(1, 1, 1) || !Date::IsFinite(last)) {
+		return nullptr;
+	}
+	auto years = NumericStats::CreateEmpty(INT8);
+	NumericStats::SetMin(years, Value::BIGINT(Date::ExtractYear(first)));
+	NumericStats::SetMax(years, Value::BIGINT(Date::ExtractYear(last)));
+	years.CopyValidity(times);
+	return years.ToUnique();
+}
+
 ScalarFunction WholeField(const LogicalType &type, scalar_function_t run) {
 	ScalarFunction function("lbx_whole_field", {TEXT, type}, INT8, run);
+	function.SetStatisticsCallback(type == LogicalType::DATE ? YearBounds : nullptr);
 	function.SetInitStateCallback([](ExpressionState &state, const BoundFunctionExpression &call, FunctionData *) {
 		auto name = KnownText(state.GetContext(), *call.children[0]).value_or("");
 		if (!IsWholeField(name)) {
