@@ -36,7 +36,9 @@ struct MaterializedViewHandler: StatementWork {
     func prepareCommit() async throws(LeibrixError) -> Commit? {
         let changes = context.work.views
         context.work.views = ViewChanges()
-        guard let host = context.server.streams, !changes.isEmpty || !host.objects.isEmpty else { return nil }
+        guard let host = context.server.streams, !changes.isEmpty || !ViewMaintenance(host).objects.isEmpty else {
+            return nil
+        }
         let parked = try await maintaining { (views, catalog) throws(LeibrixError) in
             try views.prepare(changes, catalog)
         }

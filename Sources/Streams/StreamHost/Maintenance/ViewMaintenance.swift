@@ -17,6 +17,8 @@ internal import TableEngine
 final class ViewSuspensions: Sendable {
     /// A name once for each commit. Locked while views are parked or made, outside of the host's own locks.
     private let names = Lock<[String]>([])
+    /// The view that is being made again. For a moment the host does not list it, and no commit may overlook it.
+    fileprivate let rebuilt = Lock<[StreamObject]>([])
 
     fileprivate func locked(_ body: (inout [String]) throws(LeibrixError) -> Void) throws(LeibrixError) {
         let failure = names.withLock { names -> LeibrixError? in
@@ -35,9 +37,12 @@ package struct ViewMaintenance: Sendable {
 
     package init(_ host: StreamHost) { self.host = host }
 
+    /// Those that a commit must consider.
+    package var objects: [StreamObject] { host.suspensions.rebuilt.withLock { $0 + host.objects } }
+
     /// Step 1. Returns the names that `finish` must be given.
     package func prepare(_ changes: ViewChanges, _ catalog: TableCatalog) throws(LeibrixError) -> [String] {
-        let outdated = host.objects.filter { object in
+        let outdated = objects.filter { object in
             guard let backing = object.backing else {
                 return changes.dropped[object.name] == object.number && isRebuildable(object)
             }
@@ -103,6 +108,8 @@ package struct ViewMaintenance: Sendable {
             return try host.drop(parked.name, .view, cascade: true)
         }
         view.number = parked.number
+        host.suspensions.rebuilt.withLock { [view] in $0 = [view] }
+        defer { host.suspensions.rebuilt.withLock { $0 = [] } }
         do throws(LeibrixError) { try host.create(views.resolved(view, in: catalog), orReplace: true) } catch {
             if error.code == .shuttingDown { throw error }
             return try host.defining { () throws(LeibrixError) in

@@ -53,7 +53,9 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
     }
 
-    @Test(arguments: ["stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output"])
+    @Test(arguments: [
+        "stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output", "view_redefinition",
+    ])
     func streams(script: String) throws {
         let folder = TemporaryFolder("streams")
         let arguments = ["\(Self.folder)/streams/\(script).py", BuiltExecutable.leibrix, folder.path]
