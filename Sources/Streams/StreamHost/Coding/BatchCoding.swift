@@ -1,16 +1,19 @@
 // Rows as bytes, in the log and in saved views. Little-endian, columns one after another; the types are the reader's knowledge.
 //
-//   u32 rows · u16 columns · per column: u8 has NULLs · [words of validity, if it has]
-//                                        fixed width: rows * width bytes
+//   u32 rows · u16 columns · per column: u8 flags: 1 has NULLs, 2 packed · [words of validity, if it has]
+//                                        fixed width: rows * width bytes, or PackedIntegers
 //                                        text:        u32 length a row, then the bytes
 internal import Base
 internal import Columnar
 
 enum BatchCoding {
-    static func append(_ batch: Batch, to bytes: inout [UInt8]) {
+    static let hasNullsFlag: UInt8 = 1
+    static let packedFlag: UInt8 = 2
+
+    static func append(_ batch: Batch, to bytes: inout [UInt8], packing: Bool = false) {
         bytes.append(integer: UInt32(batch.rowCount))
         bytes.append(integer: UInt16(batch.columns.count))
-        for column in batch.columns { append(column, rows: batch.rowCount, to: &bytes) }
+        for column in batch.columns { append(column, rows: batch.rowCount, to: &bytes, packing: packing) }
     }
 
     /// What `append` adds, long texts left out.
@@ -18,8 +21,9 @@ enum BatchCoding {
         batch.columns.reduce(8) { $0 + 1 + batch.rowCount * $1.type.physicalWidth + ($1.hasNulls ? (batch.rowCount + 63) / 64 * 8 : 0) }
     }
 
-    static func append(_ column: Column, rows: Int, to bytes: inout [UInt8]) {
-        bytes.append(column.hasNulls ? 1 : 0)
+    static func append(_ column: Column, rows: Int, to bytes: inout [UInt8], packing: Bool = false) {
+        let flags = bytes.count
+        bytes.append(column.hasNulls ? hasNullsFlag : 0)
         if column.hasNulls {
             for word in 0..<(rows + 63) / 64 {
                 var bits: UInt64 = 0
@@ -34,6 +38,12 @@ enum BatchCoding {
                 unsafe text.withUnsafeBufferPointer { unsafe bytes.append(contentsOf: $0) }
             }
         } else if let data = unsafe column.rawData {
+            if packing, rows >= PackedIntegers.rowsMin, column.type.physicalWidth == 8,
+                PackedIntegers.append(column.values(as: Int64.self).extracting(first: rows), to: &bytes)
+            {
+                bytes[flags] |= packedFlag
+                return
+            }
             unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(start: data, count: rows * column.type.physicalWidth))
         }
     }
@@ -87,7 +97,8 @@ private final class BatchMemory: @unchecked Sendable {
 
     func read(_ bytes: [UInt8], _ offset: inout Int, _ rows: Int, _ type: DataType) throws(LeibrixError) -> Column {
         guard offset < bytes.count else { throw .damagedRows }
-        let hasNulls = bytes[offset] == 1
+        let hasNulls = bytes[offset] & BatchCoding.hasNullsFlag != 0
+        let isPacked = bytes[offset] & BatchCoding.packedFlag != 0
         offset += 1
         var validity: UnsafePointer<UInt64>?
         if hasNulls {
@@ -98,6 +109,12 @@ private final class BatchMemory: @unchecked Sendable {
         let data: UnsafeMutableRawPointer
         if type.base == .varchar || type.base == .blob {
             unsafe data = try unsafe texts(bytes, &offset, rows)
+        } else if isPacked {
+            guard type.physicalWidth == 8 else { throw .damagedRows }
+            unsafe data = unsafe block(rows * 8)
+            try PackedIntegers.read(bytes, at: &offset, rows: rows) { row, value in
+                unsafe data.storeBytes(of: value, toByteOffset: row * 8, as: UInt64.self)
+            }
         } else {
             let size = rows * type.physicalWidth
             guard offset + size <= bytes.count else { throw .damagedRows }

@@ -21,13 +21,13 @@ enum InputRecord {
     static let timeKind = LogKind(rawValue: 7)
     static let beginKind = LogKind(rawValue: 8)
 
-    static func rows(micros: Int64, object: Int64, position: String, _ batches: ArraySlice<Batch>) -> [UInt8] {
+    static func rows(micros: Int64, object: Int64, position: String, _ batches: [Batch], packing: Bool) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(batches.reduce(32 + position.utf8.count) { $0 + BatchCoding.byteCount($1) })
         bytes.append(integer: UInt64(bitPattern: micros))
         bytes.append(integer: UInt64(bitPattern: object))
         bytes.append(text: position)
-        for batch in batches { BatchCoding.append(batch, to: &bytes) }
+        for batch in batches { BatchCoding.append(batch, to: &bytes, packing: packing) }
         return bytes
     }
 

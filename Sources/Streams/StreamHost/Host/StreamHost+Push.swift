@@ -24,7 +24,11 @@ extension StreamHost {
         let screen = SourceScreen(self, object)
         let batches = try screen.admit(batches.filter { $0.rowCount > 0 }, isFromConnector: !position.isEmpty)
         guard !batches.isEmpty || !position.isEmpty else { return state.withLock { $0.position } }
-        var payload = log == nil ? [] : InputRecord.rows(micros: 0, object: object.number, position: position, batches[...])
+        var payload =
+            log == nil
+            ? []
+            : InputRecord.rows(
+                micros: 0, object: object.number, position: position, batches, packing: configuration.packsLog)
         let check = { () throws(LeibrixError) in try self.checkRows(batches, for: source) }
         let made = try recorded(&payload, InputRecord.rowsKind, urgency: .now, checking: check) { () throws(LeibrixError) in
             guard let handle = self.state.withLock({ $0.handles[source] }) else {

@@ -37,6 +37,8 @@ public struct StreamHostConfiguration: Sendable {
     public var keepsLog = true
     /// A new log takes no space before the first record.
     public var allocatesLogLate = false
+    /// Whether large batches are logged with `PackedIntegers`, which releases before 0.3 cannot read.
+    public var packsLog = true
     /// Connectors that CREATE SOURCE may name.
     public var connectors = ConnectorRegistry()
     /// Formats that files may have beside JSON and CSV, by name in lower case.
