@@ -2,7 +2,6 @@
 // tenants share only the one thread that builds rollups.
 package import Base
 package import DuckDBKit
-internal import Glibc
 package import Platform
 internal import Synchronization
 
@@ -12,14 +11,11 @@ public final class Accelerator: Sendable {
     let datasets = Lock<[String: RollupMaintenance]>([:])
     private let directory: String
     private let clock: Clock
-    private let pool = BlockingPool(name: "rollups", threads: 1)
+    private let pool = BlockingPool(name: "rollups", threads: 1, priority: .rollups)
     private let builder = Lock<Connection?>(nil)
     private let isScheduled = Atomic(false)
     private let stopped = Atomic(false)
     private let quarantines = Atomic<UInt64>(0)
-
-    /// Lower than queries and loads, and still a seventh of a processor that they saturate.
-    private static let niceness: Int32 = 8
 
     package init(directory: String, learns: Bool = true, clock: Clock = .system) {
         (self.directory, self.learns, self.clock) = (directory, learns, clock)
@@ -118,7 +114,6 @@ public final class Accelerator: Sendable {
 
     private func maintain(_ own: RollupMaintenance) {
         guard !isStopped else { return }
-        _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, Self.niceness)
         do throws(LeibrixError) { try own.run(for: self) } catch {
             Log.warning("rollup.maintenance", .text("error", error.description))
         }

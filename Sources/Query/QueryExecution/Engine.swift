@@ -21,7 +21,7 @@ package final class Engine: Sendable {
         aggregates: AggregateAdmission, _ metrics: MetricsRegistry
     ) {
         self.results = results
-        pool = BlockingPool(name: "engine", threads: limits.running)
+        pool = BlockingPool(name: "engine", threads: limits.running, priority: .queries)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
         executors = ExecutorPool(
             database: database, executorsMax: limits.executors, admission: aggregates, binds: binds)

@@ -61,7 +61,7 @@ final class TenantParts: Sendable {
             if let coordinator { try StreamDefinitions(storage, worker: principals.store, coordinator) } else {
                 principals.store
             }
-        let engine = try Database(Self.engine(tenant, name, configuration, directory))
+        let engine = try Self.open(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         shards?.install(into: connection)
         for function in configuration.functions.scalars { try connection.register(function) }
@@ -172,6 +172,8 @@ final class TenantParts: Sendable {
         streams.cores = configuration.streamCores
         streams.allocatesLogLate = true
         streams.variables = configuration.variables
+        // During a rolling upgrade a replicated log may be opened by a standby of the release before.
+        streams.packsLog = streams.disk is LinuxDisk
         streams.secrets = { rules.secrets(of: tenant) }
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.connectors = configuration.connectors
@@ -237,6 +239,13 @@ final class TenantParts: Sendable {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
         }
         sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
-        try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")
+        try ThreadPriority.queries.run(name: "duckdb") { [connection] () throws(LeibrixError) in
+            try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")
+        }
+    }
+
+    /// DuckDB's workers inherit the priority of the thread that opens it, or changes their number.
+    private static func open(_ configuration: DatabaseConfiguration) throws(LeibrixError) -> Database {
+        try ThreadPriority.queries.run(name: "duckdb") { () throws(LeibrixError) in try Database(configuration) }
     }
 }

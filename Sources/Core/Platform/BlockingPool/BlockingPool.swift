@@ -10,12 +10,11 @@ public final class BlockingPool: Sendable {
     public let threadsMax: Int
     private let queue: WorkQueue
 
-    /// The threads of a background pool yield the processors to all others that want them.
-    public init(name: String, threads: Int, isBackground: Bool = false) {
+    public init(name: String, threads: Int, priority: ThreadPriority = .normal) {
         precondition(threads > 0)
         self.name = name
         self.threadsMax = threads
-        self.queue = WorkQueue(name: name, threadsMax: threads, isBackground: isBackground)
+        self.queue = WorkQueue(name: name, threadsMax: threads, priority: priority)
     }
 
     deinit { queue.stop() }
@@ -47,7 +46,7 @@ public final class BlockingPool: Sendable {
 private final class WorkQueue: @unchecked Sendable {
     private let name: String
     private let threadsMax: Int
-    private let isBackground: Bool
+    private let priority: ThreadPriority
     private let lock: UnsafeMutablePointer<pthread_mutex_t>
     private let ready: UnsafeMutablePointer<pthread_cond_t>
     private let watch = LockWatch()
@@ -56,9 +55,9 @@ private final class WorkQueue: @unchecked Sendable {
     private var idle = 0
     private var stopped = false
 
-    init(name: String, threadsMax: Int, isBackground: Bool) {
+    init(name: String, threadsMax: Int, priority: ThreadPriority) {
         self.name = name
-        self.isBackground = isBackground
+        self.priority = priority
         self.threadsMax = threadsMax
         unsafe lock = .allocate(capacity: 1)
         unsafe ready = .allocate(capacity: 1)
@@ -122,8 +121,7 @@ private final class WorkQueue: @unchecked Sendable {
     }
 
     private func loop() {
-        // On Linux 0 is the calling thread, and a thread's own priority is not its process's.
-        if isBackground { _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 19) }
+        if priority != .normal { priority.adopt() }
         while let body = next() { body() }
     }
 

@@ -40,7 +40,7 @@ public final class DatasetEngine: Sendable {
     /// Pages of mapped files that could not be read, when datasets were last looked at for it.
     let damageSeen = Atomic<UInt64>(MappedFile.damageCount)
     /// Reads recovered files to their end.
-    let verifyPool = BlockingPool(name: "dataset-verify", threads: 1, isBackground: true)
+    let verifyPool = BlockingPool(name: "dataset-verify", threads: 1, priority: .background)
     private let ticker = Lock<Ticker?>(nil)
 
     /// Nothing is read or served before `start`.

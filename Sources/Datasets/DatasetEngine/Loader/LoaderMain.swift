@@ -31,7 +31,7 @@ public enum LoaderMain {
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_IGN) }
         boundMemory(configuration)
         // Queries go before refreshes. Threads that start later inherit this.
-        _ = nice(5)
+        _ = nice(ThreadPriority.loads.rawValue)
         // A source that does not answer would keep the process for good, long after its engine.
         let watch = BlockingPool(name: "watch", threads: 1)
         watch.start {

@@ -46,7 +46,7 @@ final class LookupTable: LookupSource {
     private let clock: Clock
     private let state = Lock(State())
     private let onDemand: OnDemandLookup?
-    static let readers = BlockingPool(name: "lookup-tables", threads: 2, isBackground: true)
+    static let readers = BlockingPool(name: "lookup-tables", threads: 2, priority: .background)
 
     init(
         _ connector: any LookupConnector, columns: [DataType.Field], settings: LookupSettings, clock: Clock,
