@@ -10,6 +10,13 @@ public struct TableID: RawRepresentable, Hashable, Sendable, Comparable, CustomS
 
     public static func < (a: TableID, b: TableID) -> Bool { a.rawValue < b.rawValue }
     public var description: String { String(rawValue) }
+
+    // swift-format-ignore: NoLeadingUnderscores
+    /// Every statement looks up several ids. They come from a counter, so dictionaries need no SipHash for them.
+    @inlinable
+    public func _rawHashValue(seed: Int) -> Int {
+        Int(truncatingIfNeeded: UInt64(truncatingIfNeeded: Int(rawValue) ^ seed) &* 0x9E37_79B9_7F4A_7C15 / (1 << 32))
+    }
 }
 
 extension TableID {

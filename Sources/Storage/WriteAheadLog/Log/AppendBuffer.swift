@@ -1,4 +1,5 @@
 // Records on their way to the disk, as the bytes of their frames, in runs that each lie within one segment.
+internal import Platform
 
 struct AppendBuffer {
     struct Run {
@@ -19,6 +20,7 @@ struct AppendBuffer {
     mutating func append(_ record: RecordHead, payload: RawSpan, at position: LSN, geometry: Geometry) -> LSN {
         var position = position
         var done = 0
+        bytes.reserveLarge(extra: Int(geometry.spaceMax(payload.byteCount)))
         repeat {
             let room = Int(geometry.bytesLeft(at: position) - Geometry.frameHeaderBytes)
             let part = min(room, payload.byteCount - done)

@@ -70,16 +70,16 @@ public final class BytesIndex: @unchecked Sendable {
             var collector = RecordCollector(limit: limit, isUp: isUp)
             collector.collect(top, from: bound)
             for record in collector.records {
-                let key = record.key
                 if let last {
                     let order = record.compare(last.key.span)
                     if order == 0 ? !last.isIncluded : (order > 0) == isUp { return }
                 }
-                if try !body(key.span, record.value) { return }
-                bound = ByteBound(key: key, isIncluded: false)
+                if try !record.withKey({ try body($0, record.value) }) { return }
             }
-            if !collector.isFull { return }
-            limit = Limits.recordChunk
+            guard collector.isFull, let reached = collector.records.last else { return }
+            bound = ByteBound(key: reached.key, isIncluded: false)
+            // Records beyond the range's end are collected for nothing, and most ranges are short.
+            limit = min(limit * 2, Limits.recordChunk)
         }
     }
 

@@ -32,6 +32,7 @@ struct RecordCollector {
     private mutating func collect(_ layer: Layer, from first: UInt64, bound: ByteBound?) {
         var next: UInt64? = first
         var children: [(slice: UInt64, bits: UInt64)] = []
+        children.reserveCapacity(16)
         while let from = next, !isFull {
             children.removeAll(keepingCapacity: true)
             let most = min(limit - records.count, Limits.scanChunk)

@@ -26,6 +26,10 @@ struct Record: Equatable {
 
     var key: [UInt8] { (0..<keyCount).map { byte($0) } }
 
+    @inline(__always) func withKey<T>(_ body: (Span<UInt8>) throws -> T) rethrows -> T {
+        try block.withBytes(16..<16 &+ keyCount, body)
+    }
+
     @inline(__always) func hasKey(_ key: Span<UInt8>) -> Bool { keyCount == key.count && firstDifference(key) == key.count }
 
     /// The first index at which the keys differ, or the shorter one's end.

@@ -43,6 +43,11 @@ internal import CLinux
     /// A byte inside the block that never changes once it is published.
     @inline(__always) func byte(_ offset: Int) -> UInt8 { unsafe (address + offset).load(as: UInt8.self) }
 
+    /// Such bytes, where they lie.
+    @inline(__always) func withBytes<T>(_ range: Range<Int>, _ body: (Span<UInt8>) throws -> T) rethrows -> T {
+        try unsafe body(Span<UInt8>(_unsafeStart: UnsafeRawPointer(address + range.lowerBound), byteCount: range.count))
+    }
+
     /// Copies the bytes of `source` from an index on, and zeros up to the next whole word.
     func setBytes(_ source: Span<UInt8>, from start: Int, at offset: Int) {
         for index in start..<max(source.count, start) { unsafe (address + offset + index - start).storeBytes(of: source[index], as: UInt8.self) }

@@ -1,19 +1,18 @@
 internal import Catalog
+internal import Platform
 internal import Synchronization
 
 /// The definitions and the stores they stand for, as one commit left them.
-final class CatalogVersion: Sendable {
+final class CatalogVersion: @unchecked Sendable {
     let catalog: TableCatalog
     let stores: [TableID: TableStore]
     /// The commit that made it: only snapshots from there on may use it.
     let validFrom: UInt64
     /// Indexes by number, made when the first is asked for.
-    private let handles = AtomicLazyReference<Handles>()
-
-    private final class Handles: Sendable {
-        let byIndex: [TableID: IndexHandle]
-        init(_ byIndex: [TableID: IndexHandle]) { self.byIndex = byIndex }
-    }
+    /// Written once, under `filling` and before `hasHandles` is set; read without a lock from then on.
+    private var handles: [TableID: IndexHandle] = [:]
+    private let hasHandles = Atomic<Bool>(false)
+    private let filling = Lock(())
 
     init(_ catalog: TableCatalog, _ stores: [TableID: TableStore], validFrom: UInt64) {
         self.catalog = catalog
@@ -31,11 +30,15 @@ final class CatalogVersion: Sendable {
 
     /// For transactions without definitions of their own: what is published keeps its indexes. No lock once they are known.
     func handle(_ index: TableID) -> IndexHandle? {
-        if let known = handles.load() { return known.byIndex[index] }
+        if hasHandles.load(ordering: .acquiring) { return handles[index] }
         var found: [TableID: IndexHandle] = [:]
         for store in stores.values {
             for index in store.indexes { found[index.definition.id] = IndexHandle(store: store, index: index) }
         }
-        return handles.storeIfNil(Handles(found)).byIndex[index]
+        filling.withLock { _ in
+            if !hasHandles.load(ordering: .relaxed) { handles = found }
+            hasHandles.store(true, ordering: .releasing)
+        }
+        return handles[index]
     }
 }

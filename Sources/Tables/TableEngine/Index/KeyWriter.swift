@@ -89,6 +89,8 @@ struct KeyPart: Sendable {
 struct KeyWriter {
     private(set) var bytes: [UInt8] = []
 
+    init() { bytes.reserveCapacity(48) }
+
     mutating func reset() { bytes.removeAll(keepingCapacity: true) }
 
     mutating func appendNull() { bytes.append(0xFF) }
@@ -145,7 +147,9 @@ struct KeyWriter {
     }
 
     private mutating func appendBig(_ value: UInt128, width: Int) {
-        for byte in (0..<width).reversed() { bytes.append(UInt8(truncatingIfNeeded: value >> UInt128(byte * 8))) }
+        unsafe withUnsafeBytes(of: value.bigEndian) {
+            unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0.suffix(width)))
+        }
     }
 
     private mutating func complement(from start: Int) { for index in start..<bytes.count { bytes[index] = ~bytes[index] } }

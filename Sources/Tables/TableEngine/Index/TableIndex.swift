@@ -42,6 +42,7 @@ public final class TableIndex: Sendable {
         precondition((condition == nil) == (definition.condition == nil), "a partial index's condition is stored with the rows")
         self.definition = definition
         self.parts = parts
+        columns = parts.map(\.column)
         isUnique = definition.isUnique
         usesWords = definition.isUnique && parts.count == 1 && parts[0].isWord && !definition.nullsNotDistinct
         if usesWords {
@@ -55,7 +56,7 @@ public final class TableIndex: Sendable {
     public var report: IndexReport { tree.report }
 
     /// Columns of the key as places in the table, and their types as values must have.
-    public var columns: [Int] { parts.map(\.column) }
+    public let columns: [Int]
     /// Whether all rows have entries, those with NULLs, too: then a scan of the whole index is a scan of the whole table.
     public var holdsNulls: Bool { !usesWords && condition == nil }
 }

@@ -8,7 +8,7 @@ internal import Platform
 extension TableStore {
     /// Throws `typeMismatch` for rows of another shape and 23502 for NULL where there may be none. O(columns), and rows where a
     /// NOT NULL column has NULLs.
-    func check(_ rows: RowSource, definition: TableDefinition?) throws(LeibrixError) {
+    func check(_ rows: RowSource, definition: @autoclosure () -> TableDefinition?) throws(LeibrixError) {
         let isNotNull = notNull.withLock { $0 }
         switch rows {
         case .batch(let batch):
@@ -19,7 +19,7 @@ extension TableStore {
             }
             for (place, column) in batch.columns.enumerated() where isNotNull[place] && column.hasNulls {
                 if let row = (0..<batch.rowCount).first(where: { !column.isValid($0) }) {
-                    throw notNull(place, definition, row: batch.columns.map { $0.isValid(row) })
+                    throw notNull(place, definition(), row: batch.columns.map { $0.isValid(row) })
                 }
             }
         case .values(let rows):
@@ -28,7 +28,7 @@ extension TableStore {
                     throw LeibrixError(.typeMismatch, "a row of \(row.count) values cannot be stored in \(types.count) columns")
                 }
                 if let place = row.indices.first(where: { isNotNull[$0] && row[$0].isNull }) {
-                    throw notNull(place, definition, row: [])
+                    throw notNull(place, definition(), row: [])
                 }
             }
         }
@@ -132,7 +132,8 @@ extension DataType {
 
 extension TableStore {
     /// As `check`, for some of the columns.
-    func check(_ rows: RowSource, columns: [Int], definition: TableDefinition?) throws(LeibrixError) {
+    func check(_ rows: RowSource, columns: [Int], definition: @autoclosure () -> TableDefinition?) throws(LeibrixError)
+    {
         precondition(zip(columns, columns.dropFirst()).allSatisfy(<), "columns ascend")
         let isNotNull = notNull.withLock { $0 }
         switch rows {
@@ -141,12 +142,16 @@ extension TableStore {
                 throw LeibrixError(.typeMismatch, "values of \(batch.columns.map(\.type)) do not fit the columns \(columns)")
             }
             for (column, place) in zip(batch.columns, columns) where isNotNull[place] && column.hasNulls {
-                if (0..<batch.rowCount).contains(where: { !column.isValid($0) }) { throw notNull(place, definition, row: []) }
+                if (0..<batch.rowCount).contains(where: { !column.isValid($0) }) {
+                    throw notNull(place, definition(), row: [])
+                }
             }
         case .values(let rows):
             for row in rows {
                 guard row.count == columns.count else { throw LeibrixError(.typeMismatch, "\(row.count) values for \(columns.count) columns") }
-                for (value, place) in zip(row, columns) where value.isNull && isNotNull[place] { throw notNull(place, definition, row: []) }
+                for (value, place) in zip(row, columns) where value.isNull && isNotNull[place] {
+                    throw notNull(place, definition(), row: [])
+                }
             }
         }
     }
@@ -154,7 +159,9 @@ extension TableStore {
     /// Those of some columns that unique indexes are over: places in the list, with the columns.
     func keyPlaces(among columns: [Int]) -> [(place: Int, column: Int)] {
         locked { state in
-            columns.enumerated().filter { _, column in state.indexes.contains { $0.isUnique && $0.columns.contains(column) } }.map { ($0.offset, $0.element) }
+            columns.enumerated().compactMap { place, column in
+                state.indexes.contains { $0.isUnique && $0.columns.contains(column) } ? (place, column) : nil
+            }
         }
     }
 

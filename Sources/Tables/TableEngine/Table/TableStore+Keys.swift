@@ -42,18 +42,16 @@ extension TableStore {
         switch index.tree {
         case .words(let tree):
             guard let key = unsafe index.word(cells, slot) else { return nil }
-            if let older = tree.lookup(key).map(RowID.init(rawValue:)) {
-                if let conflict = conflict(index, older, transaction) { return conflict }
-                link(state, group, slot, to: older)
-            }
+            guard let older = tree.insert(key, row.rawValue).map(RowID.init(rawValue:)) else { return nil }
+            if let conflict = conflict(index, older, transaction) { return conflict }
+            link(state, group, slot, to: older)
             _ = tree.upsert(key, row.rawValue)
         case .bytes(let tree):
             guard unsafe index.holds(cells, slot) else { return nil }
             if unsafe !index.write(cells, slot, row, &state.keyWriter) {
-                if let older = tree.lookup(state.keyWriter.bytes).map(RowID.init(rawValue:)) {
-                    if let conflict = conflict(index, older, transaction) { return conflict }
-                    link(state, group, slot, to: older)
-                }
+                guard let older = tree.insert(state.keyWriter.bytes, row.rawValue) else { return nil }
+                if let conflict = conflict(index, RowID(rawValue: older), transaction) { return conflict }
+                link(state, group, slot, to: RowID(rawValue: older))
             }
             _ = tree.upsert(state.keyWriter.bytes, row.rawValue)
         }

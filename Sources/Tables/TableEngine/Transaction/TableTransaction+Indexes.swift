@@ -70,6 +70,8 @@ extension TableTransaction {
         let values = store.withRow(row) { view in index.columns.map { view.value($0).shownText } } ?? []
         return LeibrixError(
             .constraint, "could not create unique index \"\(index.definition.name)\"",
-            detail: "Key (\(names.joined(separator: ", ")))=(\(values.joined(separator: ", "))) is duplicated.", sqlState: "23505")
+            detail: "Key (\(names.joined(separator: ", ")))=(\(values.joined(separator: ", "))) is duplicated.",
+            sqlState: "23505"
+        ).about(.init(schema: table.schema, table: table.name, constraint: index.definition.name))
     }
 }

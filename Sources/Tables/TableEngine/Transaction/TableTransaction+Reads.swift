@@ -108,6 +108,14 @@ extension TableTransaction {
         try store(table).withRow(row, body)
     }
 
+    /// Reads those of the rows that are still there, in order.
+    public func forEachRow(
+        _ table: TableID, _ rows: ArraySlice<RowID>, _ body: (borrowing RowView) throws(LeibrixError) -> Void
+    ) throws(LeibrixError) {
+        let store = try store(table)
+        for row in rows { try store.withRow(row, body) }
+    }
+
     /// A row's values; nil when it is gone.
     public func values(_ table: TableID, _ row: RowID) throws(LeibrixError) -> [Value]? { try withRow(table, row) { $0.values } }
 

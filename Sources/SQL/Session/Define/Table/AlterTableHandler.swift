@@ -1,5 +1,5 @@
 // ALTER TABLE. The actions change a copy of the definition one after the other; what that asks of the rows is done once, at
-// the end: nothing where only names and rules change, a copy where indexes change or columns go, and where values must be
+// the end: nothing where only names and rules change, a copy where indexes or columns go, and where values must be
 // computed a query over the table whose rows replace its own.
 internal import Analyzer
 internal import Base
@@ -62,6 +62,16 @@ struct Alteration {
     var needsCopy: Bool {
         table.columns.map(\.attributeNumber) != original.columns.map(\.attributeNumber)
             || table.derived.map(\.id) != original.derived.map(\.id) || table.indexes.map(\.id) != original.indexes.map(\.id) || table.columns.map(\.isNotNull) != original.columns.map(\.isNotNull)
+    }
+
+    /// Whether keys are added and nothing else asks for a copy. Their indexes are then filled in place, as by CREATE
+    /// INDEX; `checks` has looked for NULLs.
+    var onlyAddsKeys: Bool {
+        table.mirror == nil && table.indexes.count > original.indexes.count
+            && table.indexes.starts(with: original.indexes) && table.derived == original.derived
+            && table.columns.elementsEqual(original.columns) { new, old in
+                new.attributeNumber == old.attributeNumber && new.type == old.type && (new.isNotNull || !old.isNotNull)
+            }
     }
 }
 
@@ -229,6 +239,10 @@ struct AlterTableHandler: StatementWork {
                 failed.message = "column \"\(error.subject?.column ?? "")\" of relation \"\(table.name)\" contains null values"
                 failed.hint = "Give the column a default."
                 throw failed
+            }
+        } else if alteration.onlyAddsKeys {
+            outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in
+                try tables.alterTable(table)
             }
         } else if alteration.needsCopy {
             let sources = original.sources(for: table)

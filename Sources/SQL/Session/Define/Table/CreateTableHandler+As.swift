@@ -60,18 +60,26 @@ extension CreateTableHandler {
             }
             let outcome = try tables.createTable(made)
             guard outcome == .done else { return Attempt(outcome, 0) }
-            var count = 0
-            for batch in batches where batch.rowCount > 0 {
-                switch try tables.insert(made.id, batch) {
-                case .done(let inserted, _): count += inserted
-                case .blocked(let other): return .blocked(by: other)
-                case .changed: return .changed
-                case .duplicate: throw LeibrixError(.internal, "a duplicate was reported that nobody asked for")
-                }
+            return try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }) { () throws(LeibrixError) in
+                try Self.insert(batches, into: made.id, tables)
             }
-            return .done(count)
         }
         return Defined(tag: create.withData ? "SELECT \(count)" : "CREATE TABLE AS")
+    }
+
+    private static func insert(
+        _ batches: [Batch], into table: TableID, _ tables: TableTransaction
+    ) throws(LeibrixError) -> Attempt<Int> {
+        var count = 0
+        for batch in batches where batch.rowCount > 0 {
+            switch try tables.insert(table, batch) {
+            case .done(let inserted, _): count += inserted
+            case .blocked(let other): return .blocked(by: other)
+            case .changed: return .changed
+            case .duplicate: throw LeibrixError(.internal, "a duplicate was reported that nobody asked for")
+            }
+        }
+        return .done(count)
     }
 
     /// The query whose rows become the table's. That of SELECT … INTO is the statement without INTO.

@@ -47,7 +47,7 @@ extension CellLayout {
     }
 
     private func encodeValidity(_ rows: Range<Int>, into out: inout [UInt8]) {
-        guard rows.contains(where: { isNull($0) }) else { return out.append(0) }
+        guard unsafe validity != nil, rows.contains(where: { isNull($0) }) else { return out.append(0) }
         out.append(1)
         var byte: UInt8 = 0
         for (index, row) in rows.enumerated() {
@@ -72,7 +72,12 @@ extension CellLayout {
 
     private func encodeBytes(_ rows: Range<Int>, into out: inout [UInt8]) {
         for row in rows { out.add(UInt32(unsafe bytes(row).count)) }
-        for row in rows { unsafe out.append(contentsOf: bytes(row)) }
+        guard encoding == .strings, unsafe validity == nil, let last = rows.last else {
+            for row in rows { unsafe out.append(contentsOf: bytes(row)) }
+            return
+        }
+        let (start, end) = (elements(rows.lowerBound).lowerBound, elements(last).upperBound)
+        unsafe out.append(contentsOf: UnsafeBufferPointer(start: heap?.advanced(by: start), count: end - start))
     }
 
     private func encodeLists(_ rows: Range<Int>, _ element: DataType, into out: inout [UInt8]) {

@@ -18,7 +18,9 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Platform
 internal import Synchronization
+internal import WriteAheadLog
 
 enum CommitOperation {
     static let catalog: UInt8 = 1
@@ -37,6 +39,7 @@ extension TableTransaction {
     /// What the transaction did, before its stamps become a commit's; with whole old rows of the tables in `watched`. O(what it wrote).
     func encodeCommit(_ watched: Set<TableID> = []) throws(LeibrixError) -> [UInt8] {
         var out: [UInt8] = onlyMoves ? [CommitOperation.moved] : []
+        out.reserveLarge(extra: expectedRecordBytes)
         let renewed = encodeDefinitions(watched, into: &out)
         for (id, position, isSet) in sequencePositions.map({ ($0.id, $0.state, $0.isSet) }) {
             out.append(CommitOperation.sequence)
@@ -62,6 +65,13 @@ extension TableTransaction {
         for (old, new) in renewed where !holdsSameRows(new) { try encodeAllRows(old, into: &out) }
         encodeInserted(isKept, into: &out)
         return out
+    }
+
+    /// A generous guess: capacity that stays unused is never touched, and growing would copy a bulk load many times.
+    private var expectedRecordBytes: Int {
+        guard writes.contains(where: { $0.count >= TableEngineLimits.rowsPerStep / 2 }) else { return 2_048 }
+        let widths = touched.map { store in store.locked { $0.rowBytes.known } }
+        return min(writes.reduce(0) { $0 + Int($1.count) * widths[Int($1.store)] }, LogLimits.recordBytesMax)
     }
 
     /// Returns the followed tables whose rows were written anew, and whose readers go on: how they were, and how they are.
