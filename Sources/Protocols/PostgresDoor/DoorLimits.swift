@@ -19,13 +19,13 @@ public enum DoorLimits {
     /// Encoded bytes that wait for the client before its statement waits too. A single longer row is held whole.
     public static let outputBytes = FormatLimits.outputBytes
     /// Memory that each of a connection's two buffers keeps while it waits: short statements need no more.
-    static let idleBufferBytes = 1_024
+    static let idleBufferBytes = 2_048
     /// From accept to the end of the authentication.
     public static let authenticationNanos: UInt64 = 60_000_000_000
     /// Connections beyond the limit that are still told why they are refused.
     static let refusalsMax = 64
     /// Rows of a COPY given to the session at once, and the longest line.
-    static let copyRowsAtOnce = 2_048
+    static let copyRowsAtOnce = 8_192
     /// Bytes of a column's texts after which rows are given earlier.
     static let copyTextBytesAtOnce = 4 << 20
     /// Bytes of COPY that are read together.

@@ -9,6 +9,16 @@ import Testing
 @testable import ValueFormats
 
 @Suite struct FormatTests {
+    @Test(arguments: [
+        "0", "-0.00", "007.50", "12.", ".5", "-.5", "-", ".", "", "1.2.3", "1e3", " 4 ", "+4", "1-", "-1234.5678",
+        "999999999999999999", "9999999999999999999", "0.0000000000000001",
+    ])
+    func decimalParametersAreReadAsOtherInputIs(text: String) {
+        let (context, type) = (FormatContext(), DataType.decimal(width: 38, scale: 4))
+        let decoded = try? ParameterDecoder(context: context).value(Array(text.utf8), .text, type)
+        #expect(decoded == (try? ValueInput(zone: context.zone).value(text, type)))
+    }
+
     private func rows(_ text: String) -> [[String]] {
         text.split(separator: "\n").map { $0.split(separator: "\t", omittingEmptySubsequences: false).map(String.init) }
     }

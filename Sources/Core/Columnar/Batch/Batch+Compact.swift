@@ -82,6 +82,7 @@ extension Column {
                 if length > 12 { size += aligned(length) }
             }
         }
+        if children.isEmpty { return size }
         let range = childRange(rows)
         for child in children { size += child.compactSize(range) }
         return size

@@ -1,7 +1,7 @@
 internal import Base
 
 /// A column's SQL type, in DuckDB's terms: what every engine, door and catalog of the product speaks.
-public indirect enum DataType: Hashable, Sendable {
+public enum DataType: Hashable, Sendable {
     case null
     case boolean
     case tinyInt, smallInt, integer, bigInt, hugeInt
@@ -13,16 +13,16 @@ public indirect enum DataType: Hashable, Sendable {
     case date, time, timeNS, timeTZ
     case timestamp, timestampSeconds, timestampMillis, timestampNanos, timestampTZ
     case interval, uuid
-    case enumeration([String])
-    case list(DataType)
-    case array(DataType, size: Int)
-    case structure([Field])
-    case map(key: DataType, value: DataType)
-    case union([Field])
+    indirect case enumeration([String])
+    indirect case list(DataType)
+    indirect case array(DataType, size: Int)
+    indirect case structure([Field])
+    indirect case map(key: DataType, value: DataType)
+    indirect case union([Field])
     /// A type with a name of its own over another's representation (JSON, regclass, oid ..).
-    case alias(String, DataType)
+    indirect case alias(String, DataType)
     /// A type that DuckDB knows and this product has no representation for (BIGNUM, VARIANT, GEOMETRY).
-    case other(String)
+    indirect case other(String)
 
     public struct Field: Hashable, Sendable {
         public var name: String

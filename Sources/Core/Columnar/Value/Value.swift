@@ -1,7 +1,7 @@
 internal import Base
 
 /// One SQL value, for the few places that work a value at a time: parameters, settings, system tables, bounds.
-public indirect enum Value: Hashable, Sendable {
+public enum Value: Hashable, Sendable {
     case null
     case boolean(Bool)
     /// Every signed integer type up to 64 bits.

@@ -8,11 +8,13 @@ struct RowDescriptions {
     private var known: [(statement: PreparedStatement, formats: [WireFormat], bytes: [UInt8])] = []
     private var next = 0
 
-    private static let countMax = 8
+    private static let countMax = 24
     private static let bytesMax = 1_024
 
     mutating func append(_ statement: PreparedStatement, _ formats: [WireFormat], to out: ByteBuffer) {
-        for entry in known where entry.statement === statement && entry.formats == formats { return out.append(bytes: entry.bytes) }
+        for place in known.indices where known[place].statement === statement && known[place].formats == formats {
+            return out.append(bytes: known[place].bytes)
+        }
         let before = out.count
         out.rowDescription(statement.columns, formats)
         guard out.count - before <= Self.bytesMax else { return }

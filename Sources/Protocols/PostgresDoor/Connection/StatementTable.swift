@@ -11,6 +11,7 @@ struct StatementTable {
     subscript(name: String) -> PreparedStatement? {
         get { byName[name] }
         set {
+            if newValue == nil, byName.isEmpty { return }
             textBytes += newValue?.text.sql.utf8.count ?? 0
             textBytes -= byName[name]?.text.sql.utf8.count ?? 0
             byName[name] = newValue

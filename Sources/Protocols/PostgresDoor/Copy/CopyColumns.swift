@@ -16,6 +16,8 @@ enum CopyRows {
 final class CopyColumns {
     private let columns: [CopyColumn]
     private(set) var count = 0
+    /// At least the bytes of the long texts in all columns.
+    private var textBytes = 0
 
     /// nil with a nested type.
     init?(_ types: [DataType]) {
@@ -23,7 +25,7 @@ final class CopyColumns {
         columns = types.map { CopyColumn($0, capacity: DoorLimits.copyRowsAtOnce) }
     }
 
-    var isFull: Bool { count == DoorLimits.copyRowsAtOnce || columns.contains { $0.textBytes >= DoorLimits.copyTextBytesAtOnce } }
+    var isFull: Bool { count == DoorLimits.copyRowsAtOnce || textBytes >= DoorLimits.copyTextBytesAtOnce }
 
     /// A line without its end. A text with a `special` byte, a quote or an escape, is left to others. The columns must not be full.
     func append(line: UnsafeRawBufferPointer, delimiter: UInt8, special: UInt8, null: [UInt8]) -> Bool {
@@ -38,6 +40,7 @@ final class CopyColumns {
             guard unsafe columns[place].append(field, special: special, null: null, at: count) else { return false }
             start = end + 1
         }
+        textBytes += line.count
         count += 1
         return true
     }
@@ -45,6 +48,7 @@ final class CopyColumns {
     /// One value a column.
     func append(values: [Value]) -> Bool {
         for (column, value) in zip(columns, values) where !column.append(value, at: count) { return false }
+        textBytes = columns.reduce(0) { $0 + $1.textBytes }
         count += 1
         return true
     }
@@ -52,7 +56,7 @@ final class CopyColumns {
     /// The rows since the last call; nil for none.
     func take() -> Batch? {
         guard count > 0 else { return nil }
-        defer { count = 0 }
+        defer { (count, textBytes) = (0, 0) }
         let taken = columns.map { $0.take(count) }
         return Batch(rowCount: count, columns: taken.map(\.column), owner: CopiedMemory(taken.map(\.memory)))
     }

@@ -128,7 +128,9 @@ public enum FrontendDecoder {
         let statement = try reader.string()
         let parameterFormats = try codes(&reader)
         var parameters: [[UInt8]?] = []
-        for _ in 0..<(try reader.count(bytesEach: 4)) {
+        let count = try reader.count(bytesEach: 4)
+        parameters.reserveCapacity(count)
+        for _ in 0..<count {
             let length = Int32(bitPattern: try reader.unsigned32())
             guard length >= -1 else { throw .violation("invalid length \(length) of a parameter") }
             let format = parameterFormats.count == 1 ? parameterFormats[0] : parameterFormats.indices.contains(parameters.count) ? parameterFormats[parameters.count] : 0
@@ -145,7 +147,13 @@ public enum FrontendDecoder {
 
     private static func codes(_ reader: inout MessageReader) throws(LeibrixError) -> [Int16] {
         var codes: [Int16] = []
-        for _ in 0..<(try reader.count(bytesEach: 2)) { codes.append(Int16(bitPattern: try reader.unsigned16())) }
+        let count = try reader.count(bytesEach: 2)
+        if count == 1 {
+            let code = Int16(bitPattern: try reader.unsigned16())
+            // The literal is static: libpq sends it with every Bind.
+            return code == 0 ? [0] : [code]
+        }
+        for _ in 0..<count { codes.append(Int16(bitPattern: try reader.unsigned16())) }
         return codes
     }
 

@@ -13,7 +13,8 @@ package struct ParameterDecoder {
         guard raw.count == types.count else {
             throw .violation("bind message supplies \(raw.count) parameters, but the prepared statement requires \(types.count)")
         }
-        let formats = try WireFormat.expand(formats, count: raw.count, of: "parameter")
+        let isAllText = formats.count <= 1 && formats.first ?? 0 == 0
+        let formats = isAllText ? nil : try WireFormat.expand(formats, count: raw.count, of: "parameter")
         var values: [Value] = []
         values.reserveCapacity(raw.count)
         for index in raw.indices {
@@ -22,7 +23,7 @@ package struct ParameterDecoder {
                 continue
             }
             do throws(LeibrixError) {
-                values.append(try value(bytes, formats[index], types[index]))
+                values.append(try value(bytes, formats?[index] ?? .text, types[index]))
             } catch {
                 var named = error
                 named.detail = named.detail ?? "This is the value of parameter $\(index + 1)."
@@ -36,9 +37,12 @@ package struct ParameterDecoder {
         switch format {
         case .text:
             if let limit = PlainInteger.limit(type), let number = PlainInteger.value(bytes.span, limit: limit) { return .integer(number) }
-            guard let text = String(validating: bytes, as: UTF8.self), !text.utf8.contains(0) else {
+            if case .decimal = type, let number = DecimalInput.plainValue(bytes.span) { return number }
+            guard !bytes.contains(0), let valid = try? UTF8Span(validating: bytes.span) else {
                 throw LeibrixError(.invalidValue, "invalid byte sequence for encoding \"UTF8\"", sqlState: "22021")
             }
+            let text = String(copying: valid)
+            if case .varchar = type { return .string(text) }
             return try ValueInput(zone: context.zone).value(text, type)
         case .binary: return try ParameterBinary().value(bytes, type, depth: 0)
         }
@@ -48,13 +52,14 @@ package struct ParameterDecoder {
 extension WireFormat {
     /// Format codes of a Bind or Execute as one a column.
     package static func expand(_ codes: [Int16], count: Int, of what: String) throws(LeibrixError) -> [WireFormat] {
+        if codes.count <= 1, let format = WireFormat(rawValue: codes.first ?? 0) {
+            return Array(repeating: format, count: count)
+        }
         var formats: [WireFormat] = []
         for code in codes {
             guard let format = WireFormat(rawValue: code) else { throw LeibrixError(.invalidOption, "unsupported format code: \(code)") }
             formats.append(format)
         }
-        if formats.isEmpty { return Array(repeating: .text, count: count) }
-        if formats.count == 1 { return Array(repeating: formats[0], count: count) }
         guard formats.count == count else {
             throw .violation("bind message has \(formats.count) \(what) formats but \(count) \(what)s", hint: "Give none, one for all, or one each.")
         }

@@ -34,6 +34,24 @@ package enum DecimalInput {
         return try value(isNegative ? -digits : digits, scale: scale, text)
     }
 
+    /// The usual spelling alone: a minus, up to 18 digits and a point. nil for any other.
+    package static func plainValue(_ text: Span<UInt8>) -> Value? {
+        guard !text.isEmpty, text.count <= 18 else { return nil }
+        let first = text[0] == UInt8(ascii: "-") ? 1 : 0
+        var digits: Int64 = 0
+        var scale: Int?
+        for place in first..<text.count {
+            if text[place] == UInt8(ascii: "."), scale == nil, place > first {
+                scale = text.count - place - 1
+            } else if text[place] &- 48 <= 9 {
+                digits = digits * 10 + Int64(text[place] - 48)
+            } else {
+                return nil
+            }
+        }
+        return text.count > first ? try? value(Int128(first == 1 ? -digits : digits), scale: scale ?? 0, "") : nil
+    }
+
     /// Negative scales are multiplied out.
     package static func value(_ unscaled: Int128, scale: Int, _ text: String) throws(LeibrixError) -> Value {
         var digits = unscaled
@@ -48,7 +66,8 @@ package enum DecimalInput {
             digits /= 10
             scale -= 1
         }
-        let width = max(String(digits.magnitude).utf8.count, scale, 1)
+        let written = Int(exactly: digits.magnitude).map { String($0) } ?? String(digits.magnitude)
+        let width = max(written.utf8.count, scale, 1)
         guard width <= 38 else { throw .outOfRange("numeric(38)", text) }
         return .decimal(digits, width: UInt8(width), scale: UInt8(scale))
     }

@@ -91,7 +91,7 @@ public struct SQLText: Sendable {
 
     /// The token in lower case (ASCII only, as PostgreSQL folds names).
     public func lowered(_ token: Token) -> String {
-        String(decoding: bytes[token.range].lazy.map(Self.lower), as: UTF8.self)
+        String(decoding: bytes[token.range].map(Self.lower), as: UTF8.self)
     }
 
     static func lower(_ byte: UInt8) -> UInt8 { byte >= 0x41 && byte <= 0x5A ? byte | 0x20 : byte }
