@@ -10,8 +10,8 @@ struct RowTree {
 
     /// A SELECT of one table, or of none.
     func query(_ syntax: QuerySyntax) -> Query? {
-        guard case .select(let select) = syntax.body, !syntax.hasOptions, syntax.with.items.isEmpty, select.having == nil, select.groups.isEmpty, select.distinct == nil,
-            select.windows.isEmpty, !select.targets.isEmpty, let from = Self.table(select.from), var query = query(select.targets, from: from, where: select.filter),
+        guard let select = syntax.ungroupedSelect, let from = Self.table(select.from),
+            var query = query(select.targets, from: from, where: select.filter),
             let count = optional(syntax.limit), let offset = optional(syntax.offset)
         else { return nil }
         // In ORDER BY the name that an item has by itself comes before a column's.
@@ -29,7 +29,7 @@ struct RowTree {
         return Query(.select(select))
     }
 
-    private static func table(_ sources: [SourceSyntax]) -> TableReference? {
+    static func table(_ sources: [SourceSyntax]) -> TableReference? {
         guard let source = sources.first else { return TableReference(.none) }
         guard sources.count == 1, case .relation(let relation) = source.kind, !relation.hasOptions, source.alias?.columns.isEmpty ?? true else { return nil }
         var reference = TableReference(.table(TableName(schema: relation.schema, name: relation.name)))
@@ -186,5 +186,15 @@ struct RowTree {
             return .decimal(width: UInt8(width), scale: UInt8(scale))
         }
         return .other(name + numbers.map { " \($0)" }.joined())
+    }
+}
+
+extension QuerySyntax {
+    /// Its SELECT, where that has no WITH, groups, DISTINCT or windows.
+    var ungroupedSelect: SelectSyntax? {
+        guard case .select(let select) = body, !hasOptions, with.items.isEmpty, select.having == nil,
+            select.groups.isEmpty, select.distinct == nil, select.windows.isEmpty, !select.targets.isEmpty
+        else { return nil }
+        return select
     }
 }

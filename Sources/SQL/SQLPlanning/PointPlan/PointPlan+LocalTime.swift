@@ -14,7 +14,9 @@ extension PointPlan {
     /// Everything that is computed.
     private var programs: [ScalarProgram] {
         switch self {
-        case .select(let plan): [plan.source.filter].compactMap { $0 } + plan.outputs.compactMap(\.program) + plan.source.keys
+        case .select(let plan):
+            [plan.source.filter, plan.join?.outer.filter, plan.join?.distinct].compactMap { $0 }
+                + plan.outputs.compactMap(\.program) + [plan.source, plan.join?.outer].flatMap { $0?.keys ?? [] }
         case .update(let plan):
             [plan.source.filter].compactMap { $0 } + plan.assignments.compactMap(\.value.program) + plan.returning.compactMap(\.program)
                 + plan.source.keys

@@ -94,10 +94,25 @@ public struct PointOrder: Sendable {
     }
 }
 
+/// A plan's table, by reference. Sessions share plans, and a copy of the definition for each statement would make
+/// their processors contend for a dozen reference counts.
+public final class PointTable: Sendable {
+    public let id: TableID
+    public let definition: TableDefinition
+    public let types: [DataType]
+    public let notNull: [Bool]
+
+    init(_ table: TableDefinition) {
+        (id, definition) = (table.id, table)
+        (types, notNull) = (table.columns.map(\.type), table.columns.map(\.isNotNull))
+    }
+}
+
 /// The rows of one table that a statement is about.
 public struct PointSource: Sendable {
     /// nil for `.nothing`.
-    public var table: TableDefinition?
+    public var target: PointTable?
+    public var table: TableDefinition? { target?.definition }
     public var access: PointAccess
     /// Rows for which it is not true are left out.
     public var filter: ScalarProgram?
@@ -114,9 +129,10 @@ public struct PointSelect: Sendable {
     public var offset: ScalarProgram?
     /// The answer is the number of rows, in the one output.
     public var isCount = false
+    public var join: PointJoin?
 }
 
-/// A new value of a column.
+/// A new value of a column. Lists of them are in the order of the columns.
 public struct PointAssignment: Sendable {
     /// The column's place in the table.
     public var column: Int
@@ -143,7 +159,8 @@ public struct PointDelete: Sendable {
 
 /// INSERT … VALUES.
 public struct PointInsert: Sendable {
-    public var table: TableDefinition
+    public var target: PointTable
+    public var table: TableDefinition { target.definition }
     /// A value for every column of the table, a row each.
     public var rows: [[PointValue]]
     public var conflict: Conflict?

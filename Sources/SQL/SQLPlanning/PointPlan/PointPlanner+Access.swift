@@ -153,7 +153,8 @@ extension PointPlanner {
     /// A value that reads no column, in the key's type or in another integer type.
     private func part(_ expression: Expression, _ type: DataType) -> KeyPart? {
         guard type.isKeyAsGiven else { return nil }
-        let outer = ScalarScope(parameterTypes: parameterTypes)
+        var outer = ScalarScope(parameterTypes: parameterTypes)
+        outer.outerRow = outerRow
         if type == .uuid, case .constant = expression.kind { return part(Expression(.cast(expression, type, isTry: false)), type) }
         guard let program = ScalarProgram.bind(expression, in: outer) else { return nil }
         if program.type == type { return KeyPart(program: program, type: type, needsRange: false) }

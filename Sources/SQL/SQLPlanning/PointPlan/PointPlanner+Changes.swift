@@ -57,7 +57,7 @@ extension PointPlanner {
         }
         let scope = scope(table, name, alias: alias)
         guard let returning = outputs(insertion.returning, scope) else { return nil }
-        var plan = PointInsert(table: table, rows: rows, conflict: nil, returning: returning)
+        var plan = PointInsert(target: PointTable(table), rows: rows, conflict: nil, returning: returning)
         if let conflict = insertion.conflict {
             guard let bound = self.conflict(conflict, table, scope) else { return nil }
             plan.conflict = bound
@@ -128,7 +128,7 @@ extension PointPlanner {
             else { return nil }
             assignments.append(PointAssignment(column: place, value: .program(program)))
         }
-        return assignments
+        return assignments.sorted { $0.column < $1.column }
     }
 
     /// The value as the column stores it, but for a length or precision of text or timestamps, which who runs the plan sees to. Other modifiers

@@ -8,7 +8,9 @@ public import Columnar
 public struct PointPlanner: Sendable {
     let catalog: TableCatalog
     let searchPath: [String]
-    let parameterTypes: [DataType?]
+    var parameterTypes: [DataType?]
+    /// Set while the inner side of a join is planned.
+    var outerRow: ScalarScope.OuterRow?
     let derived: DerivedTrees
 
     /// `parameterTypes` by number from 1; `searchPath` is where names without a schema are looked for.
@@ -33,7 +35,7 @@ public struct PointPlanner: Sendable {
     }
 
     private func plan(_ query: Query, _ list: [Expression], _ source: BoundSource) -> PointSelect? {
-        if list.count == 1, list[0].kind == .call(FunctionCall("count_star", [])) {
+        if list.isRowCount {
             guard query.isPlain, source.source.table != nil else { return nil }
             let count = PointOutput(name: list[0].alias, type: .bigInt, source: .column(0))
             return PointSelect(source: source.source, outputs: [count], order: [], limit: nil, offset: nil, isCount: true)
@@ -66,6 +68,11 @@ public struct PointPlanner: Sendable {
     }
 }
 
+extension [Expression] {
+    /// Whether a select list is `count(*)` alone.
+    var isRowCount: Bool { count == 1 && self[0].kind == .call(FunctionCall("count_star", [])) }
+}
+
 extension Query {
     /// Nothing around the SELECT.
     var isPlain: Bool { commonTables.isEmpty && distinct == nil && order.isEmpty && limit == nil }
@@ -85,14 +92,15 @@ extension PointPlanner {
         case .none:
             let scope = ScalarScope(parameterTypes: parameterTypes)
             guard let filter = filter(select.filter.map { [$0] } ?? [], scope) else { return nil }
-            return BoundSource(source: PointSource(table: nil, access: .nothing, filter: filter), scope: scope)
+            return BoundSource(source: PointSource(target: nil, access: .nothing, filter: filter), scope: scope)
         case .table(let name):
             guard let table = table(name) else { return nil }
             let scope = scope(table, name, alias: reference.alias)
             var conjuncts: [Expression] = []
             if let condition = select.filter { Self.flatten(condition, &conjuncts) }
             guard let (access, rest) = isWhole ? (.all, conjuncts) : access(table, scope, conjuncts), let filter = filter(rest, scope) else { return nil }
-            return BoundSource(source: PointSource(table: table, access: access, filter: filter), scope: scope)
+            let source = PointSource(target: PointTable(table), access: access, filter: filter)
+            return BoundSource(source: source, scope: scope)
         default: return nil
         }
     }

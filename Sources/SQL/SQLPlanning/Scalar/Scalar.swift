@@ -14,7 +14,7 @@ public enum Scalar: Sendable {
     case string(String)
     case interval(months: Int32, days: Int32, micros: Int64)
     /// Whatever is only moved about: uuid, blob, lists.
-    case other(Value)
+    indirect case other(Value)
 
     @inlinable
     public var isNull: Bool {

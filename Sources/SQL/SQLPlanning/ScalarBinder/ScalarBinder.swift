@@ -105,6 +105,7 @@ struct ScalarBinder {
     }
 
     private mutating func column(_ path: [String]) -> Operand? {
+        if let name = scope.outerRow?.parameterName(path) { return parameter(name) }
         // DuckDB's parser makes columns of `current_timestamp` and its like.
         guard let place = scope.column(path) else { return path.count == 1 && !["now", "transaction_timestamp"].contains(path[0]) ? moment(path[0]) : nil }
         columns.insert(place)

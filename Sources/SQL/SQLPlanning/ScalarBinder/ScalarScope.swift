@@ -10,6 +10,18 @@ public struct ScalarScope: Sendable {
     /// Columns behind these are EXCLUDED's.
     private let ownCount: Int
 
+    var outerRow: OuterRow?
+
+    /// The other table of a join, whose columns are read as parameters.
+    final class OuterRow: Sendable {
+        private let scope: ScalarScope
+        private let firstParameter: Int
+
+        init(_ scope: ScalarScope, firstParameter: Int) { (self.scope, self.firstParameter) = (scope, firstParameter) }
+
+        func parameterName(_ path: [String]) -> String? { scope.column(path).map { String(firstParameter + $0 + 1) } }
+    }
+
     public struct Column: Sendable {
         public var name: String
         public var type: DataType

@@ -41,7 +41,7 @@ public struct ScalarFrame: Sendable {
 }
 
 /// A bound expression. Immutable; any thread may run it with a frame of its own.
-public struct ScalarProgram: Sendable {
+public final class ScalarProgram: Sendable {
     let code: [Instruction]
     let constants: [Scalar]
     let result: Int
@@ -50,6 +50,13 @@ public struct ScalarProgram: Sendable {
     public let type: DataType
     /// Columns read, ascending.
     public let columns: [Int]
+
+    init(
+        code: [Instruction], constants: [Scalar], result: Int, resultType: ScalarType?, type: DataType, columns: [Int]
+    ) {
+        (self.code, self.constants, self.result) = (code, constants, result)
+        (self.resultType, self.type, self.columns) = (resultType, type, columns)
+    }
 
     enum Arithmetic: UInt8, Sendable { case add, subtract, multiply, divide, integerDivide, modulo, bitAnd, bitOr }
     enum Moment: UInt8, Sendable { case zoned, local, day }

@@ -341,7 +341,13 @@ public final class SQLExecution: DoorExecution {
 extension Batch {
     /// character(n) as clients see it, with blanks up to its length. They are not stored.
     fileprivate func filled(_ columns: [ResultColumn]) -> Batch {
-        guard columns.contains(where: { $0.declared?.oid == 1_042 }) else { return self }
+        let needsBlanks = columns.indices.contains { place in
+            guard let declared = columns[place].declared, declared.oid == 1_042, place < self.columns.count else {
+                return false
+            }
+            return self.columns[place].hasText(shorterThan: Int(declared.modifier) - 4, rows: rowCount)
+        }
+        guard needsBlanks else { return self }
         var filled = self.columns
         var owners: [Batch] = [self]
         for (place, column) in columns.enumerated() where place < filled.count {
@@ -357,6 +363,16 @@ extension Batch {
             owners.append(made)
         }
         return Batch(rowCount: rowCount, columns: filled, owner: FilledOwner(owners))
+    }
+}
+
+extension Column {
+    fileprivate func hasText(shorterThan characters: Int, rows: Int) -> Bool {
+        guard case .varchar = type.base else { return false }
+        return (0..<rows).contains { row in
+            let text = bytes(at: row)
+            return isValid(row) && text.indices.count { text[$0] & 0xC0 != 0x80 } < characters
+        }
     }
 }
 

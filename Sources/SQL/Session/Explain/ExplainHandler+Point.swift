@@ -13,7 +13,7 @@ extension ExplainHandler {
         guard case .select(let plan) = statement.plan, statement.version == context.planVersion, let table = plan.source.table,
             !statement.readsAllRows || context.readsFewRows
         else { return nil }
-        try context.privileges.require(.select, on: table)
+        try context.privileges.requirePrivileges(statement)
         guard let scalars = statement.scalars(parameters) else { return nil }
         let values = ScalarContext(parameters: scalars, nowMicros: context.moment())
         let tables = try context.tableTransaction()
@@ -29,11 +29,16 @@ extension ExplainHandler {
 
 extension PointRun {
     mutating func node(_ plan: PointSelect, _ table: TableDefinition, rows: Int, _ options: ExplainStatement) throws(LeibrixError) -> PlanNode {
-        var node = try node(plan.source, table) ?? PlanNode(name: "Result")
+        let first = plan.join?.outer ?? plan.source
+        var node = try node(first, first.table ?? table) ?? PlanNode(name: "Result")
         node.rowsPlanned = Int64(rows)
         if options.analyze {
             if node.name != Self.rowScan { node.details.append(.init("Probes", "\(probes)")) }
-            if plan.source.filter != nil { node.details.append(.init("Rows Removed by Filter", "\(filtered)")) }
+            if first.filter != nil { node.details.append(.init("Rows Removed by Filter", "\(filtered)")) }
+        }
+        if plan.join != nil, let inner = try self.node(plan.source, table, isInner: true) {
+            node.rowsPlanned = Int64(probes - filtered)
+            node = PlanNode(name: "Nested Loop", rowsPlanned: Int64(rows), children: [node, inner])
         }
         if plan.isCount { node = PlanNode(name: "Aggregate", rowsPlanned: 1, children: [node]) }
         if !plan.order.isEmpty { node = PlanNode(name: "Sort", rowsPlanned: Int64(rows), children: [node]) }
@@ -43,15 +48,17 @@ extension PointRun {
 
     private static let rowScan = "Seq Scan"
 
-    /// How the rows are found; nil without a table.
-    mutating func node(_ source: PointSource, _ table: TableDefinition) throws(LeibrixError) -> PlanNode? {
+    /// How the rows are found; nil without a table. The inner side of a join has other keys for each outer row.
+    mutating func node(_ source: PointSource, _ table: TableDefinition, isInner: Bool = false) throws(LeibrixError)
+        -> PlanNode?
+    {
         let filter = source.filter.map { [PlanNode.Detail("Filter", "on \($0.columns.map { table.columns[$0].name }.joined(separator: ", "))")] } ?? []
         if case .all = source.access {
             var node = PlanNode(name: Self.rowScan, target: "on \(table.name)")
             (node.properties, node.details) = ([.init("Relation Name", table.name)], filter)
             return node
         }
-        let (id, condition) = try condition(source.access, table)
+        let (id, condition) = try condition(source.access, table, isInner: isInner)
         guard let id, let index = table.index(id) else { return nil }
         let backward = if case .range(let range) = source.access, range.isReverse { " Backward" } else { "" }
         var node = PlanNode(name: "Learned Index Scan\(backward)", target: "using \(index.name) on \(table.name)")
@@ -70,9 +77,13 @@ extension PointRun {
     }
 
     /// The index, and its columns with the values they are looked up with.
-    private mutating func condition(_ access: PointAccess, _ table: TableDefinition) throws(LeibrixError) -> (TableID?, String) {
+    private mutating func condition(_ access: PointAccess, _ table: TableDefinition, isInner: Bool) throws(LeibrixError)
+        -> (TableID?, String)
+    {
         switch access {
         case .nothing, .all: return (nil, "")
+        case .keys(let keys) where isInner:
+            return (keys.index, names(keys.index, table).joined(separator: ", ") + " for each outer row")
         case .keys(let keys):
             let names = names(keys.index, table)
             var parts: [String] = []

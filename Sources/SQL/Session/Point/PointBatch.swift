@@ -1,11 +1,11 @@
 // The few rows of a point statement as a batch, in one block that is as large as the rows need: per column its cells, from a
-// multiple of 16 on, and behind them its validity bits. Texts beyond 12 bytes have blocks of their own. The batch is this
+// multiple of 16 on, and behind them its validity bits. Longer texts lie behind them, then in more blocks. The batch is this
 // object's memory: it is built row by row, and not touched after `finish`.
 internal import Base
 internal import Columnar
 
 /// What rows of certain types look like; made once a statement.
-struct PointLayout: Sendable {
+final class PointLayout: Sendable {
     let types: [DataType]
     let widths: [Int]
     /// Texts and blobs.
@@ -25,9 +25,7 @@ struct PointLayout: Sendable {
             }
         }
         lists = types.indices.filter { types[$0].isListed }
-        var places = [0]
-        for width in widths { places.append(places[places.count - 1] + PointBatch.room(width, 1)) }
-        placesOfOne = places
+        placesOfOne = PointBatch.places(widths, capacity: 1)
     }
 
     /// Whether a batch of points can hold values of the type.
@@ -60,6 +58,10 @@ final class PointBatch: @unchecked Sendable {
     private let layout: PointLayout
     private let capacity: Int
     private let block: UnsafeMutableRawPointer
+    private let places: [Int]
+    /// Where the next long text goes, and how much fits there.
+    private var textCursor: UnsafeMutableRawPointer
+    private var textRoom: Int
     private var texts: [UnsafeMutableRawPointer] = unsafe []
     /// Columns that hold a NULL.
     private var nullable: [Int] = []
@@ -73,8 +75,11 @@ final class PointBatch: @unchecked Sendable {
         self.layout = layout
         listed = Array(repeating: [], count: layout.lists.count)
         self.capacity = max(1, capacity)
-        let size = capacity <= 1 ? layout.placesOfOne[layout.widths.count] : layout.widths.reduce(0) { $0 + Self.room($1, capacity) }
-        unsafe block = UnsafeMutableRawPointer.allocate(byteCount: max(size, 16), alignment: 16)
+        places = capacity <= 1 ? layout.placesOfOne : Self.places(layout.widths, capacity: capacity)
+        let size = places[layout.widths.count]
+        textRoom = max(Self.smallBlockBytes - size, 0)
+        unsafe block = UnsafeMutableRawPointer.allocate(byteCount: size + textRoom, alignment: 16)
+        unsafe textCursor = block + size
     }
 
     deinit {
@@ -83,17 +88,36 @@ final class PointBatch: @unchecked Sendable {
     }
 
     private static func padded(_ bytes: Int) -> Int { (bytes + 15) & ~15 }
-    static func room(_ width: Int, _ capacity: Int) -> Int { padded(width * capacity) + padded((capacity + 63) / 64 * 8) }
+    private static func room(_ width: Int, _ capacity: Int) -> Int {
+        padded(width * capacity) + padded((capacity + 63) / 64 * 8)
+    }
+
+    /// The largest size that malloc serves from a thread's own cache.
+    private static let smallBlockBytes = 1_024
+
+    static func places(_ widths: [Int], capacity: Int) -> [Int] {
+        var places: [Int] = []
+        places.reserveCapacity(widths.count + 1)
+        places.append(0)
+        for width in widths { places.append(places[places.count - 1] + room(width, capacity)) }
+        return places
+    }
+
+    private func textSpace(_ bytes: Int) -> UnsafeMutableRawPointer {
+        if bytes > textRoom {
+            textRoom = max(bytes, Self.smallBlockBytes << min(unsafe texts.count * 2, 4))
+            unsafe textCursor = .allocate(byteCount: textRoom, alignment: 1)
+            unsafe texts.append(textCursor)
+        }
+        textRoom -= bytes
+        unsafe textCursor += bytes
+        return unsafe textCursor - bytes
+    }
 
     func isText(_ column: Int) -> Bool { layout.areTexts[column] }
     func width(_ column: Int) -> Int { layout.widths[column] }
 
-    private func start(_ column: Int) -> UnsafeMutableRawPointer {
-        if capacity == 1 { return unsafe block + layout.placesOfOne[column] }
-        var offset = 0
-        for place in 0..<column { offset += Self.room(layout.widths[place], capacity) }
-        return unsafe block + offset
-    }
+    private func start(_ column: Int) -> UnsafeMutableRawPointer { unsafe block + places[column] }
 
     func endRow() { rows += 1 }
 
@@ -137,17 +161,18 @@ final class PointBatch: @unchecked Sendable {
         unsafe bytes.withUnsafeBytes { source in
             guard let start = source.baseAddress else { return }
             if source.count <= 12 { return unsafe (cell + 4).copyMemory(from: start, byteCount: source.count) }
-            let long = UnsafeMutableRawPointer.allocate(byteCount: source.count, alignment: 1)
+            let long = unsafe textSpace(source.count)
             unsafe long.copyMemory(from: start, byteCount: source.count)
             unsafe (cell + 4).copyMemory(from: start, byteCount: 4)
             unsafe cell.storeBytes(of: UInt(bitPattern: long), toByteOffset: 8, as: UInt.self)
-            unsafe texts.append(long)
         }
     }
 
     /// The rows so far.
     func finish() -> Batch {
-        listBatches = zip(layout.lists, listed).map { column, values in Batch.rows(values.map { [$0] }, [.init("", layout.types[column])]) }
+        for (column, values) in zip(layout.lists, listed) {
+            listBatches.append(Batch.rows(values.map { [$0] }, [.init("", layout.types[column])]))
+        }
         let columns = layout.types.indices.map { column -> Column in
             if let place = layout.lists.firstIndex(of: column) { return listBatches[place].columns[0] }
             let start = unsafe start(column)

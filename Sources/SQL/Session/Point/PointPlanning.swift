@@ -35,8 +35,9 @@ struct PointPlanning: StatementWork {
         guard general.isPlain, general.prefix.isEmpty, general.suffix.isEmpty, description.readsTables || description.relations.isEmpty else { return nil }
         // A parameter that the engine reads as another type is not the evaluator's to read.
         let known = description.parameterTypes.enumerated().map { place, type in description.casts[place + 1] ?? type == type ? type : nil }
-        guard let plan = pointSelect(range.map { parsed.text.string($0) } ?? parsed.sql, parsed.text, general.parsed.analysis, known), plan.gives(general.columns)
-        else { return nil }
+        let (sql, analysis) = (range.map { parsed.text.string($0) } ?? parsed.sql, general.parsed.analysis)
+        let plan = pointSelect(sql, parsed.text, analysis, known) ?? pointJoin(sql, parsed.text, analysis, known)
+        guard let plan, plan.gives(general.columns) else { return nil }
         return PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: description.parameterTypes, plan: plan, general: .query(general),
             version: context.planVersion,
@@ -69,19 +70,28 @@ struct PointPlanning: StatementWork {
 
     private func pointSelect(_ sql: String, _ text: SQLText, _ analysis: Analysis?, _ parameterTypes: [DataType?]) -> PointPlan? {
         guard let query = pointSyntax(sql, text)?.rowQuery(analysis) else { return nil }
-        var table: TableDefinition?
-        if let name = query.relations.first {
-            table = PointPlanner(catalog: context.tableCatalog, searchPath: context.searchSchemas, parameterTypes: []).table(name)
-            // A dataset or a stream of that name may come before it in the search path.
-            guard let table, name.schema != nil || context.planner.namespace.relation(schema: nil, name: name.name).map({ $0.schema == table.schema }) ?? true else {
-                return nil
-            }
-        }
+        let table = query.relations.first.flatMap(table)
+        guard table != nil || query.relations.isEmpty else { return nil }
         let plan = planner(table, text, parameterTypes)?.select(query) { table in
             !table.hasFixedLengths && text.tokens.count <= SessionLimits.fewRowsTokensMax
                 && context.server.tables?.hasMoreVersions(than: PointRun.versionsMax, in: table.id) == false
         }
         return plan?.outputs.allSatisfy { PointLayout.holds($0.type) } == true ? plan : nil
+    }
+
+    private func pointJoin(_ sql: String, _ text: SQLText, _ analysis: Analysis?, _ types: [DataType?]) -> PointPlan? {
+        guard let query = pointSyntax(sql, text)?.joinQuery(analysis),
+            query.tables.allSatisfy({ table($0.name).flatMap { planner($0, text, types) } != nil })
+        else { return nil }
+        return planner(nil, text, types)?.join(query)
+    }
+
+    private func table(_ name: TableName) -> TableDefinition? {
+        let planner = PointPlanner(catalog: context.tableCatalog, searchPath: context.searchSchemas, parameterTypes: [])
+        guard let table = planner.table(name) else { return nil }
+        // A dataset or a stream of that name may come before it in the search path.
+        let first = name.schema == nil ? context.planner.namespace.relation(schema: nil, name: name.name) : nil
+        return first.map { $0.schema == table.schema } ?? true ? table : nil
     }
 
     /// nil where a constant has blanks at its end, which mean nothing beside a character(n): the evaluator compares all of them.

@@ -15,58 +15,65 @@ struct PointChange: Sendable {
 
 extension PointRun {
     mutating func update(_ plan: PointUpdate, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
-        guard let table = plan.source.table else { return .done(PointChange()) }
+        guard let table = plan.source.target else { return .done(PointChange()) }
         guard let rows = try rows(plan.source, limit: nil) else { return .done(PointChange(isTooMany: true)) }
         guard !rows.isEmpty else { return .done(PointChange(returned: plan.returning.isEmpty ? nil : PointBatch(layout, capacity: 0).finish())) }
-        let assignments = plan.assignments.sorted { $0.column < $1.column }
+        let columns = plan.assignments.map(\.column)
         var values: [[Value]] = []
-        for row in rows { values.append(try self.values(assignments, row, table)) }
-        let outcome = try tables.update(table.id, rows, columns: assignments.map(\.column), values: values)
-        guard case .done = outcome else { return Attempt(outcome, PointChange()) }
-        var change = PointChange(rows: rows.count)
-        if !plan.returning.isEmpty {
-            let batch = PointBatch(layout, capacity: rows.count)
-            for (place, row) in rows.enumerated() {
-                guard var whole = try tables.values(table.id, row) else { continue }
-                for (number, assignment) in assignments.enumerated() { whole[assignment.column] = values[place][number] }
-                try append(plan.returning, whole, to: batch)
-            }
-            change.returned = batch.finish()
+        try tables.forEachRow(table.id, rows[...]) { (view) throws(LeibrixError) in
+            values.append(try self.values(plan.assignments, view, table))
         }
-        return .done(change)
+        guard values.count == rows.count else { throw LeibrixError(.internal, "a row is gone while it is changed") }
+        let outcome = try tables.update(table.id, rows, columns: columns, values: values)
+        guard case .done = outcome else { return Attempt(outcome, PointChange()) }
+        guard !plan.returning.isEmpty else { return .done(PointChange(rows: rows.count)) }
+        let batch = PointBatch(layout, capacity: rows.count)
+        try tables.forEachRow(table.id, rows[...]) { (view) throws(LeibrixError) in
+            try append(
+                plan.returning, UpdatedRow(old: copy view, columns: columns, values: values[batch.rows]), to: batch)
+        }
+        return .done(PointChange(rows: rows.count, returned: batch.finish()))
     }
 
-    private mutating func values(_ assignments: [PointAssignment], _ row: RowID, _ table: TableDefinition) throws(LeibrixError) -> [Value] {
-        var run = self
-        let context = context
-        let values = try tables.withValues(table.id, row) { (view) throws(LeibrixError) -> [Value] in
-            var values: [Value] = []
-            for assignment in assignments {
-                guard case .program(let program) = assignment.value else { throw LeibrixError(.internal, "a sequence in an assignment") }
-                let column = table.columns[assignment.column]
-                values.append(try column.fitted(program.evaluate(view, context, &run.frame).value(column.type)))
+    private mutating func values(
+        _ assignments: [PointAssignment], _ row: some ScalarRow, _ table: PointTable
+    ) throws(LeibrixError) -> [Value] {
+        var values: [Value] = []
+        values.reserveCapacity(assignments.count)
+        for assignment in assignments {
+            guard case .program(let program) = assignment.value else {
+                throw LeibrixError(.internal, "a sequence in an assignment")
             }
-            return values
+            values.append(try table.fitted(program.evaluate(row, context, &frame), to: assignment.column))
         }
-        self = run
-        guard let values else { throw LeibrixError(.internal, "a row is gone while it is changed") }
-        try refuseNulls(values, assignments.map(\.column), table)
+        try table.refuseNulls(values) { assignments[$0].column }
         return values
     }
 
-    private func refuseNulls(_ values: [Value], _ columns: [Int], _ table: TableDefinition) throws(LeibrixError) {
-        for (value, column) in zip(values, columns) where value.isNull && table.columns[column].isNotNull {
-            throw .nullValue(table.columns[column], table, row: values)
+    private mutating func append(_ outputs: [PointOutput], _ row: UpdatedRow, to batch: PointBatch) throws(LeibrixError)
+    {
+        for place in outputs.indices {
+            switch outputs[place].source {
+            case .column(let column):
+                if let value = row.assigned(column) {
+                    try batch.append(place, value, outputs[place].type)
+                } else {
+                    batch.append(place, row.old, column)
+                }
+            case .program(let program):
+                try batch.append(place, try program.evaluate(row, context, &frame), outputs[place].type)
+            }
         }
+        batch.endRow()
     }
 
     mutating func delete(_ plan: PointDelete, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
-        guard let table = plan.source.table else { return .done(PointChange()) }
+        guard let table = plan.source.target else { return .done(PointChange()) }
         guard let rows = try rows(plan.source, limit: nil) else { return .done(PointChange(isTooMany: true)) }
         var change = PointChange(rows: rows.count)
         if !plan.returning.isEmpty {
             let batch = PointBatch(layout, capacity: rows.count)
-            for row in rows { try appendRow(plan.returning, of: row, table.id, to: batch) }
+            try appendRows(plan.returning, of: rows[...], table.id, to: batch)
             change.returned = batch.finish()
         }
         return rows.isEmpty ? .done(change) : Attempt(try tables.delete(table.id, rows), change)
@@ -75,17 +82,18 @@ extension PointRun {
     // MARK: INSERT
 
     mutating func insert(_ plan: PointInsert, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
-        let table = plan.table
+        let table = plan.target
         var rows: [[Value]] = []
         for row in plan.rows {
             var values: [Value] = []
-            for (column, source) in zip(table.columns, row) {
-                switch source {
-                case .program(let program): values.append(try column.fitted(value(program).value(column.type)))
+            values.reserveCapacity(row.count)
+            for column in row.indices {
+                switch row[column] {
+                case .program(let program): values.append(try table.fitted(value(program), to: column))
                 case .next(let sequence): values.append(.integer(try tables.nextValue(sequence)))
                 }
             }
-            try refuseNulls(values, Array(table.columns.indices), table)
+            try table.refuseNulls(values) { $0 }
             rows.append(values)
         }
         let rule: ConflictRule = plan.conflict.map { .skip($0.index.map { [$0] }) } ?? .fail
@@ -95,13 +103,14 @@ extension PointRun {
         case .duplicate: throw LeibrixError(.internal, "a conflict was reported that was not asked for")
         case .done(let inserted, let skipped):
             var change = PointChange(rows: inserted)
+            if plan.returning.isEmpty, skipped.isEmpty { return .done(change) }
             let batch = plan.returning.isEmpty ? nil : PointBatch(layout, capacity: rows.count)
             let left = Set(skipped)
             for (place, row) in rows.enumerated() where batch != nil && !left.contains(place) {
                 if let batch { try append(plan.returning, row, to: batch) }
             }
             if let conflict = plan.conflict, let assignments = conflict.assignments {
-                if !skipped.isEmpty { try refuseTwice(rows, conflict, table) }
+                if !skipped.isEmpty { try refuseTwice(rows, conflict, plan.table) }
                 for place in skipped {
                     let attempt = try merge(rows[place], conflict, assignments, plan, batch)
                     guard case .done(let merged) = attempt else { return attempt }
@@ -143,18 +152,10 @@ extension PointRun {
         guard let old = try tables.values(table.id, found) else { return .changed }
         let both = ScalarArrayRow((old + row).map { Scalar($0) })
         if let filter = conflict.filter, try !filter.evaluate(both, context, &frame).isTrue { return .done(PointChange()) }
-        let sorted = assignments.sorted { $0.column < $1.column }
-        var values: [Value] = []
+        let values = try values(assignments, both, plan.target)
         var new = old
-        for assignment in sorted {
-            guard case .program(let program) = assignment.value else { throw LeibrixError(.internal, "a sequence in an assignment") }
-            let column = table.columns[assignment.column]
-            let value = try column.fitted(program.evaluate(both, context, &frame).value(column.type))
-            values.append(value)
-            new[assignment.column] = value
-        }
-        try refuseNulls(values, sorted.map(\.column), table)
-        let outcome = try tables.update(table.id, [found], columns: sorted.map(\.column), values: [values])
+        for (assignment, value) in zip(assignments, values) { new[assignment.column] = value }
+        let outcome = try tables.update(table.id, [found], columns: assignments.map(\.column), values: [values])
         guard case .done = outcome else { return Attempt(outcome, PointChange()) }
         if let batch { try append(plan.returning, new, to: batch) }
         return .done(PointChange(rows: 1))
@@ -170,5 +171,32 @@ extension PointRun {
             }
         }
         batch.endRow()
+    }
+}
+
+/// A row after an update: the assigned values over the old version.
+private struct UpdatedRow: ScalarRow {
+    let old: RowView
+    let columns: [Int]
+    let values: [Value]
+
+    func assigned(_ column: Int) -> Value? { columns.firstIndex(of: column).map { values[$0] } }
+    func scalar(column: Int) -> Scalar { assigned(column).map { Scalar($0) } ?? old.scalar(column: column) }
+}
+
+extension PointTable {
+    fileprivate func fitted(_ scalar: Scalar, to column: Int) throws(LeibrixError) -> Value {
+        let value = scalar.value(types[column])
+        switch value {
+        case .null, .integer: return value
+        default: return try definition.columns[column].fitted(value)
+        }
+    }
+
+    /// `column` gives the table's column for a place in `values`.
+    fileprivate func refuseNulls(_ values: [Value], column: (Int) -> Int) throws(LeibrixError) {
+        for place in values.indices where values[place].isNull && notNull[column(place)] {
+            throw .nullValue(definition.columns[column(place)], definition, row: values)
+        }
     }
 }

@@ -7,9 +7,10 @@ internal import TableEngine
 extension PointRun {
     /// The answer of a SELECT; nil when the rows are too many for an index.
     mutating func select(_ plan: PointSelect, _ layout: PointLayout) throws(LeibrixError) -> Batch? {
+        if let join = plan.join { return try select(plan, join, layout) }
         let limit = try count(plan.limit, "LIMIT")
         let offset = try count(plan.offset, "OFFSET") ?? 0
-        guard let table = plan.source.table else {
+        guard let table = plan.source.target else {
             let batch = PointBatch(layout, capacity: 1)
             let isTrue = try plan.source.filter.map { (filter) throws(LeibrixError) in try value(filter).isTrue } ?? true
             if isTrue, offset == 0, limit != 0 { try appendRow(plan.outputs, to: batch) }
@@ -27,11 +28,11 @@ extension PointRun {
         guard var rows = try rows(plan.source, limit: wanted) else { return nil }
         if !plan.order.isEmpty { rows = try sorted(rows, plan.order, table.id) }
         let batch = PointBatch(layout, capacity: rows.count)
-        for row in rows.dropFirst(offset).prefix(limit ?? .max) { try appendRow(plan.outputs, of: row, table.id, to: batch) }
+        try appendRows(plan.outputs, of: rows.dropFirst(offset).prefix(limit ?? .max), table.id, to: batch)
         return batch.finish()
     }
 
-    private static func batch(count: Int, _ layout: PointLayout) -> Batch {
+    static func batch(count: Int, _ layout: PointLayout) -> Batch {
         let batch = PointBatch(layout, capacity: 1)
         batch.append(0, bits: UInt128(count))
         batch.endRow()
@@ -80,25 +81,21 @@ extension PointRun {
         batch.endRow()
     }
 
-    mutating func appendRow(_ outputs: [PointOutput], of row: RowID, _ table: TableID, to batch: PointBatch) throws(LeibrixError) {
-        var frame = frame
-        let context = context
-        let found: Void? = try tables.withValues(table, row) { (view) throws(LeibrixError) in
+    mutating func appendRows(
+        _ outputs: [PointOutput], of rows: ArraySlice<RowID>, _ table: TableID, to batch: PointBatch
+    ) throws(LeibrixError) {
+        try tables.forEachRow(table, rows) { (view) throws(LeibrixError) in
             try Self.append(outputs, view, context, &frame, to: batch)
         }
-        self.frame = frame
-        if found != nil { batch.endRow() }
     }
 
     /// As from the table, of a row that was found through an index.
-    private mutating func appendRow(_ outputs: [PointOutput], of row: RowID, _ handle: IndexHandle, to batch: PointBatch) throws(LeibrixError) {
-        var frame = frame
-        let context = context
-        let found: Void? = try tables.withRow(handle, row) { (view) throws(LeibrixError) in
+    mutating func appendRow(
+        _ outputs: [PointOutput], of row: RowID, _ handle: IndexHandle, to batch: PointBatch
+    ) throws(LeibrixError) {
+        try tables.withRow(handle, row) { (view) throws(LeibrixError) in
             try Self.append(outputs, view, context, &frame, to: batch)
         }
-        self.frame = frame
-        if found != nil { batch.endRow() }
     }
 
     private static func append(
@@ -110,6 +107,7 @@ extension PointRun {
             case .program(let program): try batch.append(place, try program.evaluate(view, context, &frame), outputs[place].type)
             }
         }
+        batch.endRow()
     }
 }
 
@@ -145,7 +143,11 @@ extension PointBatch {
             }
         case .wide(let digits): append(place, bits: UInt128(truncatingIfNeeded: digits))
         case .string(let text):
-            if case .varchar = type.base { append(place, bytes: Array(text.utf8).span) } else { try append(place, Value.string(text), type) }
+            if case .varchar = type.base {
+                append(place, bytes: text.utf8.span)
+            } else {
+                try append(place, Value.string(text), type)
+            }
         case .interval(let months, let days, let micros):
             let low = UInt128(UInt32(bitPattern: months)) | UInt128(UInt32(bitPattern: days)) << 32
             append(place, bits: low | UInt128(UInt64(bitPattern: micros)) << 64)
@@ -159,7 +161,7 @@ extension PointBatch {
         if isList(place) { return append(place, list: value) }
         switch (value, type.base) {
         case (.string(let text), .bit): append(place, bytes: Value.bitBytes(text).span)
-        case (.string(let text), .varchar): append(place, bytes: Array(text.utf8).span)
+        case (.string(let text), .varchar): append(place, bytes: text.utf8.span)
         case (.blob(let bytes), .blob): append(place, bytes: bytes.span)
         case (_, let stored):
             guard !isText(place), let bits = value.physicalBits(stored) else {

@@ -9,7 +9,7 @@ internal import TableEngine
 /// One execution. What it counts EXPLAIN ANALYZE shows.
 struct PointRun {
     let tables: TableTransaction
-    let context: ScalarContext
+    var context: ScalarContext
     var frame = ScalarFrame()
     /// Keys looked up or entries of the index met, rows that the filter left out.
     var probes = 0
@@ -21,7 +21,7 @@ struct PointRun {
     }
 
     /// A range that holds more entries than this is read by columns.
-    static let entriesMax = 100
+    var entriesMax = 100
     /// With an order that the index gives, a LIMIT of up to so many rows is read by it: the loop must not be held for long.
     static let limitMax = 1_000
     /// A table with more versions of rows than this is read by columns where no index helps.
@@ -34,11 +34,16 @@ struct PointRun {
 
     mutating func value(_ program: ScalarProgram) throws(LeibrixError) -> Scalar { try program.evaluate(Self.noRow, context, &frame) }
 
+    /// nil when the row is gone.
+    mutating func value(_ program: ScalarProgram, _ handle: IndexHandle, _ row: RowID) throws(LeibrixError) -> Scalar? {
+        try tables.withRow(handle, row) { (view) throws(LeibrixError) in try program.evaluate(view, context, &frame) }
+    }
+
     // MARK: Rows
 
     /// The ids of the rows, in the access's order; nil when they are too many for an index.
     mutating func rows(_ source: PointSource, limit: Int?) throws(LeibrixError) -> [RowID]? {
-        guard let table = source.table else { return [] }
+        guard let table = source.target else { return [] }
         switch source.access {
         case .nothing: return []
         case .keys(let keys): return try rows(keys, table, source.filter)
@@ -49,7 +54,9 @@ struct PointRun {
         }
     }
 
-    private mutating func rows(of table: TableDefinition, _ filter: ScalarProgram?, limit: Int?) throws(LeibrixError) -> [RowID]? {
+    private mutating func rows(of table: PointTable, _ filter: ScalarProgram?, limit: Int?) throws(LeibrixError)
+        -> [RowID]?
+    {
         guard let all = try tables.rows(of: table.id, versionsMax: Self.versionsMax) else { return nil }
         guard let filter else { return all }
         var rows: [RowID] = []
@@ -92,7 +99,9 @@ struct PointRun {
         return parts
     }
 
-    private mutating func rows(_ keys: PointKeys, _ table: TableDefinition, _ filter: ScalarProgram?) throws(LeibrixError) -> [RowID]? {
+    private mutating func rows(_ keys: PointKeys, _ table: PointTable, _ filter: ScalarProgram?) throws(LeibrixError)
+        -> [RowID]?
+    {
         let handle = try tables.index(keys.index, of: table.id)
         guard let list = keys.list else { return try row(keys, handle, filter).map { [$0] } ?? [] }
         guard let parts = try parts(keys.columns) else { return [] }
@@ -127,17 +136,18 @@ struct PointRun {
     }
 
     private mutating func rows(
-        _ range: PointRange, _ table: TableDefinition, _ filter: ScalarProgram?, limit: Int?
+        _ range: PointRange, _ table: PointTable, _ filter: ScalarProgram?, limit: Int?
     ) throws(LeibrixError) -> [RowID]? {
         let handle = try tables.index(range.index, of: table.id)
         guard let (lower, upper) = try bounds(range, handle) else { return [] }
         var rows: [RowID] = []
+        rows.reserveCapacity(limit ?? 16)
         var isTooMany = false
         var failure: LeibrixError?
         var run = self
         tables.range(handle, from: lower, to: upper, reverse: range.isReverse) { row in
             run.probes += 1
-            if run.probes > Self.entriesMax, limit == nil || run.probes > max(Self.entriesMax, limit ?? 0) * 4 {
+            if run.probes > run.entriesMax, limit == nil || run.probes > max(run.entriesMax, limit ?? 0) * 4 {
                 isTooMany = true
                 return false
             }
@@ -157,6 +167,7 @@ struct PointRun {
     /// nil when nothing can lie between them.
     private mutating func bounds(_ range: PointRange, _ handle: IndexHandle) throws(LeibrixError) -> (IndexBound, IndexBound)? {
         var prefix: [Value] = []
+        prefix.reserveCapacity(range.prefix.count)
         for part in range.prefix {
             let value = try value(part.program)
             guard !value.isNull, part.fits(value) else { return nil }
@@ -179,12 +190,7 @@ struct PointRun {
 
     private mutating func holds(_ filter: ScalarProgram?, _ handle: IndexHandle, _ row: RowID) throws(LeibrixError) -> Bool {
         guard let filter else { return true }
-        var run = self
-        let context = context
-        let isTrue = try tables.withRow(handle, row) { (view) throws(LeibrixError) in
-            try filter.evaluate(view, context, &run.frame).isTrue
-        }
-        self = run
+        let isTrue = try value(filter, handle, row)?.isTrue
         if isTrue != true { filtered += 1 }
         return isTrue == true
     }

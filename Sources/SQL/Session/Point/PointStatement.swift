@@ -5,6 +5,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import SQLPlanning
+internal import SQLSyntax
 internal import Platform
 
 final class PointStatement: Sendable {
@@ -23,8 +24,13 @@ final class PointStatement: Sendable {
     let general: General
     let version: PlanVersion
     let columns: [ResultColumn]
-    /// What the user must be allowed to do with the plan's table.
+    /// What the user must be allowed to do with the plan's tables.
     let privileges: [TablePrivilege]
+    /// None, one, or the two of a join.
+    let tables: [PointTable]
+    let hasFixedLengths: Bool
+    /// Of a change.
+    let tagOfOneRow: String
     let layout: PointLayout
     let usesLocalTime: Bool
     let readsAllRows: Bool
@@ -45,8 +51,15 @@ final class PointStatement: Sendable {
         self.columns = columns
         self.privileges = privileges
         layout = PointLayout(columns.map(\.type))
+        tables = plan.tables
+        hasFixedLengths = tables.contains(where: \.definition.hasFixedLengths)
+        tagOfOneRow = if case .change(let change) = general { Self.tag(change, rows: 1) } else { "" }
         usesLocalTime = plan.usesLocalTime
         readsAllRows = if case .select(let select) = plan, case .all = select.source.access { true } else { false }
+    }
+
+    static func tag(_ change: ChangePlan, rows: Int) -> String {
+        change.statement.command == "INSERT" ? "INSERT 0 \(rows)" : "\(change.statement.command) \(rows)"
     }
 }
 
@@ -61,12 +74,12 @@ extension PointPlan {
         }
     }
 
-    var table: TableDefinition? {
+    fileprivate var tables: [PointTable] {
         switch self {
-        case .select(let plan): plan.source.table
-        case .update(let plan): plan.source.table
-        case .delete(let plan): plan.source.table
-        case .insert(let plan): plan.table
+        case .select(let plan): [plan.join?.outer.target, plan.source.target].compactMap { $0 }
+        case .update(let plan): [plan.source.target].compactMap { $0 }
+        case .delete(let plan): [plan.source.target].compactMap { $0 }
+        case .insert(let plan): [plan.target]
         }
     }
 }

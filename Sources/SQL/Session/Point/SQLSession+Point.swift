@@ -46,19 +46,22 @@ extension SQLSession {
     ) throws(LeibrixError) -> PointAttempt {
         guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC, !statement.readsAllRows || readsFewRows else { return .declined }
         // A block with a snapshot takes it with its first query, whatever that is.
-        if statement.plan.table == nil, transaction.holdsSnapshot { return .declined }
+        if statement.tables.isEmpty, transaction.holdsSnapshot { return .declined }
         if !user.isAdministrator { try context.privileges.requirePrivileges(statement) }
-        if parameters.contains(where: \.endsWithBlank), statement.plan.table?.hasFixedLengths == true { return .declined }
+        if statement.hasFixedLengths, parameters.contains(where: \.endsWithBlank) { return .declined }
         guard let scalars = statement.scalars(parameters) else { return .declined }
         let start = PointStart(micros: server.clock.wallMicros(), nanos: server.clock.monotonicNanos())
         let context = ScalarContext(parameters: scalars, nowMicros: transaction.moment(start.micros))
         guard case .select(let plan) = statement.plan else { return try attemptWrite(statement, context, start, shown) }
-        guard isAdmitted || tenant?.concurrency == nil else { return .declined }
+        let tenant = currentTenant
+        guard isAdmitted || !tenant.limitsConcurrency else { return .declined }
         let tables = try tablesForStatement()
         transaction.hasRead = true
         var run = PointRun(tables, context)
         do throws(LeibrixError) {
-            guard let batch = try run.select(plan, statement.layout), batch.rowCount <= tenant?.maxResultRows ?? .max else { return .tooManyRows }
+            guard let batch = try run.select(plan, statement.layout), batch.rowCount <= tenant.resultRowsMax else {
+                return .tooManyRows
+            }
             note(statement, shown, start, rows: batch.rowCount, bytes: batch.compactBytes)
             return .answered(SQLExecution(columns: statement.columns, batches: [batch], tag: .rows("SELECT")))
         } catch {
@@ -71,7 +74,7 @@ extension SQLSession {
         _ statement: PointStatement, _ context: ScalarContext, _ start: PointStart, _ shown: String?
     ) throws(LeibrixError) -> PointAttempt {
         guard case .change(let general) = statement.general, !isStopping else { return .declined }
-        try refuseReadOnly(general.statement.command)
+        if isReadOnly { try refuseReadOnly(general.statement.command) }
         let tables = try tablesForStatement()
         transaction.hasRead = true
         let mark = tables.mark()
@@ -99,8 +102,7 @@ extension SQLSession {
     }
 
     private func pointAnswer(_ statement: PointStatement, _ general: ChangePlan, _ change: PointChange) -> SQLExecution {
-        let command = general.statement.command
-        let tag = command == "INSERT" ? "INSERT 0 \(change.rows)" : "\(command) \(change.rows)"
+        let tag = change.rows == 1 ? statement.tagOfOneRow : PointStatement.tag(general, rows: change.rows)
         return SQLExecution(columns: statement.columns, batches: change.returned.map { [$0] } ?? [], tag: .fixed(tag))
     }
 
@@ -177,8 +179,9 @@ extension PointStatement {
     /// planned: the engine plans for what it is given.
     func scalars(_ parameters: [Value]) -> [Scalar]? {
         var scalars: [Scalar] = []
+        scalars.reserveCapacity(parameters.count)
         for (value, type) in zip(parameters, parameterTypes) {
-            if type == .numeric, !value.isNull {
+            if case .alias = type, type == .numeric, !value.isNull {
                 guard let given = value.numericText, let text = try? NumericInput.text(given) else { return nil }
                 scalars.append(.string(text))
                 continue

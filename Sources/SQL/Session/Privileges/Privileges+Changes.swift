@@ -54,7 +54,9 @@ extension Privileges {
 
     /// What a point statement needs: its general form's, and the sequences that it asks for numbers.
     func requirePrivileges(_ statement: PointStatement) throws(LeibrixError) {
-        if let table = statement.plan.table { for privilege in statement.privileges { try require(privilege, on: table) } }
+        for table in statement.tables {
+            for privilege in statement.privileges { try require(privilege, on: table.definition) }
+        }
         if case .change(let plan) = statement.general { try requirePrivileges(plan) }
         guard case .insert(let insert) = statement.plan, let row = insert.rows.first else { return }
         for case .next(let id) in row where !insert.table.columns.contains(where: { $0.identity?.sequence == id }) {

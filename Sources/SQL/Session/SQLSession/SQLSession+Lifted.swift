@@ -56,7 +56,7 @@ extension SQLSession {
     }
 
     private func lifted(_ statement: StatementText) -> LiftedText? {
-        guard let split = lastSplit,
+        guard let split = recentQuery?.split,
             let place = split.statements.firstIndex(where: { $0.offset == statement.offset && $0.sql == statement.sql })
         else { return nil }
         return LiftedText(split.text, tokens: split.tokens[place])

@@ -11,8 +11,17 @@ extension SQLSession {
         _ statement: StatementText, parameterTypes: [DataType?]
     ) async throws(LeibrixError) -> PreparedStatement {
         status.withLock { $0.isBusy = true }
+        let recent = parameterTypes.isEmpty && !transaction.isFailed && work.definitions == 0 ? recentQuery : nil
+        let (settings, relations) = (derived, server.relationVersion)
+        if let known = recent?.statement(statement, settings, relations: relations) {
+            server.counters.knownTexts.add()
+            return known
+        }
         let sight = sight(of: statement, parameterTypes)
-        if let known = sight?.known { return known }
+        if let known = sight?.known {
+            recent?.keep(known, settings, relations: relations)
+            return known
+        }
         return try await guarded { () async throws(LeibrixError) in try await planAndKeep(statement, parameterTypes, sight) }
     }
 

@@ -30,7 +30,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// One that has ended and may be begun again.
     var spareTables: TableTransaction?
     /// The tenant as of a version of the users' directory.
-    private var knownTenant: (version: UInt64, record: TenantRecord?)?
+    private var knownTenant: KnownTenant?
     /// What the record of statements keeps of this session.
     let identity: SessionIdentity
     let tracer: StatementTracer?
@@ -52,8 +52,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     var lastExecutor: Int?
     /// The execution on the held executor that may still be reading.
     var openOnHeld: SQLExecution?
-    /// The query text that was cut last, for its tokens.
-    var lastSplit: SplitText?
+    var recentQuery: RecentQuery?
     let status = Lock(Status())
 
     struct Status: Sendable {
@@ -112,10 +111,11 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     public func split(_ sql: String) throws(LeibrixError) -> [StatementText] {
         do throws(LeibrixError) {
-            let split = try SplitText(sql)
-            lastSplit = split
+            let query =
+                if let known = recentQuery, known.sql.hasSameBytes(as: sql) { known } else { try RecentQuery(sql) }
+            recentQuery = query
             tracer?.received(sql)
-            return split.statements.map { StatementText(sql: $0.sql, offset: $0.offset) }
+            return query.statements
         } catch {
             transaction.fail()
             throw error
@@ -175,7 +175,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     private func notBusy() {
-        lastSplit = nil
+        if recentQuery?.isKept == false { recentQuery = nil }
         tracer?.roundTripEnded()
         status.withLock { status in
             status.isBusy = false
@@ -296,12 +296,28 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     /// The session's tenant as it is now.
-    var tenant: TenantRecord? {
+    var tenant: TenantRecord? { currentTenant.record }
+
+    /// The record, with what every point statement asks of it: reading those fields copies nothing.
+    final class KnownTenant {
+        let version: UInt64
+        let record: TenantRecord?
+        let limitsConcurrency: Bool
+        let resultRowsMax: Int
+
+        init(_ record: TenantRecord?, version: UInt64) {
+            (self.record, self.version) = (record, version)
+            limitsConcurrency = record?.concurrency != nil
+            resultRowsMax = Int(record?.maxResultRows ?? .max)
+        }
+    }
+
+    var currentTenant: KnownTenant {
         let version = server.principals.version
-        if let knownTenant, knownTenant.version == version { return knownTenant.record }
-        let record = server.principals.tenant(user.tenant)
-        knownTenant = (version, record)
-        return record
+        if let knownTenant, knownTenant.version == version { return knownTenant }
+        let known = KnownTenant(server.principals.tenant(user.tenant), version: version)
+        knownTenant = known
+        return known
     }
 
     /// Lets the snapshot of the transaction go.

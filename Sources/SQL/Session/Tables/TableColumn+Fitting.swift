@@ -65,6 +65,7 @@ extension TableColumn {
     }
 
     private static func trimmed(_ text: String) -> String {
+        guard text.utf8.last == 0x20 else { return text }
         var end = text.utf8.endIndex
         while end > text.utf8.startIndex, text.utf8[text.utf8.index(before: end)] == 0x20 { end = text.utf8.index(before: end) }
         return String(text[..<end])

@@ -62,6 +62,12 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
+    @Test func pointPaths() throws {
+        let folder = TemporaryFolder("point")
+        let arguments = ["\(Self.folder)/tables/point_paths.py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     /// Each starts a server of its own, and the systems that it connects to.
     @Test(arguments: ["kafka", "postgres", "mysql", "lake", "websocket", "operations"])
     func connectors(name: String) throws {
