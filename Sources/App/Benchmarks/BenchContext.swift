@@ -77,14 +77,22 @@ public enum Bench {
     public static func duckdbResident(_ context: BenchContext) throws -> Int { try MemoryBench.residentWithDuckDB(context) }
 
     /// One by name, or `all` in order. Unknown names are refused with the list.
-    public static func run(_ name: String, _ context: BenchContext) throws -> [BenchReport] {
+    /// Each figure is a line of progress, and `finished` gets each report before the next benchmark begins.
+    public static func run(
+        _ name: String, _ context: BenchContext, finished: (BenchReport) throws -> Void = { _ in }
+    ) throws -> [BenchReport] {
         let chosen = all.filter { name == "all" || $0.name == name }
         guard !chosen.isEmpty else {
             throw LeibrixError(.configuration, "there is no benchmark \(name)", hint: "Known: all, \(all.map(\.name).joined(separator: ", ")).")
         }
+        let observer: @Sendable (BenchFigure) -> Void = {
+            context.progress("  " + BenchReport.row($0).filter { !$0.isEmpty }.joined(separator: "  "))
+        }
         return try chosen.flatMap { bench in
             context.progress("\(bench.name): \(bench.summary)")
-            return try bench.run(context)
+            let reports = try BenchFigure.$observer.withValue(observer) { try bench.run(context) }
+            try reports.forEach(finished)
+            return reports
         }
     }
 }

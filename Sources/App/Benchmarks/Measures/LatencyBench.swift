@@ -62,7 +62,7 @@ enum LatencyBench {
         _ = try theirs.query("CREATE TABLE nation (n_nationkey INTEGER PRIMARY KEY, n_name VARCHAR(25)); ")
         for row in nations { _ = try theirs.query("INSERT INTO nation VALUES (\(row[0] ?? "0"), '\(row[1] ?? "")')") }
         _ = try theirs.query("ANALYZE nation")
-        var figures = [try pair("SELECT 1, simple", ours, theirs, count) { _ = try $0.query("SELECT 1") }]
+        var figures = [try pair("SELECT 1, simple", ours, theirs, count, atMost: 0.6) { _ = try $0.query("SELECT 1") }]
         for connection in [ours, theirs] {
             _ = try connection.prepare("one", "SELECT 1")
             _ = try connection.prepare("nation", "SELECT n_name FROM nation WHERE n_nationkey = $1::INTEGER")
@@ -76,10 +76,19 @@ enum LatencyBench {
         return figures
     }
 
-    private static func pair(_ name: String, _ ours: PostgresConnection, _ theirs: PostgresConnection, _ count: Int, _ body: (PostgresConnection) throws -> Void) throws -> BenchFigure {
+    private static func pair(
+        _ name: String, _ ours: PostgresConnection, _ theirs: PostgresConnection, _ count: Int, atMost: Double = 1,
+        _ body: (PostgresConnection) throws -> Void
+    ) throws -> BenchFigure {
         for _ in 0..<min(warmUp, count) { try body(ours); try body(theirs) }
-        let mine = try Timing.medianMicros(count) { try body(ours) }
-        let peer = try Timing.medianMicros(count) { try body(theirs) }
-        return BenchFigure(name, unit: "us", ours: mine, peer: peer, peerName: "PostgreSQL 15", atMost: 1)
+        // Whether the kernel puts client and server on one processor changes from run to run, and halves the time.
+        var (mine, peer): ([Double], [Double]) = ([], [])
+        for _ in 0..<9 {
+            mine.append(try Timing.medianMicros(count) { try body(ours) })
+            peer.append(try Timing.medianMicros(count) { try body(theirs) })
+        }
+        return BenchFigure(
+            name, unit: "us", ours: Timing.quantile(mine, 0.5), peer: Timing.quantile(peer, 0.5),
+            peerName: "PostgreSQL 15", atMost: atMost)
     }
 }

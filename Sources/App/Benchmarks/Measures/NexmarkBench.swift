@@ -33,6 +33,11 @@ enum NexmarkBench {
             if let failed = theirs[query.name], failed < 0 { context.progress("LEFT OUT: Flink does not run \(query.name)") }
             report.figures.append(
                 BenchFigure(query.name, unit: "events/s", ours: Double(events) / best, peer: peer, peerName: peer == nil ? "" : "Flink", atLeast: peer == nil ? nil : 10))
+            if query.name == "q21" {
+                let rate = Double(events) / best
+                report.figures.append(
+                    BenchFigure("q21, regular expressions", unit: "events/s", ours: rate, atLeast: 1e6))
+            }
             for other in others {
                 guard let rate = other.queries[query.name] else { continue }
                 report.figures.append(BenchFigure(query.name, unit: "events/s", ours: Double(events) / best, peer: rate, peerName: other.peer, atLeast: 1))

@@ -11,7 +11,7 @@ enum PgbenchBench {
             settings: context.settings + [("pgbench -s", "\(branches)"), ("seconds", "\(seconds)"), ("PostgreSQL", LocalPostgres.durableSettings)])
         let pair = try ServerPair(context, "pgbench")
         defer { pair.stop() }
-        report.figures.append(try copying(pair, branches))
+        report.figures.append(try copying(pair, branches, rounds: rounds))
         for clients in isSmall ? [1] : [1, 8, 32] {
             context.progress("select-only, \(clients) clients")
             report.figures.append(
@@ -39,13 +39,15 @@ enum PgbenchBench {
     }
 
     /// pgbench fills its accounts by COPY FROM STDIN.
-    private static func copying(_ pair: ServerPair, _ branches: Int) throws -> BenchFigure {
-        var rates: [Double] = []
-        for driver in pair.both {
+    private static func copying(_ pair: ServerPair, _ branches: Int, rounds: Int) throws -> BenchFigure {
+        var rates = [0.0, 0.0]
+        for (turn, driver) in repeatElement(pair.both, count: max(rounds, 1)).joined().enumerated() {
             _ = try driver.run(["-i", "-q", "-I", "dtp", "-s", "\(branches)"])
             let seconds = try Timing.seconds { _ = try driver.run(["-i", "-q", "-I", "g", "-s", "\(branches)"]) }.seconds
-            rates.append(Double(branches) * 100_000 / seconds)
+            rates[turn % 2] = max(rates[turn % 2], Double(branches) * 100_000 / seconds)
         }
-        return BenchFigure("COPY FROM, with the primary key", unit: "rows/s", ours: rates[0], peer: rates[1], peerName: "PostgreSQL 15", atLeast: 1)
+        return BenchFigure(
+            "COPY FROM, with the primary key", unit: "rows/s", ours: rates[0], peer: rates[1],
+            peerName: "PostgreSQL 15", atLeast: 1.5)
     }
 }

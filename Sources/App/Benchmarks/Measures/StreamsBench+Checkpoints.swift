@@ -127,15 +127,33 @@ extension StreamsBench {
             defer { run.close() }
             return try Timing.seconds { for batch in large { try run.port.push(batch) } }.seconds
         }
-        var (kept, free) = (Double.infinity, Double.infinity)
+        var (kept, free, disk) = (Double.infinity, Double.infinity, Double.infinity)
         for round in 0..<max(context.rounds, 1) {
             kept = min(kept, try seconds("\(folder)/log-\(round)"))
             free = min(free, try seconds(nil))
+            disk = min(disk, try diskSeconds(large, "\(folder)/disk"))
         }
         let rows = Double(data.rows)
         return [
             BenchFigure("the log's part of a row, written and synced, batches of 100,000", unit: "ns", ours: max(0, (kept - free) / rows * 1e9), atMost: 10),
-            BenchFigure("rows with a log, batches of 100,000", unit: "rows/s", ours: rows / kept, peer: rows / free, peerName: "without"),
+            BenchFigure(
+                "rows with a log, batches of 100,000", unit: "rows/s", ours: rows / kept, peer: rows / free,
+                peerName: "without", atLeast: 0.4),
+            BenchFigure(
+                "rows with a log, against the disk", unit: "rows/s", ours: rows / kept, peer: rows / disk,
+                peerName: "their bytes written and synced", atLeast: 1),
         ]
+    }
+
+    /// The disk's limit: as many bytes as each batch has, written and synced. The first pass allocates the file.
+    private static func diskSeconds(_ batches: [Batch], _ path: String) throws -> Double {
+        let file = try LinuxDisk().openFile(path, .create)
+        let bytes = [UInt8](repeating: 1, count: batches.first?.compactBytes ?? 0)
+        return try Timing.best(of: 2) {
+            for place in batches.indices {
+                try unsafe file.write(bytes.span.bytes, at: place * bytes.count)
+                try file.dataSync()
+            }
+        }
     }
 }

@@ -24,7 +24,11 @@ public struct BenchFigure: Sendable {
         self.peerName = peerName
         self.atMost = atMost
         self.atLeast = atLeast
+        Self.observer?(self)
     }
+
+    /// While a benchmark runs, this hears of each figure as soon as it is measured.
+    @TaskLocal static var observer: (@Sendable (BenchFigure) -> Void)?
 
     public var ratio: Double? { peer.flatMap { $0 == 0 ? nil : ours / $0 } }
 
@@ -50,7 +54,7 @@ public struct BenchReport: Sendable {
     public var holds: Bool { figures.allSatisfy { $0.holds ?? true } }
 
     public var table: String {
-        let rows = [["", "ours", "peer", "", "ratio", "bound", ""]] + figures.map(row)
+        let rows = [["", "ours", "peer", "", "ratio", "bound", ""]] + figures.map(Self.row)
         let widths = (0..<7).map { column in rows.map { $0[column].count }.max() ?? 0 }
         let lines = rows.map { row in
             row.enumerated().map { index, cell in
@@ -62,7 +66,7 @@ public struct BenchReport: Sendable {
         return ([head] + lines).joined(separator: "\n")
     }
 
-    private func row(_ figure: BenchFigure) -> [String] {
+    static func row(_ figure: BenchFigure) -> [String] {
         let bound = figure.atMost.map { "<= \(Self.short($0))" } ?? figure.atLeast.map { ">= \(Self.short($0))" } ?? ""
         return [
             figure.name, "\(Self.short(figure.ours)) \(figure.unit)", figure.peer.map { "\(Self.short($0)) \(figure.unit)" } ?? "", figure.peerName,
@@ -90,7 +94,10 @@ public struct BenchReport: Sendable {
             ])
         }
         let pairs = settings.map { JSON.Member($0.name, .string($0.value)) }
-        return .object(["bench": .string(name), "settings": .object(pairs), "figures": .array(rows)])
+        return .object([
+            "bench": .string(name), "date": .string(String(Date().ISO8601Format().prefix(10))),
+            "settings": .object(pairs), "figures": .array(rows),
+        ])
     }
 
     /// Keeps the run as `FOLDER/NAME.json`.

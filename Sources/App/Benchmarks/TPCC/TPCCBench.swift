@@ -50,12 +50,12 @@ enum TPCCBench {
         report.figures.append(
             BenchFigure(
                 "new orders a minute", unit: "tpmC", ours: Double(best[0].newOrders) / minutes, peer: Double(best[1].newOrders) / minutes,
-                peerName: "PostgreSQL 15", atLeast: 1))
+                peerName: "PostgreSQL 15", atLeast: 1.3))
         for (name, part) in [("median", 0.5), ("99th", 0.99)] {
             report.figures.append(
                 BenchFigure(
                     "new order, \(name)", unit: "ms", ours: Timing.quantile(best[0].latencies, part), peer: Timing.quantile(best[1].latencies, part),
-                    peerName: "PostgreSQL 15"))
+                    peerName: "PostgreSQL 15", atMost: 1))
         }
         report.figures.append(BenchFigure("transactions run again", unit: "", ours: Double(best[0].retries), peer: Double(best[1].retries), peerName: "PostgreSQL 15"))
         report.figures.append(BenchFigure("consistency conditions breached", unit: "", ours: 0, atMost: 0))

@@ -32,13 +32,11 @@ enum BenchCommand: Command {
                 Console.line("resident \(try Bench.duckdbResident(context))")
                 return 0
             }
-            var holds = true
-            for report in try Bench.run(name, context) {
+            let reports = try Bench.run(name, context) { report in
                 Console.line("\n" + report.table)
                 try report.save(to: arguments.value("results") ?? "bench-results")
-                holds = holds && report.holds
             }
-            return holds ? 0 : 1
+            return reports.allSatisfy(\.holds) ? 0 : 1
         } catch let error as LeibrixError {
             throw error
         } catch {

@@ -1,6 +1,7 @@
 // Every benchmark, small: it runs, its answers agree with the peer's, and its report can be read. No time is asserted.
 import Benchmarks
 import Foundation
+import Synchronization
 import Testing
 
 @Suite(.serialized) struct BenchTests {
@@ -21,6 +22,17 @@ import Testing
             let data = try Data(contentsOf: URL(fileURLWithPath: Self.cache.path + "/results/\(report.name).json"))
             #expect(try JSONSerialization.jsonObject(with: data) is [String: Any])
         }
+    }
+
+    @Test func figuresAreReportedBeforeTheBenchmarkEnds() throws {
+        final class Lines: Sendable { let all = Mutex<[String]>([]) }
+        var context = context
+        let lines = Lines()
+        context.progress = { line in lines.all.withLock { $0.append(line) } }
+        let report = try Bench.run("wal", context) { _ in context.progress("finished") }[0]
+        let printed = lines.all.withLock { $0 }
+        #expect(printed.last == "finished")
+        #expect(report.figures.allSatisfy { figure in printed.contains { $0.contains(figure.name) } })
     }
 
     @Test func anUnknownNameIsRefused() {
