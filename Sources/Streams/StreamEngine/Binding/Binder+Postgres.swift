@@ -26,6 +26,7 @@ extension Binder {
         // The engine would compute with more digits than a real has.
         if scope.isExact, arguments.contains(where: { $0.type == .real }) { throw Self.unsupported("\(call.name)() of a real", expression) }
         if scope.isExact, call.name == "round", Self.addsDigits(arguments) { throw Self.unsupported("round() to more digits", expression) }
+        if let like = Self.plainLike(call, arguments) { return like }
         // Of floating numbers both mean the same.
         if ["sqrt", "ln", "log", "log10", "trunc"].contains(call.name), arguments.first?.type == .double { return try bindCall(plain, expression) }
         // The engine's rules would fit a constant to the smallint beside it.
@@ -34,6 +35,19 @@ extension Binder {
         }
         if let scalar = try scope.withAllDigits(call.name, arguments) ?? Self.postgres(call.name, arguments) { return scalar }
         throw Self.unsupported("the function \(call.name)()", expression)
+    }
+
+    /// LIKE with a constant pattern that has no escapes. The library would take microseconds per row for it.
+    private static func plainLike(_ call: FunctionCall, _ arguments: [Scalar]) -> Scalar? {
+        guard call.name == "~~" || call.name == "!~~", arguments.count == 2, arguments[0].type == .varchar,
+            case .constant(.string(let pattern), .varchar) = arguments[1], !pattern.unicodeScalars.contains("\\")
+        else { return nil }
+        // Only a column is certain to have the value that the library would see: a cast to citext leaves no trace here.
+        guard case .column = call.arguments[0].kind else { return nil }
+        // A wildcard before a combining mark would be overlooked.
+        guard pattern.count == pattern.unicodeScalars.count else { return nil }
+        let like: Scalar = .call(.like, arguments, .boolean)
+        return call.name == "~~" ? like : .call(.not, [like], .boolean)
     }
 
     private static func postgres(_ name: String, _ arguments: [Scalar]) -> Scalar? {
