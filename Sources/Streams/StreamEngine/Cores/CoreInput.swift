@@ -33,13 +33,18 @@ final class CoreInput {
         if count == chunk.count { head.push(chunk) } else if count > 0 { head.push(buffer.gather(chunk, selection, count)) }
     }
 
+    /// For numbers that are not negative. A comparison compiles to a branch, which a hash makes unpredictable.
+    @inline(__always)
+    private static func oneIfEqual(_ a: Int, _ b: Int) -> Int { Int(UInt(bitPattern: (a ^ b) &- 1) >> 63) }
+
     private func selectInts(_ chunk: Chunk) -> Int {
         let values = chunk.columns[Int(keys[0])].ints
         let (own, cores) = (core, cores)
         var count = 0
         for row in 0..<chunk.count {
             selection[count] = Int32(truncatingIfNeeded: row)
-            count &+= Partition.core(mixHash(Partition.seed ^ UInt64(bitPattern: values[row])), of: cores) == own ? 1 : 0
+            let hash: UInt64 = mixHash(Partition.seed ^ UInt64(bitPattern: values[row]))
+            count &+= Self.oneIfEqual(Partition.core(hash, of: cores), own)
         }
         return count
     }
@@ -50,7 +55,7 @@ final class CoreInput {
             var state = Partition.seed
             for index in 0..<keyCount { state = Partition.hash(chunk.columns[Int(keys[index])], kinds[index], row, state) }
             selection[count] = Int32(truncatingIfNeeded: row)
-            count &+= Partition.core(state, of: cores) == core ? 1 : 0
+            count &+= Self.oneIfEqual(Partition.core(state, of: cores), core)
         }
         return count
     }

@@ -50,11 +50,12 @@ public final class RowPage: @unchecked Sendable {
             append(chunk.columns[index], first, taken, index)
             index += 1
         }
-        var row = 0
-        while row < taken {
-            epochs[count + row] = epoch
-            weights[count + row] = Int32(chunk.weight(first + row))
-            row += 1
+        epochs.advanced(by: count).fill(epoch, count: taken)
+        let weights: Lane<Int32> = weights.advanced(by: count)
+        if chunk.hasWeights {
+            for row in 0..<taken { weights[row] = Int32(chunk.weights[first &+ row]) }
+        } else {
+            weights.fill(1, count: taken)
         }
         count += taken
         return taken
@@ -65,12 +66,14 @@ public final class RowPage: @unchecked Sendable {
         column.store(vector, first, taken, at: count)
         let nulls = column.nulls.advanced(by: count)
         if vector.hasNulls {
-            var row = 0
-            while row < taken {
-                nulls[row] = vector.nulls[first + row]
-                if nulls[row] != 0 { columns[index].hasNulls = true }
-                row += 1
+            // No branch per row: this runs on one thread for the results of all cores.
+            let given: Lane<UInt8> = vector.nulls.advanced(by: first)
+            var seen: UInt8 = 0
+            for row in 0..<taken {
+                seen |= given[row]
+                nulls[row] = given[row]
             }
+            if seen != 0 { columns[index].hasNulls = true }
         } else {
             nulls.fill(0, count: taken)
         }
