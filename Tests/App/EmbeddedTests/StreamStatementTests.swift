@@ -202,6 +202,15 @@ internal import Testing
 
     // MARK: EXPLAIN
 
+    @Test(arguments: [false, true]) func explainsHowExpressionsRun(usesJIT: Bool) async throws {
+        let db: Leibrix = try await Leibrix.builder().streamJIT(usesJIT).build()
+        try await db.execute("CREATE SOURCE s (n BIGINT); CREATE STREAM w AS SELECT n * 2 + 1 AS m FROM s")
+        let lines: [String] = try await rows(db, "EXPLAIN w").compactMap { $0[0].text }
+        let line: String = try #require(lines.first { $0.contains("Expressions: ") })
+        #expect(line.hasSuffix("interpreted (stream_jit is off)") == !usesJIT)
+        await db.shutdown()
+    }
+
     @Test func explainsWhatStateCosts() async throws {
         let db = try await Leibrix.open()
         try await db.execute(

@@ -25,6 +25,7 @@ enum StreamsBench {
         report.figures += machine(context)
         for query in queries { report.figures += try latency(context, query, laminar) }
         for keys in [1_000, 1_000_000] { report.figures += try throughput(context, keys: keys, laminar, folder) }
+        report.figures += try expressions(context)
         report.figures += try checkpoints(context, folder)
         report.figures += try capture(context, folder)
         return report

@@ -9,4 +9,5 @@ public struct TenantFeatures: Sendable {
     public var datasetDialect: DatasetDialect?
     public var keepsAuditLog: Bool = true
     public var usesCgroups: Bool = true
+    public var usesStreamJIT: Bool = true
 }

@@ -98,6 +98,9 @@ public struct LeibrixBuilder: Sendable {
     /// Processors that streams with a key are spread over; one unless said otherwise.
     public func streamCores(_ count: Int) -> LeibrixBuilder { with { $0.configuration.streamCores = max(count, 1) } }
 
+    /// Whether filters and projections of streams are compiled to machine code. On by default.
+    public func streamJIT(_ isOn: Bool) -> LeibrixBuilder { with { $0.configuration.features.usesStreamJIT = isOn } }
+
     /// Where DuckDB's extensions lie: datasets of Iceberg, Delta, PostgreSQL and MySQL catalogs need them.
     public func extensions(_ directory: String) -> LeibrixBuilder { with { $0.configuration.extensions = directory } }
 

@@ -170,6 +170,7 @@ final class TenantParts: Sendable {
         streams.clock = configuration.clock
         streams.keepsLog = configuration.keepsStreamLog
         streams.cores = configuration.streamCores
+        streams.usesJIT = configuration.features.usesStreamJIT
         streams.allocatesLogLate = true
         streams.variables = configuration.variables
         streams.secrets = { rules.secrets(of: tenant) }

@@ -13,9 +13,14 @@ extension StreamReport {
         lines.append("  Cores: \(spread)")
         for (position, name) in explanation.operators.enumerated() {
             lines.append("  \(position). \(name)  (\(kept(position)))")
+            if let how = evaluation(position) { lines.append("       Expressions: \(how)") }
             if wanted == .analyze, running.indices.contains(position) { lines.append("       \(counters(running[position]))") }
         }
         return lines
+    }
+
+    private func evaluation(_ position: Int) -> String? {
+        explanation.evaluation.indices.contains(position) ? explanation.evaluation[position] : nil
     }
 
     private var emission: String {
@@ -87,6 +92,7 @@ extension StreamReport {
         let operators = explanation.operators.enumerated().map { position, name -> JSON in
             var members: [JSON.Member] = [.init("position", .integer(Int64(position))), .init("operator", .string(name))]
             members.append(.init("state", .array(bounds(at: position).map(Self.json))))
+            if let how = evaluation(position) { members.append(.init("expressions", .string(how))) }
             if wanted == .analyze, running.indices.contains(position) { members += Self.members(running[position]) }
             return .object(members)
         }

@@ -16,16 +16,11 @@ final class CoreGroup {
     /// Others have work since the pusher last joined them.
     private var isShared = false
 
-    /// `heads`, by core and then by input: where rows go in. `columns`, by input: what decides the core.
-    init(columns: [[Int]], kinds: [[LaneKind]], heads: [[Operator]], direct: DirectOutput, outputs: [OutputBuffer], outlet: Outlet) {
-        self.direct = direct
+    init(_ pipelines: CorePipelines, outlet: Outlet) {
+        direct = pipelines.direct
         self.outlet = outlet
-        let cores = heads.count
-        let inputs = columns.indices.map { input in
-            (0..<cores).map { CoreInput(core: $0, of: cores, keys: columns[input], kinds: kinds[input], head: heads[$0][input]) }
-        }
-        self.inputs = inputs
-        workers = outputs.enumerated().map { index, output in CoreWorker(core: index + 1, inputs: inputs.map { $0[index + 1] }, output: output) }
+        inputs = pipelines.inputs[0].indices.map { input in pipelines.inputs.map { $0[input] } }
+        workers = pipelines.workers
     }
 
     deinit { for worker in workers { worker.stop() } }

@@ -8,7 +8,8 @@ internal import Platform
 internal import Synchronization
 
 final class CoreWorker: @unchecked Sendable {
-    private static let slots = 8
+    /// Enough for one core to keep working while another grows a table.
+    static let slots: Int = 32
     private static let spins = 4_000
     /// Tasks between two looks at where the pusher runs.
     private static let placed = 16
@@ -20,14 +21,18 @@ final class CoreWorker: @unchecked Sendable {
         var watermark = Int64.min
         /// All rows are this core's.
         var isWhole = false
+        var isJob: Bool = false
     }
 
     private let ring: Lane<Task>
-    private let inputs: [CoreInput]
+    /// Set before the first rows, as is `window`.
+    var inputs: [CoreInput] = []
     let output: OutputBuffer
     /// The largest number of groups in one of its windows, where it has some.
     private let groups = SharedCounter()
-    private let window: WindowOperator?
+    var window: WindowOperator?
+    private var job: (() -> Void)?
+    private let jobDone: Parker = Parker()
     /// The processor the pusher runs on, plus one: where this thread does not.
     private let home = SharedCounter()
     private let published = SharedCounter()
@@ -38,10 +43,8 @@ final class CoreWorker: @unchecked Sendable {
     private let pool: BlockingPool
     private let arena = Arena()
 
-    init(core: Int, inputs: [CoreInput], output: OutputBuffer, window: WindowOperator? = nil) {
-        self.inputs = inputs
+    init(core: Int, output: OutputBuffer) {
         self.output = output
-        self.window = window
         ring = arena.lane(Task.self, count: Self.slots)
         pool = BlockingPool(name: "stream-\(core)", threads: 1)
         pool.start { [self] in loop() }
@@ -64,6 +67,15 @@ final class CoreWorker: @unchecked Sendable {
 
     func advance(_ input: Int, _ watermark: Int64) { publish(Task(input: input, chunk: Chunk(count: 0, columns: .absent), watermark: watermark)) }
 
+    /// Runs `body` on the worker's thread and waits for it: the memory that it writes first is on the worker's node.
+    func perform(_ body: @escaping () -> Void) {
+        job = body
+        publish(Task(input: 0, chunk: Chunk(count: 0, columns: .absent), isJob: true))
+        jobDone.park()
+        join()
+        job = nil
+    }
+
     /// What it has not done yet.
     @inline(__always)
     var backlog: Int { published.value - done.value }
@@ -75,7 +87,10 @@ final class CoreWorker: @unchecked Sendable {
         let number = published.value
         if number - done.value >= Self.slots { SharedCounter.wait { number - done.value < Self.slots } }
         // The kernel moves threads now and then, and would leave two that share a processor there for a while.
-        if number % Self.placed == 0, let processor = Cores.current, home.value != processor + 1 { home.store(processor + 1) }
+        // After a job the pusher is probably another thread than the one that made the stream.
+        if number % Self.placed == 0 || ring[(number - 1) % Self.slots].isJob {
+            if let processor = Cores.current, home.value != processor + 1 { home.store(processor + 1) }
+        }
         ring[number % Self.slots] = task
         published.storeFenced(number + 1)
         if isAsleep.load(ordering: .sequentiallyConsistent) { parker.unpark() }
@@ -93,13 +108,17 @@ final class CoreWorker: @unchecked Sendable {
     private func loop() {
         var number = 0
         var avoided = 0
+        let placement: NUMAPlacement = NUMAPlacement()
         while wait(for: number) {
             if home.value != avoided {
                 avoided = home.value
-                Cores.avoid(avoided - 1)
+                placement.pin(avoiding: avoided - 1)
             }
             let task = ring[number % Self.slots]
-            if task.chunk.count == 0 {
+            if task.isJob {
+                job?()
+                jobDone.unpark()
+            } else if task.chunk.count == 0 {
                 inputs[task.input].head.advance(task.watermark)
             } else if task.isWhole {
                 inputs[task.input].head.push(task.chunk)

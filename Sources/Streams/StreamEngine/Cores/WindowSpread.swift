@@ -24,22 +24,21 @@ final class WindowSpread: Operator {
     /// A chunk without a pin is on its way.
     private var isLoose = false
 
-    fileprivate init(_ plan: Plan, inputs: [CoreInput], windows: [WindowOperator], direct: DirectOutput, outputs: [OutputBuffer], outlet: Outlet) {
+    init(_ plan: Plan, _ pipelines: CorePipelines, outlet: Outlet) {
         self.plan = plan
-        self.inputs = inputs
-        self.windows = windows
-        self.direct = direct
+        inputs = pipelines.inputs.map { $0[0] }
+        windows = pipelines.built.compactMap { $0.operators.lazy.compactMap { $0 as? WindowOperator }.first }
+        direct = pipelines.direct
         self.outlet = outlet
         isByKey = !plan.isMergeable
-        workers = outputs.enumerated().map { index, output in
-            CoreWorker(core: index + 1, inputs: [inputs[index + 1]], output: output, window: windows[index + 1])
-        }
+        workers = pipelines.workers
+        for (worker, window) in zip(workers, windows.dropFirst()) { worker.window = window }
         super.init("router", next: nil)
     }
 
     deinit { for worker in workers { worker.stop() } }
 
-    override var chunksHeldMax: Int { workers.count * (Self.backlogMax + 1) + 4 }
+    override var chunksHeldMax: Int { max(workers.count * (Self.backlogMax + 1) + 4, CoreWorker.slots) }
 
     override func push(_ chunk: Chunk) {
         if isByKey { return pushByKey(chunk) }
@@ -125,7 +124,9 @@ final class WindowSpread: Operator {
 
     private func splitByKey() {
         gather()
-        windows[0].scatter(to: windows)
+        for (index, worker) in workers.enumerated() {
+            worker.perform { [windows] in windows[0].scatter(to: index + 1, of: windows) }
+        }
         isByKey = true
     }
 
@@ -152,9 +153,9 @@ final class WindowSpread: Operator {
 extension WindowSpread {
     /// What may be spread this way: windows over rows of one input, results changed row by row at most.
     struct Plan {
-        private let node: PlanNode
-        private let input: String
-        private let columns: [Int]
+        let node: PlanNode
+        let input: String
+        let columns: [Int]
         /// Whether a group's rows may be added up in parts, in any order, to the same result.
         let isMergeable: Bool
         /// Whether a column decides a group's core.
@@ -188,17 +189,6 @@ extension WindowSpread {
             case .filter(let child, _), .project(let child, _): input(child)
             default: nil
             }
-        }
-
-        /// `make` builds the operators of a core before its output.
-        func build(_ outlet: Outlet, cores: Int, _ make: (PlanNode, Operator) -> PipelineBuilder) -> (input: String, head: WindowSpread, cores: [[Operator]]) {
-            let direct = DirectOutput(outlet)
-            let outputs = (1..<cores).map { _ in OutputBuffer(node.kinds) }
-            let built = [make(node, direct)] + outputs.map { make(node, $0) }
-            let kinds = StreamPipeline.inputKinds(node)[0]
-            let inputs = built.enumerated().map { CoreInput(core: $0.offset, of: cores, keys: columns, kinds: kinds, head: $0.element.heads[0].head) }
-            let windows = built.compactMap { $0.operators.lazy.compactMap { $0 as? WindowOperator }.first }
-            return (input, WindowSpread(self, inputs: inputs, windows: windows, direct: direct, outputs: outputs, outlet: outlet), built.map(\.operators))
         }
     }
 }

@@ -164,7 +164,7 @@ extension StreamEngine {
                 for old in 0..<max(oldCores, 1) {
                     guard let bytes = loaded.parts["\(name).\(index).\(old)"] else { continue }
                     var reader = StateReader(bytes, core: core, cores: pipeline.cores.count, format: loaded.format)
-                    try made.load(&reader)
+                    try pipeline.perform(on: core) { () throws(LeibrixError) in try made.load(&reader) }
                     guard reader.isAtEnd else {
                         throw LeibrixError(
                             .streamCheckpointCorrupt, "the state of stream \"\(pipeline.name)\" is of another query",

@@ -34,9 +34,12 @@ public final class StreamEngine: @unchecked Sendable {
 
     /// Cores that keyed streams are spread over; with 1 everything runs where rows are pushed.
     public let cores: Int
+    /// Whether filters and projections are compiled to machine code.
+    let usesJIT: Bool
 
     /// With a clock of the caller's: a test's virtual one.
-    public init(clock: Clock, cores: Int = 1) {
+    public init(clock: Clock, cores: Int = 1, usesJIT: Bool = true) {
+        self.usesJIT = usesJIT
         self.clock = clock
         self.cores = min(max(cores, 1), StreamLimits.coresMax)
     }
@@ -101,6 +104,7 @@ public final class StreamEngine: @unchecked Sendable {
             }
             let pipeline = StreamPipeline(
                 name, query, options, planned, late: late?.outlet, cores: cores, budget: budget)
+            startCompiling(pipeline)
             streams[name.lowercased()] = pipeline
             order.append(name.lowercased())
             for (input, head) in pipeline.heads { attach(head, to: input) }

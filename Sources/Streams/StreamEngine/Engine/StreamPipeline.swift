@@ -15,6 +15,8 @@ final class StreamPipeline {
     private let spread: WindowSpread?
     /// A core's operators, from the end to the inputs.
     let cores: [[Operator]]
+    /// The threads of cores 1 and up.
+    private var workers: [CoreWorker] = []
 
     deinit { account.budget.close(account) }
 
@@ -32,11 +34,14 @@ final class StreamPipeline {
         // What operators there are does not depend on the number of cores: a checkpoint is read with another.
         let isSpread = late == nil && Partitioning.split(relation.node) != nil
         let split = coreCount > 1 && late == nil ? Partitioning.split(relation.node) : nil
+        let make: (PlanNode, Operator) -> PipelineBuilder = { Self.build($0, options, account, nil, $1) }
         if coreCount > 1, late == nil, let plan = WindowSpread.Plan(relation.node, split) {
-            let spread = plan.build(outlet, cores: coreCount) { Self.build($0, options, account, nil, $1) }
-            self.spread = spread.head
-            heads = [(spread.input, spread.head)]
-            cores = spread.cores
+            let pipelines = CorePipelines(plan.node, keys: [plan.columns], cores: coreCount, outlet: outlet, make: make)
+            let spread: WindowSpread = WindowSpread(plan, pipelines, outlet: outlet)
+            self.spread = spread
+            heads = [(plan.input, spread)]
+            cores = pipelines.built.map(\.operators)
+            workers = pipelines.workers
             return
         }
         spread = nil
@@ -50,15 +55,19 @@ final class StreamPipeline {
             return
         }
         let node = Partitioning.marked(relation.node, split)
-        let direct = DirectOutput(outlet)
-        let outputs = (1..<coreCount).map { _ in OutputBuffer(node.kinds) }
-        let built =
-            [Self.build(node, options, account, nil, direct)]
-            + outputs.map { Self.build(node, options, account, nil, $0) }
-        let group = CoreGroup(
-            columns: split.columns, kinds: Self.inputKinds(node), heads: built.map { $0.heads.map(\.head) }, direct: direct, outputs: outputs, outlet: outlet)
-        heads = built[0].heads.enumerated().map { ($0.element.input, Router(group, $0.offset)) }
-        cores = built.map(\.operators)
+        let pipelines = CorePipelines(node, keys: split.columns, cores: coreCount, outlet: outlet, make: make)
+        let group: CoreGroup = CoreGroup(pipelines, outlet: outlet)
+        heads = pipelines.built[0].heads.enumerated().map { ($0.element.input, Router(group, $0.offset)) }
+        cores = pipelines.built.map(\.operators)
+        workers = pipelines.workers
+    }
+
+    /// Runs `body` on the thread that owns a core's state, and waits for it.
+    func perform(on core: Int, _ body: @escaping () throws(LeibrixError) -> Void) throws(LeibrixError) {
+        if core == 0 { return try body() }
+        var result: Result<Void, LeibrixError> = .success(())
+        workers[core - 1].perform { result = Result(catching: body) }
+        try result.get()
     }
 
     private static func build(

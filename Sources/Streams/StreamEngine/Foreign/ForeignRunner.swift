@@ -4,7 +4,7 @@ internal import Columnar
 /// One foreign call of a program, and where its values lie.
 final class ForeignRunner {
     private let expression: any ForeignExpression
-    private let places: [Int]
+    let places: [Int]
     private let rows: KeyBatch
     private let arguments: Lane<Vector>
     private let all: Lane<Int32>

@@ -21,4 +21,9 @@ public enum StreamLimits {
     /// Partitions or keys of a source with a watermark each; those beyond share one.
     public static let partitionsMax = 1_048_576
     public static let coresMax = 64
+    /// Compiled kernels of one operator, and operations in each. What is beyond them is interpreted.
+    static let kernelsMax: Int = 16
+    static let kernelStepsMax: Int = 128
+    /// Smaller chunks are interpreted.
+    static let kernelRowsMin: Int = 4
 }

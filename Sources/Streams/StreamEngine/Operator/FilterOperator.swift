@@ -12,6 +12,8 @@ final class FilterOperator: Operator {
         super.init("filter", next: next)
     }
 
+    override var compilableProgram: Program? { predicate }
+
     override func push(_ chunk: Chunk) {
         predicate.run(chunk)
         let result = predicate.result(0)

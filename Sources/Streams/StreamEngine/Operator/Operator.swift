@@ -46,6 +46,9 @@ class Operator {
     /// With how many chunks that have a `pin` it may go on after `push` has returned.
     var chunksHeldMax: Int { 0 }
 
+    /// The expressions that may be compiled to machine code.
+    var compilableProgram: Program? { nil }
+
     /// Bytes of state held now.
     var stateBytes: Int { 0 }
 

@@ -16,6 +16,8 @@ final class ProjectOperator: Operator {
         super.init("project", next: next)
     }
 
+    override var compilableProgram: Program? { program }
+
     override func push(_ chunk: Chunk) {
         program.run(chunk)
         var index = 0

@@ -22,6 +22,8 @@ final class Program {
     let usesScratch: Bool
     let regexes: [RegexRunner]
     let foreigns: [ForeignRunner]
+    /// The parts that run as machine code, in order.
+    var segments: [CompiledSegment] = []
     private let arena: Arena
 
     init(
@@ -69,7 +71,16 @@ final class Program {
             index += 1
         }
         index = 0
+        var segment: Int = chunk.count < StreamLimits.kernelRowsMin ? .max : 0
         while index < length {
+            if segment < segments.count, segments[segment].range.lowerBound == index {
+                let compiled: CompiledSegment = segments[segment]
+                segment += 1
+                if compiled.run(registers, chunk.count) {
+                    index = compiled.range.upperBound
+                    continue
+                }
+            }
             step(code[index], chunk.count)
             index += 1
         }

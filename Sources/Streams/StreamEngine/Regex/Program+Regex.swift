@@ -1,7 +1,7 @@
 /// A compiled pattern and what is done with its matches, one a program.
 final class RegexRunner {
     let call: RegexCall
-    let matcher: RegexMatcher
+    let matcher: RegexSearch
     let pieces: [(text: [UInt8], group: Int?)]
     /// What is made of one row.
     var bytes: [UInt8] = []
@@ -9,8 +9,12 @@ final class RegexRunner {
     init?(_ call: RegexCall) {
         guard let pattern = call.compiled else { return nil }
         self.call = call
-        matcher = RegexMatcher(pattern)
         if case .replace(let text, _) = call.kind { pieces = (RegexCall.pieces(text) ?? []).map { (Array($0.text.utf8), $0.group) } } else { pieces = [] }
+        switch call.kind {
+        case .contains, .isWhole: matcher = RegexSearch(pattern, groups: [])
+        case .extract(let group): matcher = RegexSearch(pattern, groups: [group])
+        case .replace: matcher = RegexSearch(pattern, groups: [0] + pieces.compactMap(\.group))
+        }
     }
 
     /// Writes the text with its matches replaced to `bytes`; false where there is none.
@@ -20,7 +24,7 @@ final class RegexRunner {
         var lastEnd = -1
         var isFound = false
         while at <= count, matcher.find(text, count: count, from: at) {
-            let (start, end) = (matcher.places[0], matcher.places[1])
+            let (start, end) = matcher.bounds(of: 0)
             append(text, at..<start)
             if start == lastEnd && end == start {
                 // No empty match right behind the last one: on by a character.
@@ -33,7 +37,7 @@ final class RegexRunner {
             isFound = true
             for piece in pieces {
                 if let group = piece.group {
-                    let (low, high) = (matcher.places[group * 2], matcher.places[group * 2 + 1])
+                    let (low, high) = matcher.bounds(of: group)
                     if low >= 0 && high >= low { append(text, low..<high) }
                 } else {
                     bytes += piece.text
@@ -56,7 +60,13 @@ extension Program {
         let a = registers[Int(instruction.a)]
         let out = registers[Int(instruction.out)]
         let runner = regexes[Int(instruction.aux)]
+        let wanted: Vector? = instruction.guardRegister < 0 ? nil : registers[Int(instruction.guardRegister)]
         for row in 0..<count where !a.isNull(row) {
+            // CASE has taken another branch for this row.
+            if let wanted, wanted.isNull(row) || wanted.bools[row] == 0 {
+                setNull(row, instruction, count)
+                continue
+            }
             let text = a.texts[row]
             let bytes = contiguous(text)
             switch runner.call.kind {
@@ -65,7 +75,7 @@ extension Program {
             case .extract(let group):
                 out.texts[row] = .empty
                 if runner.matcher.find(bytes, count: text.count) {
-                    let (low, high) = (runner.matcher.places[group * 2], runner.matcher.places[group * 2 + 1])
+                    let (low, high) = runner.matcher.bounds(of: group)
                     if low >= 0 && high > low { out.texts[row] = TextRef.over(bytes.advanced(by: low), count: high - low) }
                 }
             case .replace(_, let all): out.texts[row] = runner.replace(bytes, text.count, all: all) ? kept(runner.bytes) : text

@@ -28,6 +28,7 @@ struct RegexPattern {
         }
     }
 
+    let tree: RegexParser.Node
     fileprivate(set) var code: [Instruction] = []
     fileprivate(set) var sets: [Set] = []
     /// Groups in parentheses.
@@ -43,6 +44,7 @@ struct RegexPattern {
         var parser = RegexParser(pattern, dotAll: dotAll)
         guard let tree = parser.parse() else { return nil }
         self.ignoresCase = ignoresCase || parser.ignoresCase
+        self.tree = tree
         groups = parser.groups
         sets = parser.sets
         code.append(.save(0))

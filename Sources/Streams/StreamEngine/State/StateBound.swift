@@ -68,6 +68,7 @@ extension StreamEngine {
             return StreamExplanation(
                 columns: planned.columns.map { DataType.Field($0.name, $0.type) }, inputs: Self.inputs(planned.node),
                 operators: pipeline.cores[0].reversed().map(\.name), bounds: pipeline.stateBounds,
+                evaluation: evaluation(of: pipeline),
                 isPartitioned: Partitioning.split(planned.node) != nil, retracts: planned.changes == .retract, replaces: planned.changes == .upsert)
         }
     }
@@ -93,6 +94,8 @@ public struct StreamExplanation: Sendable, Hashable {
     /// From the input on.
     public var operators: [String]
     public var bounds: [StateBound]
+    /// By operator: "compiled" or "interpreted", with details. nil unless it is a filter or projection that computes.
+    public var evaluation: [String?]
     /// Whether it can be spread over cores.
     public var isPartitioned: Bool
     /// Rows leave with +1 and -1.

@@ -52,15 +52,13 @@ extension WindowOperator {
         groupsMax = max(groupsMax, mine.state.table.count)
     }
 
-    /// Gives each of these, by core, the groups whose keys are its own. This operator is core 0's.
-    func scatter(to cores: [WindowOperator]) {
+    /// Gives one core the groups whose keys are its own. This operator is core 0's.
+    func scatter(to core: Int, of cores: [WindowOperator]) {
         for window in windows.open {
-            for core in 1..<cores.count {
-                guard let place = cores[core].windows.place(end: window.end, spec) else { continue }
-                let state = cores[core].windows.open[place].state
-                _ = state.takeGroups(of: window.state, room, rowsOffset: rowsOffset, core: core, of: cores.count)
-                cores[core].groupsMax = max(cores[core].groupsMax, state.table.count)
-            }
+            guard let place = cores[core].windows.place(end: window.end, spec) else { continue }
+            let state = cores[core].windows.open[place].state
+            _ = state.takeGroups(of: window.state, room, rowsOffset: rowsOffset, core: core, of: cores.count)
+            cores[core].groupsMax = max(cores[core].groupsMax, state.table.count)
         }
     }
 }

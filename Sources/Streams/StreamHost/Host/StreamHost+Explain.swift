@@ -63,6 +63,9 @@ extension StreamHost {
         var report = try explain(object)
         let running = object.kind == .sink && object.query != nil ? object.hiddenStream : object.kind == .sink ? object.input ?? "" : object.name
         report.running = engine.operators.filter { $0.stream == running }
+        if object.query != nil, report.running.map(\.kind) == report.explanation.operators {
+            report.explanation.evaluation = engine.evaluation(of: running) ?? report.explanation.evaluation
+        }
         return report
     }
 

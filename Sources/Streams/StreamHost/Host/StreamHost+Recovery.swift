@@ -126,7 +126,7 @@ extension StreamHost {
 
     /// Forgets what a checkpoint that turned out to be damaged has left.
     func startAgain() {
-        let fresh = StreamEngine(clock: moment.clock, cores: configuration.cores)
+        let fresh = StreamEngine(clock: moment.clock, cores: configuration.cores, usesJIT: configuration.usesJIT)
         fresh.library = functions
         fresh.budget.bytesMax = engine.budget.bytesMax
         engine = fresh

@@ -30,6 +30,7 @@ public struct StreamHostConfiguration: Sendable {
     public var tenant = "default"
     public var checkpointMS = StreamHostLimits.checkpointMS
     public var cores = 1
+    public var usesJIT: Bool = true
     /// How long a statement waits for a view to come to its snapshot.
     public var viewWaitMS = StreamHostLimits.viewWaitMS
     /// Whether what the engine is told is written to a log. Without it a crash takes back all since the last checkpoint: for hosts of which nothing is
@@ -161,7 +162,7 @@ public final class StreamHost: @unchecked Sendable {
         parser = try QueryReader(database)
         refusals = FunctionRefusals(database)
         functions = EngineFunctions(database, refusals)
-        let first = StreamEngine(clock: moment.clock, cores: configuration.cores)
+        let first = StreamEngine(clock: moment.clock, cores: configuration.cores, usesJIT: configuration.usesJIT)
         first.library = functions
         currentEngine = Lock(first)
         if !isWaiting { try open() }
