@@ -13,13 +13,7 @@ struct DashboardBench {
     private let context: BenchContext
     private let learning: [Tile]
     private let measured: [Tile]
-    private var figures: [BenchFigure] = [] {
-        didSet {
-            for figure in figures[oldValue.count...] {
-                context.progress("  \(figure.name): \(BenchReport.short(figure.ours)) \(figure.unit)")
-            }
-        }
-    }
+    private var figures: [BenchFigure] = []
 
     private init(_ context: BenchContext) {
         self.context = context

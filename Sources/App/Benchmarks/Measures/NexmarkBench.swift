@@ -33,17 +33,29 @@ enum NexmarkBench {
             if let failed = theirs[query.name], failed < 0 { context.progress("LEFT OUT: Flink does not run \(query.name)") }
             report.figures.append(
                 BenchFigure(query.name, unit: "events/s", ours: Double(events) / best, peer: peer, peerName: peer == nil ? "" : "Flink", atLeast: peer == nil ? nil : 10))
-            if query.name == "q21" {
-                let rate = Double(events) / best
-                report.figures.append(
-                    BenchFigure("q21, regular expressions", unit: "events/s", ours: rate, atLeast: 1e6))
-            }
             for other in others {
                 guard let rate = other.queries[query.name] else { continue }
                 report.figures.append(BenchFigure(query.name, unit: "events/s", ours: Double(events) / best, peer: rate, peerName: other.peer, atLeast: 1))
             }
         }
+        report.figures += try regularExpression(pushes, events: events, flinkSeconds: theirs["q21"])
         return report
+    }
+
+    /// q21 with the regular expression that Flink runs. The one in `Nexmark.cases` has LIKE and split_part instead.
+    private static func regularExpression(
+        _ pushes: [(relation: Int, batch: Batch)], events: Int, flinkSeconds: Double?
+    ) throws -> [BenchFigure] {
+        // Without a match regexp_extract gives an empty text, where Flink's gives NULL.
+        guard let sql = flinkQueries.first(where: { $0.name == "q21" })?.sql.replacing("IS NOT NULL", with: "<> ''")
+        else { return [] }
+        let (name, rate) = (
+            "q21 with regexp_extract", Double(events) / (try min(seconds(sql, pushes), seconds(sql, pushes)))
+        )
+        let own = BenchFigure(name, unit: "events/s", ours: rate, atLeast: 1e6)
+        guard let flinkSeconds, flinkSeconds > 0 else { return [own] }
+        let peer = Double(events) / flinkSeconds
+        return [own, BenchFigure(name, unit: "events/s", ours: rate, peer: peer, peerName: "Flink")]
     }
 
     /// Batches of all relations by the time of their first row.

@@ -126,7 +126,9 @@ enum StreamsBench {
         var figures = [
             BenchFigure(
                 "\(label), batches of 1,024", unit: "rows/s", ours: one, peer: theirs, peerName: "DuckDB GROUP BY, one thread", atLeast: keys > 100_000 ? 1.0 / 3 : 0.5),
-            BenchFigure("\(label), two cores", unit: "rows/s", ours: ours[2] ?? 0, peer: one, peerName: "one core", atLeast: context.threads > 1 ? 1.7 : nil),
+            BenchFigure(
+                "\(label), two cores", unit: "rows/s", ours: ours[2] ?? 0, peer: one, peerName: "one core",
+                atLeast: context.threads > 1 ? 1.8 : nil),
         ]
         if let laminar {
             let part = max(20_000, rows / 16)
