@@ -14,6 +14,8 @@ public struct BenchContext: Sendable {
     public var extensions: String
     /// Lines of progress; the command prints them.
     public var progress: @Sendable (String) -> Void
+    /// That of the running benchmark, which hears of each figure as soon as it is measured.
+    @TaskLocal static var running: BenchContext?
 
     public init(
         scale: Double = 1, threads: Int = Machine.processors, rounds: Int = 3, cache: String? = nil, executable: String = "/proc/self/exe",
@@ -85,12 +87,9 @@ public enum Bench {
         guard !chosen.isEmpty else {
             throw LeibrixError(.configuration, "there is no benchmark \(name)", hint: "Known: all, \(all.map(\.name).joined(separator: ", ")).")
         }
-        let observer: @Sendable (BenchFigure) -> Void = {
-            context.progress("  " + BenchReport.row($0).filter { !$0.isEmpty }.joined(separator: "  "))
-        }
         return try chosen.flatMap { bench in
             context.progress("\(bench.name): \(bench.summary)")
-            let reports = try BenchFigure.$observer.withValue(observer) { try bench.run(context) }
+            let reports = try BenchContext.$running.withValue(context) { try bench.run(context) }
             try reports.forEach(finished)
             return reports
         }

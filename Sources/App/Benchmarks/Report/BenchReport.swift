@@ -24,11 +24,8 @@ public struct BenchFigure: Sendable {
         self.peerName = peerName
         self.atMost = atMost
         self.atLeast = atLeast
-        Self.observer?(self)
+        BenchContext.running?.progress("  " + BenchReport.row(self).filter { !$0.isEmpty }.joined(separator: "  "))
     }
-
-    /// While a benchmark runs, this hears of each figure as soon as it is measured.
-    @TaskLocal static var observer: (@Sendable (BenchFigure) -> Void)?
 
     public var ratio: Double? { peer.flatMap { $0 == 0 ? nil : ours / $0 } }
 
