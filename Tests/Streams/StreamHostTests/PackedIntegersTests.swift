@@ -1,5 +1,6 @@
 import Base
 import Columnar
+import DuckDBKit
 import Testing
 
 @testable import StreamHost
@@ -17,7 +18,7 @@ import Testing
         return bytes
     }
 
-    @Test(arguments: [Int64.min, -7, .max - 0x1_0000_0000])
+    @Test(arguments: [Int64.min, -7, Int64.max - 0x1_0000_0000] as [Int64])
     func valuesTakeTheNarrowestWidth(low: Int64) throws {
         for (span, width) in Self.widths {
             #expect(try roundTrip((0...300).map { .integer(low + Int64(span * $0 / 300)) }).count / 301 == width)

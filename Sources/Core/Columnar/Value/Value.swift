@@ -7,12 +7,14 @@ public enum Value: Hashable, Sendable {
     /// Every signed integer type up to 64 bits.
     case integer(Int64)
     case unsigned(UInt64)
-    case hugeInt(Int128)
-    case unsignedHugeInt(UInt128)
+    /// Cases of 128 bits are boxed. Inline they would align the enum to 16 bytes, which Swift 6.3 does not honour for
+    /// all its temporaries: reading such a value crashed.
+    indirect case hugeInt(Int128)
+    indirect case unsignedHugeInt(UInt128)
     case real(Float)
     case double(Double)
     /// The unscaled digits: 1.50 is 150 at scale 2.
-    case decimal(Int128, width: UInt8, scale: UInt8)
+    indirect case decimal(Int128, width: UInt8, scale: UInt8)
     case string(String)
     case blob([UInt8])
     /// Days since 1970-01-01.
@@ -28,7 +30,7 @@ public enum Value: Hashable, Sendable {
     /// Nanoseconds since 1970-01-01 00:00:00.
     case timestampNanos(Int64)
     case interval(months: Int32, days: Int32, micros: Int64)
-    case uuid(UInt128)
+    indirect case uuid(UInt128)
     case list([Value])
     case structure([Field])
     case map([Entry])

@@ -34,19 +34,11 @@ extension StreamHost {
             guard let handle = self.state.withLock({ $0.handles[source] }) else {
                 throw LeibrixError(.streamUndefined, "source \"\(source)\" does not exist")
             }
-            try Self.push(batches, position, handle)
+            try handle.push(all: batches, position: position)
         }
         try waitForLog(made.end)
         show(made.number, made.touched)
         return made.number
-    }
-
-    /// The position goes with the last rows.
-    static func push(_ batches: [Batch], _ position: String, _ handle: SourceHandle) throws(LeibrixError) {
-        for (index, batch) in batches.enumerated() {
-            try handle.push(batch, position: index == batches.count - 1 && !position.isEmpty ? position : nil)
-        }
-        if batches.isEmpty, !position.isEmpty { handle.pass(to: position) }
     }
 
     /// Puts a record into the log and tells the engine, both at one place in the order.
@@ -291,5 +283,15 @@ extension StreamHost {
                 detail: "\(StreamHostLimits.retainedRowsMax) rows of a stream are kept.", hint: "The first epoch to ask for is \(buffer.lostThrough).")
         }
         return StreamSubscription(name, columns, buffer, cursor, filter)
+    }
+}
+
+extension SourceHandle {
+    /// The position goes with the last rows.
+    func push(all batches: [Batch], position: String) throws(LeibrixError) {
+        for (index, batch) in batches.enumerated() {
+            try push(batch, position: index == batches.count - 1 && !position.isEmpty ? position : nil)
+        }
+        if batches.isEmpty, !position.isEmpty { pass(to: position) }
     }
 }

@@ -232,7 +232,7 @@ extension StreamHost {
             let types = object.types(at: state.withLock { $0.position })
             var batches: [Batch] = []
             while offset < payload.count { batches.append(try BatchCoding.read(payload, at: &offset, types: types)) }
-            try? Self.push(batches, head.position, handle)
+            try? handle.push(all: batches, position: head.position)
         case InputRecord.endKind:
             let number = try InputRecord.object(payload)
             let handle = state.withLock { state in state.objects.values.first { $0.number == number }.flatMap { state.handles[$0.name] } }
