@@ -25,6 +25,10 @@ int lbx_signal_pipe(const int32_t *signals, int32_t count) {
   return signal_pipe[0];
 }
 
+int lbx_reserve_file(int file, int64_t bytes) {
+	return fallocate(file, 0, 0, bytes);
+}
+
 int lbx_begin_writeback(int file, int64_t offset, int64_t count) {
   return sync_file_range(file, offset, count, SYNC_FILE_RANGE_WRITE);
 }

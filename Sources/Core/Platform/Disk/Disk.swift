@@ -40,8 +40,11 @@ public protocol DiskFile: AnyObject, Sendable {
     func sync() throws(LeibrixError)
     /// As `dataSync`, but a copy on another machine may follow a moment later.
     func localDataSync() throws(LeibrixError)
+    /// Takes disk space for the first `bytes` without writing them; new bytes read as zeroes. False when it cannot.
+    func reserve(_ bytes: Int) -> Bool
 }
 
 extension DiskFile {
+    public func reserve(_ bytes: Int) -> Bool { false }
     public func localDataSync() throws(LeibrixError) { try dataSync() }
 }

@@ -34,6 +34,7 @@ private final class LinuxDiskFile: DiskFile {
     func size() throws(LeibrixError) -> Int { try file.size() }
     func write(_ bytes: RawSpan, at offset: Int) throws(LeibrixError) { try file.write(bytes, at: offset) }
     func read(_ count: Int, at offset: Int) throws(LeibrixError) -> [UInt8] { try file.read(count, at: offset) }
+    func reserve(_ bytes: Int) -> Bool { file.reserve(bytes) }
     func dataSync() throws(LeibrixError) { try file.dataSync() }
     func sync() throws(LeibrixError) { try file.sync() }
 }

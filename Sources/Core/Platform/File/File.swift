@@ -79,6 +79,9 @@ public struct File: ~Copyable, Sendable {
         guard fdatasync(descriptor) == 0 else { throw .io("fdatasync", path) }
     }
 
+    /// See `DiskFile.reserve`.
+    func reserve(_ bytes: Int) -> Bool { lbx_reserve_file(descriptor, Int64(bytes)) == 0 }
+
     /// Asks the kernel to begin writing these bytes to the disk, so that a later `sync` has less to wait for.
     public func beginWriteback(_ count: Int, at offset: Int) {
         _ = lbx_begin_writeback(descriptor, Int64(offset), Int64(count))

@@ -33,6 +33,9 @@ void lbx_name_thread(const char *name);
 // Later calls add signals to the same pipe.
 int lbx_signal_pipe(const int32_t *signals, int32_t count);
 
+// Allocates a file's first bytes without writing them. Unlike posix_fallocate it fails where that is not supported.
+int lbx_reserve_file(int file, int64_t bytes);
+
 // Starts writing these bytes of a file to its disk without waiting.
 int lbx_begin_writeback(int file, int64_t offset, int64_t count);
 

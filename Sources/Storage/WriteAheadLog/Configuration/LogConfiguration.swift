@@ -15,6 +15,8 @@ public struct LogConfiguration: Sendable {
     public var bufferedBytesMax: Int
     /// A new log takes no space on the disk before something is to be written to it.
     public var allocatesLate = false
+    /// A large record is taken as a sign that the next ones are large too, as with a stream's batches.
+    public var expectsBatches = false
 
     public init(directory: String, disk: any Disk = LinuxDisk(), clock: Clock = .system) {
         self.directory = directory
@@ -39,6 +41,10 @@ public enum LogLimits {
     public static let recordBytesMax = 1 << 30
     /// Allocated segments ahead of the one being written.
     public static let segmentsAhead: UInt64 = 1
+    /// From this size on, writing a record's bytes twice costs more than a sync that changes metadata.
+    static let largeRecordBytes = 128 << 10
+    /// Linux caches a file in units as large as its first writes, and a small write into a large unit takes longer.
+    static let fillBytes = 64 << 10
     /// Truncated segments kept to be written again.
     public static let recycledSegmentsMax = 4
     /// After a full disk nothing is tried again for so long.

@@ -1,5 +1,6 @@
 // Segments are made ahead of their use, filled with zeroes and synced, so that a group's sync changes no metadata and no
 // record that was admitted can find the disk full. Truncated segments are used again where there are some.
+// Segments for large records are only reserved: filling them would double the bytes written.
 internal import Base
 internal import Platform
 
@@ -53,6 +54,7 @@ extension LogCore {
     private func refuse(_ error: LeibrixError) {
         let bodies = state.withLock { state -> [LogState.Body] in
             state.isFull = error.code == .diskFull
+            state.wantedEnd = 0
             // A new log begins behind the header of a segment that may not be there yet.
             let room = state.allocatedEnd > state.end ? state.allocatedEnd.rawValue - state.end.rawValue : 0
             var asked = state.reserved
@@ -75,7 +77,7 @@ extension LogCore {
         if index == 0, try disk.files(in: configuration.directory).contains(Geometry.name(ofSegment: 0)) {
             // The header is there, and readers may have the file open.
             let file = try disk.openFile(target, .write)
-            try fill(file, from: Int(Geometry.headerBytes))
+            try fill(file, segment: index, from: Int(Geometry.headerBytes))
             return try file.sync()
         }
         do throws(LeibrixError) {
@@ -85,7 +87,7 @@ extension LogCore {
                 file = try disk.openFile(unfinished, .write)
             } else {
                 file = try disk.openFile(unfinished, .create)
-                try fill(file)
+                try fill(file, segment: index)
             }
             let header = SegmentHeader(
                 start: geometry.start(ofSegment: index), segmentBytes: geometry.segmentBytes, identity: identity)
@@ -112,8 +114,13 @@ extension LogCore {
         try disk.syncDirectory(configuration.directory)
     }
 
-    private func fill(_ file: any DiskFile, from start: Int = 0) throws(LeibrixError) {
-        let chunk = [UInt8](repeating: 0, count: min(1 << 20, Int(geometry.segmentBytes)))
+    private func fill(_ file: any DiskFile, segment: UInt64, from start: Int = 0) throws(LeibrixError) {
+        let isForLargeRecords = state.withLock { state in
+            state.wantedEnd >= geometry.start(ofSegment: segment + 1).rawValue
+                || configuration.expectsBatches && state.lastRecordBytes >= LogLimits.largeRecordBytes
+        }
+        if isForLargeRecords, file.reserve(Int(geometry.segmentBytes)) { return }
+        let chunk = [UInt8](repeating: 0, count: min(LogLimits.fillBytes, Int(geometry.segmentBytes)))
         var offset = start
         while offset < Int(geometry.segmentBytes) {
             let count = min(chunk.count, Int(geometry.segmentBytes) - offset)

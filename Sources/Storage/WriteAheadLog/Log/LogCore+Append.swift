@@ -22,15 +22,16 @@ extension LogCore {
     }
 
     /// The admission that `admit` would give at once; false when it would have to wait.
-    func tryAdmit(_ bytes: Int) throws(LeibrixError) -> Bool {
+    func tryAdmit(_ bytes: Int, ignoresBufferLimit: Bool = false) throws(LeibrixError) -> Bool {
         let answer = state.withLock { state -> Result<Bool, LeibrixError> in
             if let failure = state.failure { return .failure(failure) }
             if state.isClosed { return .failure(LogCore.closed) }
             if state.isStalled { return .failure(LogCore.full) }
-            let isAdmitted =
-                state.admissions.isEmpty
-                && state.reserve(bytes, geometry: geometry, bufferedMax: configuration.bufferedBytesMax)
-            if !isAdmitted, state.allocatedEnd == .zero { state.isWanted = true }
+            let limit = ignoresBufferLimit ? .max : configuration.bufferedBytesMax
+            let isAdmitted = state.admissions.isEmpty && state.reserve(bytes, geometry: geometry, bufferedMax: limit)
+            if !isAdmitted {
+                state.wantedEnd = max(state.wantedEnd, state.end.rawValue + state.reserved + geometry.spaceMax(bytes))
+            }
             return .success(isAdmitted)
         }
         let isAdmitted = try answer.get()
@@ -77,7 +78,9 @@ extension LogCore {
 
     /// Whether fewer segments lie ahead of the end than should.
     func isShort(_ state: LogState) -> Bool {
-        if configuration.allocatesLate, state.end == Geometry.first, state.reserved == 0, state.admissions.isEmpty, !state.isWanted { return false }
+        if state.wantedEnd > state.allocatedEnd.rawValue { return true }
+        let isUnused = state.end == Geometry.first && state.reserved == 0 && state.admissions.isEmpty
+        if configuration.allocatesLate, isUnused, state.wantedEnd == 0 { return false }
         return state.allocatedEnd.rawValue < geometry.start(ofSegment: geometry.segment(of: state.end) + 1 + LogLimits.segmentsAhead).rawValue
     }
 

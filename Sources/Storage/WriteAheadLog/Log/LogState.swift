@@ -26,8 +26,10 @@ struct LogState {
     var allocatedEnd: LSN
     /// Positions promised to admissions that have not appended.
     var reserved: UInt64 = 0
-    /// Somebody has asked for room in a log that has taken no space yet.
-    var isWanted = false
+    /// The position up to which the records that found no room need segments.
+    var wantedEnd: UInt64 = 0
+    /// The payload size of the last record that room was asked for.
+    var lastRecordBytes = 0
     /// Bytes admitted or appended and not yet on the disk.
     var buffered = 0
     var waiters: [Waiter] = []
@@ -56,6 +58,7 @@ struct LogState {
     /// Takes a reservation when there is room on disk and in memory.
     mutating func reserve(_ bytes: Int, geometry: Geometry, bufferedMax: Int) -> Bool {
         let space = geometry.spaceMax(bytes)
+        lastRecordBytes = bytes
         guard end.rawValue + reserved + space <= allocatedEnd.rawValue, hasMemory(bytes, bufferedMax) else { return false }
         reserved += space
         buffered += bytes

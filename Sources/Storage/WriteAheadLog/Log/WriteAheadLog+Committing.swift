@@ -47,12 +47,13 @@ extension WriteAheadLog {
         return LogAdmission(core, bytes)
     }
 
-    /// As `admit`, nil where that would wait.
-    public func tryAdmit(_ bytes: Int) throws(LeibrixError) -> LogAdmission? {
+    /// As `admit`, nil where that would wait; the segments that it needs are made meanwhile. `ignoresBufferLimit` is
+    /// for a caller that holders of other admissions wait for.
+    public func tryAdmit(_ bytes: Int, ignoresBufferLimit: Bool = false) throws(LeibrixError) -> LogAdmission? {
         guard bytes <= LogLimits.recordBytesMax else {
             throw LeibrixError(.limitExceeded, "a log record has \(bytes) bytes, \(LogLimits.recordBytesMax) at most")
         }
-        return try core.tryAdmit(bytes) ? LogAdmission(core, bytes) : nil
+        return try core.tryAdmit(bytes, ignoresBufferLimit: ignoresBufferLimit) ? LogAdmission(core, bytes) : nil
     }
 
     /// Appends a record behind the last one. Never waits; O(payload). The record is durable once the log is up to the position

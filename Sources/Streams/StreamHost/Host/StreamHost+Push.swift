@@ -104,7 +104,7 @@ extension StreamHost {
             return nil
         }
         let record = answers.isEmpty ? (kind, payload) : (InputRecord.answeredKind, AnsweredRecord(kind: kind, payload: payload, answers: answers).encoded)
-        guard let admission = try admitted(record.1.count) else { return nil }
+        guard let admission = try admitted(record.1.count, holdsOrder: true) else { return nil }
         let end = try unsafe log.append(record.0, transaction: UInt64(number), payload: record.1.span.bytes, admission, urgency: urgency)
         state.withLock { $0.logEnd = end }
         if let failure { throw failure }
@@ -151,10 +151,10 @@ extension StreamHost {
         return number
     }
 
-    private func admitted(_ bytes: Int) throws(LeibrixError) -> LogAdmission? {
+    private func admitted(_ bytes: Int, holdsOrder: Bool = false) throws(LeibrixError) -> LogAdmission? {
         guard let log else { return nil }
         while true {
-            if let admission = try log.tryAdmit(bytes) { return admission }
+            if let admission = try log.tryAdmit(bytes, ignoresBufferLimit: holdsOrder) { return admission }
             Pause.milliseconds(1)
         }
     }

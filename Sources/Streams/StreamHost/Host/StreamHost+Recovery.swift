@@ -184,6 +184,7 @@ extension StreamHost {
         var end = LSN.zero
         var logConfiguration = LogConfiguration(directory: directory + "/log", disk: configuration.disk, clock: configuration.clock)
         logConfiguration.allocatesLate = configuration.allocatesLogLate
+        logConfiguration.expectsBatches = true
         let made = try WriteAheadLog(logConfiguration, from: from) { (record) throws(LeibrixError) in
             end = record.end
             let number = Int64(record.transaction)

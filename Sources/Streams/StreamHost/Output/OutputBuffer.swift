@@ -107,7 +107,7 @@ final class OutputBuffer: Sendable {
         }
         var index = count
         while index < state.pages.count {
-            state.pages[index - count] = state.pages[index]
+            state.pages.swapAt(index - count, index)
             index += 1
         }
         while count > 0 {
