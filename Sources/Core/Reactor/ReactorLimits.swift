@@ -11,8 +11,9 @@ public enum ReactorLimits {
     static let bytesPerTurnMax = 256 << 10
     /// Bytes asked of the kernel by one read.
     public static let readBytes = 16 * 1024
-    /// Reads in a row that a connection may try without asking its loop first.
-    static let eagerReadsMax = 16
+    /// Reads in a row that a connection may try without asking its loop first. The loop's other connections
+    /// wait meanwhile, with their row locks held, so more of them lengthen the tail of transaction latency.
+    static let eagerReadsMax = 3
     /// How long a loop asks the kernel for a lone client's next message before it sleeps.
     static let spinNanos: UInt64 = 50_000
     /// Connections accepted in one turn of the listening loop.
