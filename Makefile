@@ -39,6 +39,7 @@ check:
 
 lint:
 	scripts/lint
+	scripts/bench-report --check
 
 bench: build
 	@scripts/setup --tests
