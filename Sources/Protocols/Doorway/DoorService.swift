@@ -108,6 +108,10 @@ public protocol DoorSession: AnyObject, Sendable {
     func prepare(_ statement: StatementText, parameterTypes: [DataType?]) async throws(LeibrixError) -> PreparedStatement
     /// Runs a prepared statement with one value a parameter, already converted to its type.
     func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<Execution>
+    /// `execute` for callers that hold `any DoorSession`. A requirement, so that each session's copy is specialized.
+    func executeErased(
+        _ statement: PreparedStatement, parameters: [Value]
+    ) throws(LeibrixError) -> Step<any DoorExecution>
     /// PostgreSQL's Sync, and the end of a simple query: commits the implicit transaction, or rolls it back after an error.
     /// Its rest throws when what was to be committed was not.
     func endImplicitTransaction(failed: Bool) -> Step<Void>
@@ -138,6 +142,16 @@ public protocol DoorSession: AnyObject, Sendable {
 }
 
 extension DoorSession {
+    @inlinable
+    public func executeErased(
+        _ statement: PreparedStatement, parameters: [Value]
+    ) throws(LeibrixError) -> Step<any DoorExecution> {
+        switch try execute(statement, parameters: parameters) {
+        case .done(let execution): .done(execution)
+        case .goesOn(let rest): .goesOn { () async throws(LeibrixError) in try await rest() }
+        }
+    }
+
     public var lastRoute: String? { nil }
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {}
     public func note(portal name: String, _ statement: PreparedStatement?) {}

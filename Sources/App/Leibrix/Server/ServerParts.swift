@@ -122,8 +122,9 @@ final class ServerParts: Sendable {
         if let processes { home.include { [weak processes] in processes?.rows(of: $0) ?? [] } }
         try tenants.start()
         sql.setKeeper(tenants)
-        _ = principals.follow { [weak sql] write, _ in
-            if case .delete(.user(let name)) = write { sql?.terminateSessions(of: name) }
+        // Not a weak reference to `sql`, which would put each of its retains on the runtime's slow path.
+        _ = principals.follow { [weak self] write, _ in
+            if case .delete(.user(let name)) = write { self?.sql.terminateSessions(of: name) }
         }
         publishGauges()
     }

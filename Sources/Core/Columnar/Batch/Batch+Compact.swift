@@ -28,7 +28,7 @@ extension Batch {
     }
 
     /// Bytes the rows take when compacted. Linear in the number of strings.
-    public var compactBytes: Int { columns.reduce(0) { $0 + $1.compactSize(0..<rowCount) } }
+    public var compactBytes: Int { knownCompactBytes ?? columns.reduce(0) { $0 + $1.compactSize(0..<rowCount) } }
 }
 
 @safe

@@ -6,6 +6,8 @@ public final class Batch: @unchecked Sendable {
     public let rowCount: Int
     public let columns: [Column]
     private let owner: AnyObject?
+    /// `compactBytes`, where the batch's builder has counted them. Set before the batch is shared.
+    package var knownCompactBytes: Int?
 
     /// The columns' pointers must stay valid and unchanged for as long as `owner` lives.
     public init(rowCount: Int, columns: [Column], owner: AnyObject?) {

@@ -4,7 +4,7 @@ internal import Doorway
 internal import ValueFormats
 
 /// A statement bound to its parameters, and how far its rows have been sent.
-final class Portal<Session: DoorSession> {
+final class Portal {
     let statement: PreparedStatement
     let parameters: [Value]
     /// One format a result column.
@@ -12,7 +12,7 @@ final class Portal<Session: DoorSession> {
 
     /// The rows are sent as Arrow messages instead.
     var arrow: CopyFormat.Arrow?
-    var execution: Session.Execution?
+    var execution: (any DoorExecution)?
     var encoder: RowEncoder?
     /// The batch that is being sent, and its next row.
     var batch: Batch?

@@ -52,7 +52,7 @@ extension PostgresConnection {
         throw LeibrixError(.undefinedStatement, "prepared statement \"\(name)\" does not exist")
     }
 
-    private func portal(_ name: String) throws(LeibrixError) -> Portal<Session> {
+    private func portal(_ name: String) throws(LeibrixError) -> Portal {
         guard let portal = portals[name] else { throw LeibrixError(.undefinedCursor, "portal \"\(name)\" does not exist") }
         return portal
     }
@@ -90,8 +90,10 @@ extension PostgresConnection {
             throw LeibrixError(.limitExceeded, "too many open portals: \(portals.count)", hint: "Close those that are no longer used, or send Sync.")
         }
         let arrow = CopyFormat.Arrow(formatCodes: bind.resultFormats)
-        let formats = try WireFormat.expand(
-            arrow == nil ? bind.resultFormats : [], count: statement.columns.count, of: "result")
+        let codes = bind.resultFormats
+        let formats =
+            arrow != nil || codes.isEmpty || codes == [0]
+            ? textFormats(statement) : try WireFormat.expand(codes, count: statement.columns.count, of: "result")
         portals[bind.portal] = Portal(statement: statement, parameters: parameters, formats: formats)
         if arrow != nil { portals[bind.portal]?.arrow = arrow }
         if !bind.portal.isEmpty { session?.note(portal: bind.portal, statement) }
@@ -105,7 +107,7 @@ extension PostgresConnection {
             output.parameterDescription(statement.parameterTypes, declared: statements.declared(of: name), found: statement.declaredParameters) {
                 if case .enumeration = $0 { nil } else { session?.userTypeOID($0) }
             }
-            describe(statement, [WireFormat](repeating: .text, count: statement.columns.count))
+            describe(statement, textFormats(statement))
         case .portal(let name):
             // A cursor of SQL's DECLARE is a portal too; its rows are fetched as text unless FETCH itself is bound otherwise.
             if portals[name] == nil, let columns = session?.cursorColumns(name) {
@@ -120,7 +122,7 @@ extension PostgresConnection {
         if statement.describesRows { descriptions.append(statement, formats, to: output) } else { output.noData() }
     }
 
-    private func execute(_ portal: Portal<Session>, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {
+    private func execute(_ portal: Portal, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {
         guard let session else { return .done }
         let before = session.transactionStatus
         // Of a portal that has begun the session hears no more.

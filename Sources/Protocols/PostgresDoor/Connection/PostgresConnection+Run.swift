@@ -7,7 +7,7 @@ internal import ValueFormats
 
 extension PostgresConnection {
     /// Runs a portal, or goes on with it. `rowsMax` 0 is all rows; `describes` sends RowDescription first.
-    func run(_ portal: Portal<Session>, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Step<Void> {
+    func run(_ portal: Portal, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Step<Void> {
         guard let session else { return .done }
         switch portal.statement.outcome {
         case .empty: return .done(output.emptyQueryResponse())
@@ -27,8 +27,10 @@ extension PostgresConnection {
     }
 
     /// The first run of a command or a query. Where the answer is at hand and small it is written at once.
-    private func answer(_ portal: Portal<Session>, _ session: Session, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Step<Void> {
-        switch try session.execute(portal.statement, parameters: portal.parameters) {
+    private func answer(_ portal: Portal, _ session: any DoorSession, rowsMax: Int, describes: Bool)
+        throws(LeibrixError) -> Step<Void>
+    {
+        switch try session.executeErased(portal.statement, parameters: portal.parameters) {
         case .done(let execution):
             if try writeFew(portal, execution, rowsMax: rowsMax, describes: describes) { return .done(writeEnd(portal)) }
             return .goesOn { [self] () async throws(LeibrixError) in try await sendRest(portal, rowsMax: rowsMax) }
@@ -41,7 +43,9 @@ extension PostgresConnection {
     }
 
     /// Gives a portal its execution. True where that has ended; otherwise the first batch may be left in the portal.
-    private func writeFew(_ portal: Portal<Session>, _ execution: Session.Execution, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Bool {
+    private func writeFew(_ portal: Portal, _ execution: any DoorExecution, rowsMax: Int, describes: Bool)
+        throws(LeibrixError) -> Bool
+    {
         portal.execution = execution
         if describes, case .rows(let columns) = portal.statement.outcome { output.rowDescription(columns, portal.formats) }
         while rowsMax == 0 {
@@ -63,7 +67,7 @@ extension PostgresConnection {
         return false
     }
 
-    private func sendRest(_ portal: Portal<Session>, rowsMax: Int) async throws(LeibrixError) {
+    private func sendRest(_ portal: Portal, rowsMax: Int) async throws(LeibrixError) {
         if !portal.statement.describesRows {
             try await drain(portal)
         } else if try await sendRows(portal, rowsMax: rowsMax, layout: .dataRows) {
@@ -73,7 +77,7 @@ extension PostgresConnection {
     }
 
     /// More rows of a portal that has begun, MOVE, and COPY.
-    private func transfer(_ portal: Portal<Session>, rowsMax: Int) async throws(LeibrixError) {
+    private func transfer(_ portal: Portal, rowsMax: Int) async throws(LeibrixError) {
         switch portal.statement.outcome {
         case .empty, .command, .rows:
             if let (name, rows) = session?.movement(portal.statement), let moved = portals[name], moved.statement.describesRows {
@@ -92,32 +96,33 @@ extension PostgresConnection {
         }
     }
 
-    private func refuseRerun(_ portal: Portal<Session>) throws(LeibrixError) {
+    private func refuseRerun(_ portal: Portal) throws(LeibrixError) {
         guard portal.execution == nil, !portal.isFinished else {
             throw LeibrixError(.notReady, "portal cannot be run again", hint: "Bind the statement anew.")
         }
     }
 
-    private func begin(_ portal: Portal<Session>) async throws(LeibrixError) -> Session.Execution? {
+    private func begin(_ portal: Portal) async throws(LeibrixError) -> (any DoorExecution)? {
         if portal.execution == nil, !portal.isFinished {
-            portal.execution = try await session?.execute(portal.statement, parameters: portal.parameters).finished()
+            portal.execution = try await session?.executeErased(portal.statement, parameters: portal.parameters)
+                .finished()
         }
         return portal.execution
     }
 
     /// Commands have no rows, but end when `next` says so.
-    private func drain(_ portal: Portal<Session>) async throws(LeibrixError) {
+    private func drain(_ portal: Portal) async throws(LeibrixError) {
         while try await portal.execution?.next() != nil {}
         portal.isFinished = true
     }
 
-    private func complete(_ portal: Portal<Session>) async {
+    private func complete(_ portal: Portal) async {
         await absorb()
         writeEnd(portal)
     }
 
     /// Notices and the command tag.
-    private func writeEnd(_ portal: Portal<Session>) {
+    private func writeEnd(_ portal: Portal) {
         output.report(notices: portal.execution?.takeNotices() ?? [])
         let rows = portal.rowsSent
         portal.rowsSent = 0
@@ -130,7 +135,8 @@ extension PostgresConnection {
     // MARK: - Rows
 
     /// True when `rowsMax` rows were sent and there may be more.
-    private func sendRows(_ portal: Portal<Session>, rowsMax: Int, layout: RowEncoder.Layout) async throws(LeibrixError) -> Bool {
+    private func sendRows(_ portal: Portal, rowsMax: Int, layout: RowEncoder.Layout) async throws(LeibrixError) -> Bool
+    {
         var left = rowsMax == 0 ? Int.max : rowsMax
         while true {
             if left == 0 { return true }
@@ -147,7 +153,7 @@ extension PostgresConnection {
     }
 
     /// How many there were.
-    private func skip(_ rows: Int, of portal: Portal<Session>) async throws(LeibrixError) -> Int {
+    private func skip(_ rows: Int, of portal: Portal) async throws(LeibrixError) -> Int {
         _ = try await begin(portal)
         var left = rows
         while left > 0, let batch = try await currentBatch(portal) {
@@ -158,7 +164,7 @@ extension PostgresConnection {
         return rows - left
     }
 
-    private func currentBatch(_ portal: Portal<Session>) async throws(LeibrixError) -> Batch? {
+    private func currentBatch(_ portal: Portal) async throws(LeibrixError) -> Batch? {
         if let batch = portal.batch { return batch }
         guard !portal.isFinished, let execution = portal.execution else { return nil }
         if execution.mayWait { try await flush() }
@@ -168,7 +174,7 @@ extension PostgresConnection {
         return portal.batch
     }
 
-    private func next(_ execution: Session.Execution) async throws(LeibrixError) -> Batch? {
+    private func next(_ execution: any DoorExecution) async throws(LeibrixError) -> Batch? {
         switch try execution.poll() {
         case .batch(let batch): batch
         case .end: nil
@@ -176,7 +182,7 @@ extension PostgresConnection {
         }
     }
 
-    private func encoder(_ portal: Portal<Session>, _ batch: Batch, _ layout: RowEncoder.Layout) -> RowEncoder {
+    private func encoder(_ portal: Portal, _ batch: Batch, _ layout: RowEncoder.Layout) -> RowEncoder {
         if let encoder = portal.encoder, encoder.suits(batch.rowCount) { return encoder }
         let encoder = RowEncoder(formats: portal.formats, layout: layout, rows: batch.rowCount, context: context)
         portal.encoder = encoder
@@ -185,10 +191,10 @@ extension PostgresConnection {
 
     // MARK: - COPY
 
-    private func copyOut(_ portal: Portal<Session>, _ format: CopyFormat, _ columns: [ResultColumn]) async throws(LeibrixError) {
+    private func copyOut(_ portal: Portal, _ format: CopyFormat, _ columns: [ResultColumn]) async throws(LeibrixError) {
         let layout = CopyLayout(format, columns: columns)
         let formats = [WireFormat](repeating: layout.wireFormat, count: columns.count)
-        let copying = Portal<Session>(statement: portal.statement, parameters: portal.parameters, formats: formats)
+        let copying = Portal(statement: portal.statement, parameters: portal.parameters, formats: formats)
         copying.execution = try await begin(portal)
         output.copyResponse("H", binary: format.kind == .binary, columns: columns.count)
         layout.appendHeader(columns, to: output)
@@ -201,7 +207,9 @@ extension PostgresConnection {
     }
 
     /// Each of Arrow's messages is one CopyData.
-    private func copyOut(_ portal: Portal<Session>, _ arrow: CopyFormat.Arrow, _ columns: [ResultColumn]) async throws(LeibrixError) {
+    private func copyOut(_ portal: Portal, _ arrow: CopyFormat.Arrow, _ columns: [ResultColumn])
+        async throws(LeibrixError)
+    {
         if arrow == .rows { _ = try await begin(portal) }
         output.copyResponse("H", binary: true, columns: columns.count)
         output.message("d") { $0.append(bytes: ArrowMessage.schema(columns)) }
@@ -225,7 +233,7 @@ extension PostgresConnection {
         await complete(portal)
     }
 
-    private func copyIn(_ portal: Portal<Session>, _ format: CopyFormat, _ columns: [ResultColumn]) async throws(LeibrixError) {
+    private func copyIn(_ portal: Portal, _ format: CopyFormat, _ columns: [ResultColumn]) async throws(LeibrixError) {
         guard let execution = try await begin(portal) else { return }
         output.copyResponse("G", binary: format.kind == .binary, columns: columns.count)
         machine.copyInBegan()
@@ -241,7 +249,7 @@ extension PostgresConnection {
         await complete(portal)
     }
 
-    private func takeCopyData(_ execution: Session.Execution, _ reader: CopyReader) async throws(LeibrixError) {
+    private func takeCopyData(_ execution: any DoorExecution, _ reader: CopyReader) async throws(LeibrixError) {
         var reader = reader
         while true {
             // Clients send a message a row: those that are there are read together.
@@ -275,7 +283,8 @@ extension PostgresConnection {
         }
     }
 
-    private func copy(_ reader: inout CopyReader, _ execution: Session.Execution, all: Bool) async throws(LeibrixError) {
+    private func copy(_ reader: inout CopyReader, _ execution: any DoorExecution, all: Bool) async throws(LeibrixError)
+    {
         try reader.read()
         for rows in reader.take(all: all) {
             switch rows {

@@ -25,16 +25,15 @@ extension PostgresConnection {
     }
 
     /// False when the statement failed, which the client has been told.
-    private func runStatement(_ text: StatementText, _ session: Session) async throws(LeibrixError) -> Bool {
-        var running: Portal<Session>?
+    private func runStatement(_ text: StatementText, _ session: any DoorSession) async throws(LeibrixError) -> Bool {
+        var running: Portal?
         commandTagOffset = nil
         do throws(LeibrixError) {
             let statement = try await session.prepare(text, parameterTypes: [])
             guard statement.parameterTypes.isEmpty else {
                 throw LeibrixError(.undefinedParameter, "there is no parameter $1", hint: "Use the extended protocol to send parameters.")
             }
-            let formats = [WireFormat](repeating: .text, count: statement.columns.count)
-            let portal = Portal<Session>(statement: statement, parameters: [], formats: formats)
+            let portal = Portal(statement: statement, parameters: [], formats: textFormats(statement))
             running = portal
             if case .goesOn(let rest) = try run(portal, rowsMax: 0, describes: true) { try await rest() }
             if case .goesOn(let closing) = portal.close() { await closing() }

@@ -52,7 +52,7 @@ extension PostgresConnection {
         for notification in session.takeNotifications() { output.notificationResponse(notification) }
     }
 
-    func closePortals(except kept: Portal<Session>? = nil) -> Closing {
+    func closePortals(except kept: Portal? = nil) -> Closing {
         while let (name, portal) = portals.first(except: kept) {
             portals[name] = nil
             if !name.isEmpty { session?.note(portal: name, nil) }

@@ -10,10 +10,9 @@ internal import Platform
 internal import Reactor
 internal import ValueFormats
 
-final class PostgresConnection<Service: DoorService> {
-    typealias Session = Service.Session
-
-    let service: Service
+/// Not generic over the service: that is not specialized across modules, and looks up type metadata for each message.
+final class PostgresConnection {
+    let service: any DoorService
     let socket: Socket
     let configuration: PostgresDoorConfiguration
     let registry: ConnectionRegistry
@@ -23,12 +22,13 @@ final class PostgresConnection<Service: DoorService> {
     let output = ByteBuffer()
     var machine = ConnectionMachine()
     var context = FormatContext()
-    var session: Session? {
+    var session: (any DoorSession)? {
         didSet { context.userTypes = session }
     }
     var statements = StatementTable()
-    var portals = PortalTable<Session>()
+    var portals = PortalTable()
     var descriptions = RowDescriptions()
+    private var lastTextFormats: [WireFormat] = []
     /// The client is gone: errors are no longer the statement's.
     var isBroken = false
     /// Where the last CommandComplete begins in `output`.
@@ -36,7 +36,10 @@ final class PostgresConnection<Service: DoorService> {
     /// Of a client that does not speak UTF-8.
     var recoder: OutputRecoder?
 
-    init(service: Service, socket: Socket, configuration: PostgresDoorConfiguration, registry: ConnectionRegistry, id: UInt64) {
+    init(
+        service: any DoorService, socket: Socket, configuration: PostgresDoorConfiguration,
+        registry: ConnectionRegistry, id: UInt64
+    ) {
         self.service = service
         self.socket = socket
         self.configuration = configuration
@@ -57,6 +60,14 @@ final class PostgresConnection<Service: DoorService> {
         session = nil
         socket.close()
         registry.remove(id)
+    }
+
+    /// Text format for every column. A repeated statement allocates nothing.
+    func textFormats(_ statement: PreparedStatement) -> [WireFormat] {
+        let count = statement.columns.count
+        if count == 0 { return [] }
+        if lastTextFormats.count != count { lastTextFormats = Array(repeating: .text, count: count) }
+        return lastTextFormats
     }
 
     // MARK: - Bytes

@@ -238,6 +238,7 @@ public final class SQLExecution: DoorExecution {
 
     public func commandTag(rows: Int) -> String {
         switch tag {
+        case .rows("SELECT") where rows == 1: "SELECT 1"
         case .rows(let word): "\(word) \(rows)"
         case .fixed(let text): text
         case .copied: "COPY \(copy?.count ?? 0)"

@@ -62,6 +62,7 @@ final class PointBatch: @unchecked Sendable {
     /// Where the next long text goes, and how much fits there.
     private var textCursor: UnsafeMutableRawPointer
     private var textRoom: Int
+    private var paddedTextBytes = 0
     private var texts: [UnsafeMutableRawPointer] = unsafe []
     /// Columns that hold a NULL.
     private var nullable: [Int] = []
@@ -110,6 +111,7 @@ final class PointBatch: @unchecked Sendable {
             unsafe texts.append(textCursor)
         }
         textRoom -= bytes
+        paddedTextBytes += Self.padded(bytes)
         unsafe textCursor += bytes
         return unsafe textCursor - bytes
     }
@@ -180,6 +182,11 @@ final class PointBatch: @unchecked Sendable {
             return unsafe Column(
                 type: layout.types[column], count: rows, validity: nullable.contains(column) ? UnsafePointer(bits) : nil, data: UnsafeRawPointer(start))
         }
-        return Batch(rowCount: rows, columns: columns, owner: self)
+        let batch = Batch(rowCount: rows, columns: columns, owner: self)
+        if layout.lists.isEmpty {
+            let cells = layout.widths.reduce(0) { $0 + Self.padded($1 * rows) }
+            batch.knownCompactBytes = cells + paddedTextBytes + nullable.count * Self.room(0, rows)
+        }
+        return batch
     }
 }
