@@ -105,10 +105,13 @@ final class OutputBuffer: Sendable {
                 state.spare = page
             }
         }
-        var index = count
-        while index < state.pages.count {
-            state.pages.swapAt(index - count, index)
-            index += 1
+        // A swap changes no reference counts. The array's own allocates where it is not specialized.
+        unsafe state.pages.withUnsafeMutableBufferPointer { pages in
+            var index: Int = count
+            while index < pages.count {
+                unsafe pages.swapAt(index - count, index)
+                index += 1
+            }
         }
         while count > 0 {
             state.pages.removeLast()
