@@ -105,7 +105,7 @@ final class OutputBuffer: Sendable {
                 state.spare = page
             }
         }
-        // A swap changes no reference counts. The array's own allocates where it is not specialized.
+        // Swapping avoids reference counting. Array.swapAt would allocate in debug builds.
         unsafe state.pages.withUnsafeMutableBufferPointer { pages in
             var index: Int = count
             while index < pages.count {
