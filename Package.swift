@@ -270,6 +270,8 @@ func wantedRooms() -> [Room] {
     return rooms.filter { names.contains($0.name) }
 }
 
+/// Backtraces need line tables only. Describing variables slows the compiler and the linker, so a debugger's user asks.
+let describesVariables: Bool = Context.environment["LEIBRIX_DEBUG_VARIABLES"] != nil
 let swiftSettings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
@@ -283,8 +285,7 @@ let swiftSettings: [SwiftSetting] = [
     .unsafeFlags(headers.flatMap { ["-Xcc", $0] }),
     // Tests run with the checks of exclusive access.
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
-    // Backtraces need lines alone; following every variable through the optimiser takes its time.
-    .unsafeFlags(["-Xfrontend", "-gline-tables-only"], .when(configuration: .release)),
+    .unsafeFlags(describesVariables ? [] : ["-Xfrontend", "-gline-tables-only"]),
 ]
 /// Targets whose generic or small functions are compiled again for their users elsewhere: a door for its one service, say. It doubles what the
 /// compiler does for every user, so only what statements pass through a million times a second is here.
@@ -305,7 +306,9 @@ let cxxSettings: [CXXSetting] = [
 /// Optimising DuckDB's templates would double a debug build's wait for them.
 let unoptimized: [CXXSetting] = [.unsafeFlags(["-O0"], .when(configuration: .debug))]
 let linkPaths: [LinkerSetting] = [
-    .unsafeFlags(deps.flatMap { ["-L\($0)/duckdb/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/duckdb/lib"] })
+    .unsafeFlags(deps.flatMap { ["-L\($0)/duckdb/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/duckdb/lib"] }),
+    // Every edit ends with two links of the whole server, and lld takes a fraction of gold's time.
+    .unsafeFlags(["-use-ld=lld"], .when(configuration: .debug)),
 ]
 /// libleibrix.so exports the functions of leibrix.h and nothing else.
 let sharedLibrary: [LinkerSetting] = [
