@@ -47,6 +47,7 @@ let rooms: [Room] = [
     Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "roaring", "crypto"], units: ["CDuckDB.c", "units"]),
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/CAffinity", .c),
+    Room(0, "Native/CScanKernels", .c),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
@@ -81,6 +82,7 @@ let rooms: [Room] = [
     Room(1, "Protocols/Doorway", uses: ["Base", "Columnar", "Reactor"]),
     // Floor 2: what the engines are made of.
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
+    Room(2, "Query/ScanKernels", uses: ["CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
@@ -95,7 +97,7 @@ let rooms: [Room] = [
     Room(2, "Streams/RE2Kit", uses: ["CRE2"]),
     Room(2, "Streams/ExpressionJIT", uses: ["CAsmJit"]),
     // Floor 3: engines.
-    Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore"]),
+    Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "ScanKernels"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
     Room(3, "Datasets/Residency"),
     Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
@@ -215,6 +217,7 @@ let tests: [(path: String, uses: [String])] = [
     ("SQL/SQLSyntaxTests", ["SQLSyntax", "Base"]),
     ("Tables/LearnedIndexTests", ["LearnedIndex", "Columnar", "Base", "Platform"]),
     ("Query/DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Query/ScanKernelsTests", ["ScanKernels", "CScanKernels", "Platform"]),
     ("Query/AccelerationTests", ["Acceleration", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Query/QueryRouterTests", ["QueryRouter", "Acceleration", "Doorway", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Query/QueryExecutionTests", ["QueryExecution", "DuckDBKit", "Columnar", "Base"]),
@@ -296,6 +299,11 @@ let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], 
 /// Small targets that simulations run for hours of their own time. Assertions stay.
 let simulated: Set = ["Platform", "Coordination"]
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
+/// Loops over rows, which call generic functions of other files: unspecialized they take a hundred times as long.
+let rowLoops: Set<String> = ["ScanKernels", "ColumnStore"]
+let wholeModule: [SwiftSetting] = [
+    .unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
+]
 /// A backtrace names lines; everything else a debugger could know of DuckDB's templates takes a fifth of the time.
 let lines = ["-Xclang", "-debug-info-kind=line-tables-only"]
 let cSettings: [CSetting] = [.unsafeFlags(headers + lines + ["-fvisibility=hidden", "-O2"])]
@@ -329,7 +337,9 @@ func target(_ room: Room) -> Target {
     case .swift:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
-            swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : []) + (simulated.contains(room.name) ? optimized : []), linkerSettings: links)
+            swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : [])
+                + (simulated.contains(room.name) ? optimized : [])
+                + (rowLoops.contains(room.name) ? optimized + wholeModule : []), linkerSettings: links)
     case .executable:
         return .executableTarget(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", swiftSettings: swiftSettings,

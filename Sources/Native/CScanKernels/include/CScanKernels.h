@@ -1,0 +1,3 @@
+#pragma once
+#include "lbx_bits.h"
+#include "lbx_kernel_request.h"

@@ -1,0 +1,49 @@
+// Stored ids: whether a run is to use them, which may mean to build them first.
+internal import Platform
+
+extension KernelCache {
+    /// Gives the scans the ids that they have. Returns the dictionary from which the others are to get theirs, or nil if
+    /// the run had better number just its own rows.
+    func ids(of index: Int, _ request: Request, _ pieces: [Piece]) -> ValueDictionary? {
+        let (column, rows) = (request.columns[index], pieces.rowCount)
+        let known = state.withLock { state in
+            let run = state.runs
+            state[column].ids.benefit.add(rows * KernelLimits.numberingCost, at: run)
+            return state[column]
+        }
+        for piece in pieces { piece.scan.ids[index] = known.ids.groups[piece.scan.group] }
+        let missing = pieces.map(\.scan).filter { $0.ids[index] == nil }
+        guard !missing.isEmpty else { return known.dictionary }
+        let cost = missing.reduce(0) { $0 + GroupIds.cost(of: $1.chunks[index], rows: $1.rows) }
+        // A new value takes its bytes, a slot, and room to grow.
+        let values = min(cost, max(column.distinct - (known.dictionary?.size.count ?? 0), cost / 64))
+        let estimate = cost * 3 + values * (column.kind == .text ? 48 : column.kind == .wide ? 24 : 16)
+        let bytes = max(estimate, known.idsBytesPerGroup * missing.count)
+        return state.withLock { state in
+            // Another run has replaced the dictionary that the scans' ids are of.
+            guard known.dictionary == nil || state[column].dictionary === known.dictionary else { return nil }
+            guard (rows + state[column].numberedRows) * KernelLimits.idsBuildRatio >= cost else {
+                state[column].numberedRows += rows >= KernelLimits.idsDemandRowsMin ? rows : 0
+                return nil
+            }
+            let worth = state[column].benefit(of: .ids, at: state.runs) / Double(state[column].bytes(of: .ids) + bytes)
+            guard state.makeRoom(for: bytes, worth: worth / 2, sparing: (column.signature, .ids)) else { return nil }
+            let dictionary = state[column].dictionary ?? ValueDictionary(column.kind)
+            (state[column].dictionary, state[column].numberedRows) = (dictionary, 0)
+            return dictionary
+        }
+    }
+
+    /// Returns false if the dictionary has been evicted meanwhile, or is now.
+    func add(_ ids: GroupIds, from dictionary: ValueDictionary, of column: Column, _ group: GroupKey) -> Bool {
+        let dictionaryBytes = dictionary.size.bytes
+        return state.withLock { state in
+            guard state[column].dictionary === dictionary else { return false }
+            state[column].ids.add(ids, for: group)
+            state[column].dictionaryBytes = max(state[column].dictionaryBytes, dictionaryBytes)
+            state[column].internedGroups += 1
+            state.trim()
+            return state[column].dictionary === dictionary
+        }
+    }
+}

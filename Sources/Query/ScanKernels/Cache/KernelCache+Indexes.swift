@@ -1,0 +1,91 @@
+// Selections and indexes: what a run finds of them, which indexes it is to build, and what is learned from it.
+internal import Platform
+
+extension KernelCache {
+    /// Gives the scans their cached selections and indexes. Returns for each the columns whose index it is to build.
+    func prepare(_ request: Request) -> [[Int]] {
+        let scans = request.scans
+        let indexed = Set(request.filters.filter { $0.hashes != nil }.map(\.source)).sorted()
+        let (signature, columns) = (request.filterSignature, indexed.map { request.columns[$0] })
+        let (selections, known) = state.withLock { state in
+            state.runs += 1
+            return (state.selections.groups(of: signature), columns.map { state[$0] })
+        }
+        for scan in scans {
+            guard let selection = selections[scan.group] else { continue }
+            (scan.selection, scan.rowsRead, scan.isSelected) = (selection.rows, selection.rowsRead, true)
+        }
+        var due = [[Int]](repeating: [], count: scans.count)
+        var allowance = max(KernelLimits.indexBuildRows, scans.reduce(0) { $0 + $1.rows } / 8)
+        for (column, cache) in zip(indexed, known) where cache.indexDemand >= KernelLimits.indexDemandMin {
+            for scan in scans { scan.indexes[column] = cache.index.groups[scan.group] }
+            let missing = scans.filter { $0.indexes[column] == nil }
+            guard !missing.isEmpty, allowance > 0, admitsIndex(on: request.columns[column], missing) else { continue }
+            for scan in missing.reversed() where allowance > 0 {
+                due[scan.index].append(column)
+                allowance -= scan.rows
+            }
+        }
+        return due
+    }
+
+    private func admitsIndex(on column: Column, _ missing: [Scan]) -> Bool {
+        let bytes = missing.reduce(0) {
+            $0 + 2 * $1.rows + 8 * RowIndex.buckets(rows: $1.rows, distinct: column.distinct)
+        }
+        return state.withLock { state in
+            let worth = state[column].benefit(of: .index, at: state.runs) / Double(state[column].index.bytes + bytes)
+            return state.makeRoom(for: bytes, worth: worth / 2, sparing: (column.signature, .index))
+        }
+    }
+
+    func add(_ index: RowIndex, of column: Column, _ group: GroupKey) {
+        state.withLock { $0[column].index.add(index, for: group) }
+    }
+
+    /// Caches the selections that a run has computed, and counts what indexes saved or would have saved.
+    func noteSelections(of request: Request) {
+        let scans = request.scans.filter { !$0.isSelected }
+        guard !request.filters.isEmpty, !scans.isEmpty else { return }
+        var seen = [(rows: Int, before: Int, after: Int)](repeating: (0, 0, 0), count: request.columns.count)
+        for scan in scans {
+            for (column, before, after) in scan.filtered {
+                seen[column] = (seen[column].rows + scan.rows, seen[column].before + before, seen[column].after + after)
+            }
+        }
+        let selections = SelectionCache.Groups(scans.map { ($0.group, ($0.selection, $0.rowsRead)) }) { $1 }
+        state.withLock { [signature = request.filterSignature] in $0.selections.add(selections, to: signature) }
+        let missed = seen.map { $0.before >= KernelLimits.indexSelectivity * ($0.after + 1) ? $0.rows : 0 }
+        noteIndexUse(request.columns, scans, missedRows: missed)
+    }
+
+    /// A lookup reads no row without an index, so a column's number of values must tell whether one would pay.
+    func noteLookups(of request: Request) {
+        var missed = [Int](repeating: 0, count: request.columns.count)
+        let rows = request.scans.reduce(0) { $0 + ($1.usedIndex == nil ? $1.rows : 0) }
+        for filter in request.filters {
+            guard let values = filter.hashes?.count,
+                request.columns[filter.source].distinct >= values * KernelLimits.lookupValuesMin
+            else { continue }
+            missed[filter.source] = rows
+        }
+        noteIndexUse(request.columns, request.scans, missedRows: missed)
+    }
+
+    /// `missedRows`: for each column those that an index would have spared.
+    private func noteIndexUse(_ columns: [Column], _ scans: [Scan], missedRows: [Int]) {
+        var sparedRows = [Int](repeating: 0, count: columns.count)
+        for scan in scans { if let column = scan.usedIndex { sparedRows[column] += scan.rows } }
+        state.withLock { [sparedRows] state in
+            for (index, column) in columns.enumerated() {
+                let missed = missedRows[index] >= KernelLimits.indexRowsMin ? missedRows[index] : 0
+                guard missed + sparedRows[index] > 0 else { continue }
+                let run = state.runs
+                state[column].index.benefit.add(missed + sparedRows[index], at: run)
+                state[column].indexDemand += missed > 0 ? 1 : 0
+                state[column].indexHits += sparedRows[index] > 0 ? 1 : 0
+            }
+            state.trim()
+        }
+    }
+}

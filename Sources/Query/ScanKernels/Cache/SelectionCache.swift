@@ -1,0 +1,29 @@
+/// The rows that recent filters selected, for the other tiles of their pages.
+struct SelectionCache: Sendable {
+    typealias Groups = [GroupKey: (rows: Selection, rowsRead: Int)]
+
+    /// The least recently used first.
+    private var entries: [(signature: String, groups: Groups, bytes: Int)] = []
+    private(set) var bytes: Int = 0
+
+    mutating func groups(of signature: String) -> Groups {
+        guard let index = entries.lastIndex(where: { $0.signature == signature }) else { return [:] }
+        entries.append(entries.remove(at: index))
+        return entries[entries.count - 1].groups
+    }
+
+    mutating func add(_ added: Groups, to signature: String) {
+        var groups = groups(of: signature)
+        if entries.last?.signature == signature { bytes -= entries.removeLast().bytes }
+        groups.merge(added) { $1 }
+        let size = groups.values.reduce(signature.utf8.count) { $0 + $1.rows.bytes + 96 }
+        entries.append((signature, groups, size))
+        bytes += size
+    }
+
+    mutating func limit(to budget: Int) {
+        while !entries.isEmpty, bytes > budget || entries.count > KernelLimits.selectionsMax {
+            bytes -= entries.removeFirst().bytes
+        }
+    }
+}

@@ -1,0 +1,62 @@
+internal import Synchronization
+
+/// Ids for the distinct integers or texts of a column. Threads share it, and take its lock once for a block.
+final class ValueDictionary: @unchecked Sendable {
+    private enum Table {
+        case integers(Interner<Int64>)
+        case wide(Interner<Int128>)
+        case texts(Interner<Text>)
+    }
+
+    private let table: Table
+    private let mutex: Mutex<Void> = Mutex(())
+
+    init(_ kind: ValueKind) {
+        table = kind == .text ? .texts(Interner()) : kind == .wide ? .wide(Interner()) : .integers(Interner())
+    }
+
+    var size: (count: Int, bytes: Int) {
+        mutex.withLock { _ in
+            switch table {
+            case .integers(let own): (own.count, own.bytes)
+            case .wide(let own): (own.count, own.bytes)
+            case .texts(let own): (own.count, own.bytes)
+            }
+        }
+    }
+
+    /// Sets the ids of the first `ids.count` values. A NULL gets that of a value that is not; of zero, if all are.
+    /// Returns the bytes by which the dictionary has grown.
+    func intern(_ values: Values, hashes: Buffer<UInt64>, into ids: Buffer<UInt32>) -> Int {
+        func add<Key>(_ keys: Buffer<Key>, to interner: Interner<Key>, zero: Key) -> Int {
+            if values.hasNulls {
+                let filler = ids.indices.first { !values.nulls[$0] }.map { keys[$0] } ?? zero
+                for index in ids.indices where values.nulls[index] { keys[index] = filler }
+            }
+            return mutex.withLock { _ in
+                let before = interner.bytes
+                interner.intern(keys.prefix(ids.count), hashes: hashes, into: ids)
+                return interner.bytes - before
+            }
+        }
+        switch table {
+        case .integers(let own): return add(values.integers, to: own, zero: 0)
+        case .wide(let own): return add(values.memory, to: own, zero: 0)
+        case .texts(let own): return add(values.texts, to: own, zero: Text())
+        }
+    }
+
+    /// Replaces each id that is not NULL by its value. Texts live as long as the dictionary.
+    func resolve(_ column: ResultColumn) {
+        mutex.withLock { _ in
+            for index in column.values.indices where !column.nulls[index] {
+                let id = Int(column.values[index])
+                switch table {
+                case .integers(let own): column.values[index] = Int128(own.keys[id])
+                case .wide(let own): column.values[index] = own.keys[id]
+                case .texts(let own): column.values.viewed(as: Text.self)[index] = own.keys[id]
+                }
+            }
+        }
+    }
+}

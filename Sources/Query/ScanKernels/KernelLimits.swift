@@ -1,0 +1,51 @@
+/// The limits and thresholds of the scan kernels.
+enum KernelLimits {
+    /// Rows that are processed at a time, so that their decoded values stay in the first-level cache.
+    static let blockRows: Int = 2_048
+    /// Fewer rows are read before a second thread has woken up.
+    static let rowsPerWorker: Int = 100_000
+    /// A selection of at most one row in this many is a list, and otherwise a bitmap.
+    static let listRatio: Int = 32
+    /// More values than this are looked up, and not compared one by one.
+    static let comparedValuesMax: Int = 8
+
+    /// Groups index arrays directly while there are at most so many possible ones: in all, and for each row.
+    static let directGroupsMax: Int = 1 << 24
+    static let directGroupsPerRow: Int = 4
+    static let directGroupsMin: Int = 4_096
+    /// Distinct values are counted in bitmaps of at most so many bits: for one worker, and for each row.
+    static let distinctBitsMax: Int = 1 << 28
+    static let distinctBitsPerRow: Int = 128
+    /// Larger sets of distinct values are partitioned, so that each hash table stays in the cache.
+    static let partitionRows: Int = 32_768
+    static let quantileBinsMax: Int = 1 << 16
+    static let histogramCellsMax: Int = 1 << 21
+
+    /// A result for each step costs about as much as scanning this many rows. With few steps that does not matter.
+    static let stepRowsMin: Int = 16_384
+    static let cheapStepsMax: Int = 24
+    /// Row groups in one window of a time series.
+    static let windowGroups: Int = 6
+
+    /// Ids for whole row groups are built once queries have numbered a quarter as many rows without them.
+    static let idsBuildRatio: Int = 4
+    /// A query with fewer rows numbers them faster than it could read stored ids.
+    static let idsDemandRowsMin: Int = 50_000
+    /// A filter that keeps at most one row in this many is worth an index, after so many queries with other values.
+    static let indexSelectivity: Int = 64
+    static let indexDemandMin: Int = 3
+    static let indexRowsMin: Int = 100_000
+    /// Where no rows are counted, a column needs so many values for each that is asked for, since they may be skewed.
+    static let lookupValuesMin: Int = 512
+    /// A query indexes at most so many rows, or an eighth of those that it reads.
+    static let indexBuildRows: Int = 2_000_000
+    /// The benefit of stored ids and indexes halves in so many runs.
+    static let halfLifeRuns: Double = 1_024
+    /// Numbering a row without stored ids takes about as long as filtering so many.
+    static let numberingCost: Int = 64
+    /// Cached selections: their number, and their share of the budget.
+    static let selectionsMax: Int = 64
+    static let selectionShare: Int = 16
+    /// Working memory is charged in steps of this size.
+    static let reservationBytes: Int = 1 << 20
+}

@@ -1,0 +1,74 @@
+internal import CScanKernels
+
+enum KernelError: Error {
+    /// A call of the host has failed: the statement was cancelled, met a limit, or an expression failed.
+    case hostFailed
+    /// A sum does not fit 128 bits.
+    case overflow
+}
+
+/// The query engine, which lends its threads, evaluates expressions and takes the results.
+@safe
+struct Host: @unchecked Sendable {
+    private let native: lbx_kernel_host
+    let workers: Int
+
+    init(_ native: lbx_kernel_host) {
+        unsafe self.native = unsafe native
+        workers = unsafe Int(native.workers)
+    }
+
+    private func require(_ succeeded: Bool) throws(KernelError) { if !succeeded { throw .hostFailed } }
+
+    func enter(scan: Int, rows: Int) throws(KernelError) {
+        try require(unsafe native.enter(native.context, scan, rows))
+    }
+
+    func reserve(_ bytes: Int) throws(KernelError) { try require(unsafe native.reserve(native.context, Int64(bytes))) }
+
+    func evaluate(_ expression: Int, _ block: Block, scan: Int, worker: Int, into values: Values) throws(KernelError) {
+        try require(
+            unsafe native.evaluate(
+                native.context, worker, expression, scan, block.start, block.list?.base, block.count,
+                values.memory.base, values.nulls.base))
+    }
+
+    func emit(step: Int?, _ columns: [ResultColumn], count: Int) throws(KernelError) {
+        let results = unsafe columns.map {
+            unsafe lbx_kernel_result(
+                values: $0.values.viewed(as: lbx_kernel_value.self).base, nulls: $0.nulls.base,
+                extras: $0.extras.base)
+        }
+        try require(unsafe native.emit(native.context, Int64(step ?? -1), count, results))
+    }
+
+    /// Calls `task` once for each index, with the number of its worker, until it returns false.
+    func parallel(_ count: Int, workers: Int, _ task: (Int, Int) -> Bool) -> Bool {
+        final class Box {
+            let task: (Int, Int) -> Bool
+            init(_ task: @escaping (Int, Int) -> Bool) { self.task = task }
+        }
+        return withoutActuallyEscaping(task) { task in
+            let box = Box(task)
+            defer { extendLifetime(box) }
+            return unsafe native.parallel(
+                native.context, count, workers,
+                { box, index, worker in
+                    unsafe Unmanaged<Box>.fromOpaque(box.unsafelyUnwrapped).takeUnretainedValue().task(index, worker)
+                }, Unmanaged.passUnretained(box).toOpaque())
+        }
+    }
+}
+
+/// A key or a measure for each group of a result. Integers fill a value; a double is in its low half.
+struct ResultColumn {
+    let values: Buffer<Int128>
+    let nulls: Buffer<Bool>
+    /// What a quantile and moments have besides: see lbx_kernel_result.
+    let extras: Buffer<Double>
+
+    init(count: Int, extraDoubles: Int = 0, _ arena: Arena) throws(KernelError) {
+        extras = extraDoubles > 0 ? try arena.allocate(count: count * extraDoubles) : Buffer()
+        (values, nulls) = (try arena.allocate(count: count), try arena.allocate(count: count, zeroed: true))
+    }
+}

@@ -1,0 +1,23 @@
+// For a scan that is no aggregate, such as that of a customer's latest rows: the rows that pass its filters, in the row
+// groups where an index finds them at once. The others are left to the scan, which may stop early.
+
+struct IndexLookup {
+    let request: Request
+    let cache: KernelCache
+
+    /// Emits the rows of each such row group, as a result of the step with the scan's number.
+    func run() throws(KernelError) {
+        let (due, selector) = (cache.prepare(request), Selector(request, cache: cache))
+        let worker = Worker(request.host, number: 0, groupRowsMax: request.scans.reduce(0) { max($0, $1.rows) })
+        let arena = Arena(request.host)
+        defer { extendLifetime((worker, arena)) }
+        let column = try ResultColumn(count: worker.candidates.count, arena)
+        for scan in request.scans {
+            try selector.buildIndexes(due[scan.index], of: scan, worker)
+            guard let rows = try selector.lookUp(scan, worker) else { continue }
+            for index in rows.indices { column.values[index] = Int128(rows[index]) }
+            try request.host.emit(step: scan.index, [column], count: rows.count)
+        }
+        cache.noteLookups(of: request)
+    }
+}

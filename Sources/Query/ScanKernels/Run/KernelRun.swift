@@ -1,0 +1,98 @@
+// One request from start to end:
+//
+// 1. Each row group's rows are selected: from the cache, through an index, or by the filters. Indexes that are due are
+//    built on the way, a few row groups in each run.
+// 2. The number of rows is now known, and decides how keys get their ids.
+// 3. The rows are divided into parts, whose groups are computed and handed to the host.
+
+final class KernelRun {
+    let request: Request
+    let cache: KernelCache
+    /// By column: the dictionary of the ids that all scans with rows have.
+    private(set) var dictionaries: [ValueDictionary?]
+    private let team: Team
+    private let selector: Selector
+    private let arena: Arena
+
+    init(_ request: Request, cache: KernelCache) {
+        (self.request, self.cache, dictionaries) = (request, cache, request.columns.map { _ in nil })
+        let (host, rowsMax) = (request.host, request.scans.reduce(0) { max($0, $1.rows) })
+        let count = min(host.workers, 1 + request.scans.reduce(0) { $0 + $1.rows } / KernelLimits.rowsPerWorker)
+        team = Team(host: host, workers: (0..<count).map { Worker(host, number: $0, groupRowsMax: rowsMax) })
+        (selector, arena) = (Selector(request, cache: cache), Arena(host))
+    }
+
+    func run() throws(KernelError) {
+        try select()
+        let pieces = request.scans.map { Piece($0, rows: $0.inRange) }
+        let inputs =
+            request.keys.filter { $0.steps == nil }.map(\.input)
+            + request.measures.filter { $0.kind == .distinct }.map(\.input)
+        for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, pieces.filter { $0.rows.count > 0 }) }
+        let steps = (request.scans.last?.step ?? -1) + 1
+        if request.wantsSteps,
+            steps <= KernelLimits.cheapStepsMax || pieces.rowCount >= steps * KernelLimits.stepRowsMin
+        {
+            var byStep = [[Piece]](repeating: [], count: steps)
+            for piece in pieces { byStep[piece.scan.step].append(piece) }
+            let team = team.limited(toRows: pieces.rowCount)
+            try team.forEach(steps) { (step, slot) throws(KernelError) in
+                let own = steps == 1 ? team : Team(host: team.host, workers: [team.workers[slot]])
+                try Part(byStep[step], of: self, team: own).aggregate(step: step)
+            }
+        } else if let windows = TimeWindows(request, pieces, workers: team.workers.count) {
+            try team.forEach(windows.count) { (index, slot) throws(KernelError) in
+                let worker = team.workers[slot]
+                let own = try windows.pieces(of: index, selector, worker)
+                try Part(own, of: self, team: Team(host: team.host, workers: [worker])).aggregate(step: nil)
+            }
+        } else {
+            try Part(pieces, of: self, team: team).aggregate(step: nil)
+        }
+    }
+
+    private func select() throws(KernelError) {
+        let scans = request.scans
+        let due = cache.prepare(request)
+        let work = scans.reduce(0) { sum, scan in
+            let isCheap = request.filters.isEmpty || scan.isSelected || scan.indexes.contains { $0 != nil }
+            return sum + (isCheap && due[scan.index].isEmpty ? scan.rows / 256 : scan.rows / 4)
+        }
+        let team = team.limited(toRows: work)
+        try team.forEach(scans.count) { (index, slot) throws(KernelError) in
+            let (scan, worker) = (scans[index], team.workers[slot])
+            try selector.buildIndexes(due[index], of: scan, worker)
+            if scan.isSelected || request.filters.isEmpty {
+                try worker.enter(scan, rows: scan.rowsRead)
+            } else {
+                try selector.select(scan, worker)
+                try arena.charge(scan.selection.bytes)
+            }
+            scan.inRange = scan.selection
+            if let range = scan.range, scan.selection.count > 0 {
+                scan.inRange = try selector.cut(scan, low: range.low, high: range.high, worker)
+            }
+        }
+        cache.noteSelections(of: request)
+    }
+
+    private func findIds(of column: Int, _ pieces: [Piece]) throws(KernelError) {
+        guard Numbering.denseBounds(of: column, request, pieces) == nil,
+            let dictionary = cache.ids(of: column, request, pieces)
+        else { return }
+        let missing = pieces.map(\.scan).filter { $0.ids[column] == nil }
+        let team = team.limited(
+            toRows: 8 * missing.reduce(0) { $0 + GroupIds.cost(of: $1.chunks[column], rows: $1.rows) })
+        let own = request.columns[column]
+        try team.forEach(missing.count) { (index, slot) throws(KernelError) in
+            let (scan, worker) = (missing[index], team.workers[slot])
+            try worker.enter(scan)
+            let ids = GroupIds(
+                scan.chunks[column], kind: own.kind, rows: scan.rows, dictionary: dictionary, worker: worker)
+            scan.ids[column] = ids
+            // What the cache has no room for any more is the statement's memory.
+            if !cache.add(ids, from: dictionary, of: own, scan.group) { try arena.charge(ids.bytes + ids.addedBytes) }
+        }
+        dictionaries[column] = dictionary
+    }
+}

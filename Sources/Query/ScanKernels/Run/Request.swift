@@ -1,0 +1,159 @@
+// lbx_kernel_request.h in Swift's terms. All of it is borrowed from the host for one run.
+internal import CScanKernels
+
+struct Column {
+    let kind: ValueKind
+    let signature: String
+    let name: String
+    /// Estimated, in the whole dataset.
+    let distinct: Int
+}
+
+/// A value for each row. Where a condition fails it is NULL, or zero.
+struct Input {
+    enum Source {
+        case column(Int)
+        case constant(Int64)
+        case expression(Int)
+    }
+
+    let source: Source
+    let kind: ValueKind
+    let conditions: [Filter]
+    let isZeroOtherwise: Bool
+
+    /// The column whose ids and bounds are also those of the input.
+    var column: Int? {
+        guard case .column(let column) = source, !isZeroOtherwise else { return nil }
+        return column
+    }
+}
+
+struct Key {
+    let input: Input
+    let steps: TimeSteps?
+}
+
+struct Measure {
+    enum Kind: UInt32 { case count, sum, min, max, distinct, quantile, squares, moments }
+
+    let kind: Kind
+    let input: Input
+    /// The other input of moments of two.
+    let second: Input?
+    let quantile: lbx_kernel_quantile
+}
+
+/// Only the groups that may be among the first `count` by a measure are needed.
+struct Top {
+    let count: Int
+    let measure: Int
+    let isAscending: Bool
+}
+
+struct Request {
+    let host: Host
+    let columns: [Column]
+    let scans: [Scan]
+    let filters: [Filter]
+    let keys: [Key]
+    let measures: [Measure]
+    let timeColumn: Int
+    let filterSignature: String
+    let wantsSteps: Bool
+    let top: Top?
+
+    init(_ native: lbx_kernel_request) {
+        host = unsafe Host(native.host)
+        let columns = unsafe Buffer<lbx_kernel_column>(native.columns, count: native.column_count).map {
+            unsafe Column(
+                kind: ValueKind($0.kind), signature: String(cString: $0.signature), name: String(cString: $0.name),
+                distinct: Int(clamping: $0.distinct))
+        }
+        self.columns = columns
+        scans = unsafe (0..<native.scan_count).map { unsafe Scan(native.scans[$0], index: $0, columns) }
+        filters = unsafe (0..<native.filter_count).map { unsafe Filter(native.filters[$0], columns) }
+        keys = unsafe (0..<native.key_count).map { index in
+            let key = unsafe native.keys[index]
+            let steps = unsafe TimeSteps(
+                starts: Buffer(key.starts, count: key.interval_count), ids: Buffer(key.ids, count: key.interval_count))
+            return unsafe Key(input: Input(key.input, columns), steps: steps.starts.count > 0 ? steps : nil)
+        }
+        measures = unsafe (0..<native.measure_count).map { index in
+            let measure = unsafe native.measures[index]
+            return unsafe Measure(
+                kind: Measure.Kind(rawValue: measure.kind.rawValue) ?? .count, input: Input(measure.input, columns),
+                second: measure.has_second ? Input(measure.second, columns) : nil, quantile: measure.quantile)
+        }
+        (timeColumn, wantsSteps) = unsafe (Int(native.time_column), native.wants_steps)
+        filterSignature = unsafe String(cString: native.filter_signature)
+        let wanted = unsafe Top(
+            count: Int(native.top_count), measure: Int(native.top_measure), isAscending: native.top_is_ascending)
+        top = wanted.count > 0 ? wanted : nil
+    }
+}
+
+extension ValueKind {
+    fileprivate init(_ native: lbx_value_kind) { self = ValueKind(rawValue: native.rawValue) ?? .opaque }
+}
+
+extension Input {
+    fileprivate init(_ native: lbx_kernel_input, _ columns: [Column]) {
+        switch unsafe native.kind {
+        case LBX_INPUT_COLUMN: source = unsafe .column(Int(native.source))
+        case LBX_INPUT_CONSTANT: source = unsafe .constant(native.constant)
+        default: source = unsafe .expression(Int(native.source))
+        }
+        (kind, isZeroOtherwise) = unsafe (ValueKind(native.value_kind), native.otherwise_zero)
+        conditions = unsafe (0..<native.condition_count).map { unsafe Filter(native.conditions[$0], columns) }
+    }
+}
+
+extension Filter {
+    fileprivate init(_ native: lbx_kernel_filter, _ columns: [Column]) {
+        (source, isNegated) = unsafe (Int(native.source), native.is_negated)
+        let values = unsafe Buffer<lbx_kernel_value>(native.values, count: native.value_count)
+        switch unsafe native.kind {
+        case LBX_FILTER_RANGE: test = unsafe .range(low: native.low, high: native.high)
+        case LBX_FILTER_NOT_NULL: test = .notNull
+        case LBX_FILTER_VALUES where columns[source].kind == .text:
+            test = .texts(ValueSet(values.viewed(as: Text.self).map { $0 }))
+        case LBX_FILTER_VALUES where columns[source].kind == .wide:
+            test = .wide(ValueSet(values.map { Int128(Int64(bitPattern: $0.high)) << 64 | Int128($0.low) }))
+        case LBX_FILTER_VALUES: test = .integers(ValueSet(values.map { Int64(bitPattern: $0.low) }))
+        default: test = .expression
+        }
+    }
+}
+
+extension Scan {
+    fileprivate convenience init(_ native: lbx_kernel_scan, index: Int, _ columns: [Column]) {
+        let rows = unsafe Int(native.rows)
+        unsafe self.init(
+            index: index, group: GroupKey(epoch: native.epoch, ordinal: native.ordinal), rows: rows,
+            step: Int(native.step), range: native.has_range ? (native.low, native.high) : nil,
+            chunks: columns.indices.map { unsafe Chunk(native.chunks[$0], kind: columns[$0].kind, rows: rows) })
+    }
+}
+
+extension Chunk {
+    fileprivate init(_ native: lbx_kernel_chunk, kind: ValueKind, rows: Int) {
+        let encoding = unsafe Encoding(rawValue: native.encoding) ?? .other
+        let (width, stored) = unsafe (Int(native.width), encoding == .constant ? 1 : rows)
+        unsafe self.init(encoding: encoding, width: width, data: Buffer(native.data, count: stored * width))
+        base = unsafe encoding == .frame ? native.base : 0
+        validity = unsafe native.validity.map { unsafe Buffer($0, count: wordCount(bits: rows)) }
+        if unsafe native.has_bounds {
+            let (least, greatest) = unsafe (native.min, native.max)
+            // Statistics do not tell the two zeros apart.
+            bounds = kind == .real ? flipNegative(least) - 1...flipNegative(greatest) + 1 : least...greatest
+        }
+        guard kind == .text else { return }
+        offsets =
+            encoding == .dictionary
+            ? unsafe Buffer(native.dictionary_offsets, count: Int(native.dictionary_count) + 1)
+            : unsafe Buffer(native.data, count: stored + 1)
+        // The offsets, which give its size, have not been verified yet.
+        heap = unsafe Buffer(native.heap, count: Int(UInt32.max))
+    }
+}

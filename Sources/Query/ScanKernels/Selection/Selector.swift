@@ -1,0 +1,100 @@
+// Finds the rows of a row group that pass a request's filters, and those among them that lie in a time range. The
+// first do not depend on the range, so the tiles of a page share them through the cache.
+
+struct Selector {
+    let request: Request
+    let cache: KernelCache
+    /// For each filter, the hashes by which an index finds its rows.
+    private let hashes: [[UInt64]?]
+
+    init(_ request: Request, cache: KernelCache) {
+        (self.request, self.cache, hashes) = (request, cache, request.filters.map(\.hashes))
+    }
+
+    func buildIndexes(_ columns: [Int], of scan: Scan, _ worker: Worker) throws(KernelError) {
+        for column in columns {
+            try worker.enter(scan)
+            let index = RowIndex(scan.chunks[column], of: request.columns[column], rows: scan.rows, worker: worker)
+            scan.indexes[column] = index
+            cache.add(index, of: request.columns[column], scan.group)
+        }
+    }
+
+    /// The rows that pass, in the worker's memory; nil unless an index leaves few to look at.
+    func lookUp(_ scan: Scan, _ worker: Worker) throws(KernelError) -> Buffer<UInt32>? {
+        guard var rows = candidates(scan, worker) else { return nil }
+        scan.rowsRead = rows.count
+        try worker.enter(scan, rows: rows.count)
+        for filter in request.filters { rows = try filter.apply(to: rows, scan, worker) }
+        return rows
+    }
+
+    /// Sets the scan's selection, and the rows that each filter alone was seen to keep.
+    func select(_ scan: Scan, _ worker: Worker) throws(KernelError) {
+        if let rows = try lookUp(scan, worker) {
+            scan.selection = Selection(copying: rows)
+            return
+        }
+        try worker.enter(scan, rows: scan.rows)
+        let bits = worker.bitmap(rows: scan.rows)
+        bits.setAll(bits: scan.rows)
+        var remaining = scan.rows
+        for (index, filter) in request.filters.enumerated() where remaining > 0 {
+            try filter.apply(to: bits, scan, worker)
+            let before = exchange(&remaining, with: bits.bitCount())
+            if hashes[index] != nil { scan.filtered.append((filter.source, before, remaining)) }
+        }
+        scan.selection = Selection(copying: bits, rows: scan.rows)
+    }
+
+    /// The candidates of the index that has the fewest, if they are few.
+    private func candidates(_ scan: Scan, _ worker: Worker) -> Buffer<UInt32>? {
+        var best: (index: RowIndex, buckets: [Int])?
+        var limit = min(scan.rows / 16, worker.candidates.count)
+        for (filter, hashes) in zip(request.filters, hashes) {
+            guard let hashes, let index = scan.indexes[filter.source] else { continue }
+            let buckets = index.buckets(of: hashes)
+            guard case let count = index.rowCount(in: buckets), count <= limit else { continue }
+            (best, limit, scan.usedIndex) = ((index, buckets), count, filter.source)
+        }
+        return best.map { $0.index.rows(in: $0.buckets, into: worker.candidates) }
+    }
+
+    /// The scan's selected rows that lie in the range, which never holds NULL.
+    func cut(_ scan: Scan, low: Int64, high: Int64, _ worker: Worker) throws(KernelError) -> Selection {
+        let (selection, chunk) = (scan.selection, scan.chunks[request.timeColumn])
+        defer { extendLifetime(selection) }
+        if let bounds = chunk.bounds {
+            if bounds.lowerBound > high || bounds.upperBound < low { return Selection(all: 0) }
+            if bounds.lowerBound >= low, bounds.upperBound <= high, !chunk.hasNulls { return selection }
+        }
+        let filter = Filter(test: .range(low: low, high: high), source: request.timeColumn)
+        if let list = selection.list {
+            let rows = worker.candidates.prefix(list.count)
+            rows.copy(from: list)
+            return Selection(copying: try filter.apply(to: rows, scan, worker))
+        }
+        let bits = worker.bitmap(rows: scan.rows)
+        selection.write(to: bits)
+        guard chunk.encoding == .plain || chunk.encoding == .frame,
+            let stored = chunk.storedRange(low: low, high: high)
+        else {
+            try filter.apply(to: bits, scan, worker)
+            return Selection(copying: bits, rows: scan.rows)
+        }
+        let blocks = cache.blockBounds(of: request.columns[request.timeColumn], chunk, scan, worker)
+        for (block, bounds) in blocks.bounds.enumerated() where bounds.lowerBound < low || bounds.upperBound > high {
+            let start = block * KernelLimits.blockRows
+            let count = min(KernelLimits.blockRows, scan.rows - start)
+            let words = bits.slice(start / 64, count: wordCount(bits: count))
+            if bounds.lowerBound > high || bounds.upperBound < low {
+                words.fill(0)
+            } else {
+                let times = chunk.data.slice(start * chunk.width, count: count * chunk.width)
+                words.keep(times, width: chunk.width, in: [stored], isNegated: false)
+            }
+        }
+        try Filter(test: .notNull, source: request.timeColumn).apply(to: bits, scan, worker)
+        return Selection(copying: bits, rows: scan.rows)
+    }
+}
