@@ -1,4 +1,5 @@
 #include "scan.hpp"
+#include "acceleration/index_lookup.hpp"
 #include "named.hpp"
 #include "replay.hpp"
 #include "scanning_session.hpp"
@@ -119,6 +120,9 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 			state->groups.push_back(group);
 		}
 	}
+	if (state->filters) {
+		state->found_rows = FindRowsByIndex(context, state->snapshot, state->columns, *state->filters, state->groups);
+	}
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();
 	}
@@ -154,16 +158,27 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 		    !MayPass(*shared.snapshot, local.group, shared.columns, *shared.filters)) {
 			continue;
 		}
+		auto found = shared.found_rows.find(local.group);
+		bool is_found = found != shared.found_rows.end();
+		if (is_found && found->second.empty()) {
+			continue;
+		}
 		shared.snapshot->Verify(local.group, shared.columns);
 		// The filters of a Top-N move while the scan runs: the zone map is asked again here.
 		if (!local.predicates.Enter(context, *shared.snapshot, local.group)) {
 			continue;
 		}
 		local.rows = shared.snapshot->Group(local.group).rows;
-		if (shared.budget) {
+		local.visible = shared.snapshot->Group(local.group).visible;
+		if (is_found) {
+			local.found_bits.assign((local.rows + 63) / 64, 0);
+			for (auto row : found->second) {
+				local.found_bits[row / 64] |= uint64_t(1) << row % 64;
+			}
+			local.visible = local.found_bits.data();
+		} else if (shared.budget) {
 			shared.budget->Spend(local.rows);
 		}
-		local.visible = shared.snapshot->Group(local.group).visible;
 		local.position = 0;
 		local.pending = 0;
 		local.in_group = true;
@@ -227,7 +242,9 @@ static void ScanGroup(ScanGlobalState &shared, ScanLocalState &local, DataChunk 
 		auto hidden = local.visible ? CountHidden(local.visible, start, count) : 0;
 		auto target = local.selected + local.pending;
 		idx_t found = count;
-		if (local.predicates.AlwaysTrue()) {
+		if (hidden == count) {
+			found = 0;
+		} else if (local.predicates.AlwaysTrue()) {
 			if (hidden == 0 && local.pending > 0) {
 				break; // what was gathered first: this vector goes as it is
 			}

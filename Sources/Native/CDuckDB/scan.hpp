@@ -80,6 +80,8 @@ struct ScanGlobalState final : public duckdb::GlobalTableFunctionState {
 	vector<idx_t> outputs;    // what leaves: indexes into `columns`
 	optional_ptr<duckdb::TableFilterSet> filters;
 	vector<idx_t> groups; // those that static filters and the filters of finished joins left, in the order of the scan
+	// Of the row groups in which an index has found the only rows that can pass.
+	std::unordered_map<idx_t, std::vector<uint32_t>> found_rows;
 	std::atomic<idx_t> next {0};
 	std::atomic<idx_t> groups_read {0};
 	std::atomic<idx_t> rows_read {0};
@@ -103,6 +105,7 @@ struct ScanLocalState final : public duckdb::LocalTableFunctionState {
 	sel_t selected[ROOM];
 	idx_t rows_read = 0;
 	const uint64_t *visible = nullptr; // the group's, or null
+	std::vector<uint64_t> found_bits;
 };
 
 duckdb::TableFunction ScanFunction();

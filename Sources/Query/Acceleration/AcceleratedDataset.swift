@@ -1,5 +1,6 @@
 package import DuckDBKit
 internal import Platform
+internal import ScanKernels
 
 /// A dataset as its engine tells it to the accelerator.
 package struct DatasetStatus: Sendable {
@@ -25,10 +26,16 @@ final class AcceleratedDataset: Sendable {
         var partials = PartialCache()
         var demands: [RollupNeed: Demand] = [:]
         var checks: [RollupCheck] = []
+        var partialCheck: PartialCheck?
+        var partialHits: Int = 0
+        /// Set once a cached partial was found wrong. None is cached from then on.
+        var distrustsPartials: Bool = false
         /// Its snapshot or its declared rollups changed since the last maintenance.
         var hasChanged = true
         var hasNewDemand = false
         var advisedAt: Double
+        /// The signatures of the indexed columns, as they are on disk.
+        var savedIndexes: Set<String> = []
 
         func rollupBytes(declared: Bool) -> Int {
             rollups.reduce(0) { $0 + ($1.isDeclared == declared ? $1.bytes : 0) }
@@ -41,6 +48,21 @@ final class AcceleratedDataset: Sendable {
             return max(0, min(share, status.spareBytes - rollupBytes(declared: true)))
         }
 
+        /// For partials and the kernels together: what rollups leave of the budget of all derived data.
+        private var cacheBudget: Int {
+            let share = max(
+                2 * AccelerationLimits.memoryBytesMin, Int(Double(status.bytes) * AccelerationLimits.derivedShare))
+            return max(0, min(share, status.spareBytes - rollupBytes(declared: true)) - rollupBytes(declared: false))
+        }
+
+        /// Ids save far more for each byte than partials, which keep only a small share against them.
+        var kernelBudget: Int { cacheBudget - min(partials.bytes, cacheBudget / 16) }
+
+        func partialBudget(kernelBytes: Int) -> Int {
+            let left = max(cacheBudget - kernelBytes, cacheBudget / 16)
+            return distrustsPartials ? 0 : min(budget, left + rollupBytes(declared: false))
+        }
+
         func needsAdvice(at now: Double) -> Bool {
             let pause = hasNewDemand ? AccelerationLimits.adviceSeconds : AccelerationLimits.reviewSeconds
             return !demands.isEmpty && now - advisedAt >= pause || rollupBytes(declared: false) > budget
@@ -48,6 +70,7 @@ final class AcceleratedDataset: Sendable {
     }
 
     let state: Lock<State>
+    let kernels: KernelCache = KernelCache()
 
     init(_ status: DatasetStatus, now: Double) { state = Lock(State(status: status, advisedAt: now)) }
 
@@ -55,13 +78,17 @@ final class AcceleratedDataset: Sendable {
     func update(_ status: DatasetStatus, now: Double) -> Bool {
         let (old, new) = (state.withLock { $0.status }, status.snapshot)
         // Compared outside the lock: the last reference to a snapshot runs its owner's callback.
-        let isReplaced = old.snapshot !== new
-        return state.withLock { state in
+        let (isReplaced, kernelBytes) = (old.snapshot !== new, kernels.bytes)
+        let (isDue, kernelBudget) = state.withLock { state in
             state.hasChanged = state.hasChanged || isReplaced || old.declared != status.declared
             state.status = status
-            state.partials.share(new == nil ? 0 : state.budget, withRollupBytes: state.rollupBytes(declared: false))
-            return new != nil && (state.hasChanged || !state.checks.isEmpty || state.needsAdvice(at: now))
+            let budget = new == nil ? 0 : state.partialBudget(kernelBytes: kernelBytes)
+            state.partials.share(budget, withRollupBytes: state.rollupBytes(declared: false))
+            let hasChecks = !state.checks.isEmpty || state.partialCheck != nil
+            return (state.hasChanged || hasChecks || state.needsAdvice(at: now), state.kernelBudget)
         }
+        kernels.limit(to: new == nil ? 0 : kernelBudget)
+        return new != nil && (isDue || kernels.indexSignatures != state.withLock { $0.savedIndexes })
     }
 
     func noteDemand(_ plan: AggregatePlan) {
@@ -82,6 +109,16 @@ final class AcceleratedDataset: Sendable {
             demand.scans += share
             state.demands[need] = demand
         }
+    }
+
+    func noteUse(ofPartial hit: AggregatePlan.CachedStep, by aggregate: EpochAggregate) {
+        let isSampled = state.withLock { state in
+            state.partialHits += 1
+            return state.partialHits % AccelerationLimits.checkInterval == 1
+        }
+        guard isSampled, aggregate.isPortable else { return }
+        let replaced = state.withLock { exchange(&$0.partialCheck, with: PartialCheck(hit: hit, aggregate: aggregate)) }
+        extendLifetime(replaced)
     }
 
     func noteUse(_ use: AggregatePlan.Use, by aggregate: EpochAggregate) {

@@ -14,6 +14,15 @@ enum AccelerationLimits {
     static let memoryBytesMin = 8 << 20
     /// The part of that which automatic rollups may take.
     static let rollupShare = 0.6
+    /// With the ids, indexes and selections of the scan kernels they take this share, or twice the minimum.
+    static let derivedShare: Double = 0.4
+    /// The kernels leave a partial for each slice while those have at most so many groups together.
+    static let kernelPartialGroupsMax: Int = 65_536
+    /// Distinct values are collected in bitmaps, which can be cached, if at most so many rows are left to scan.
+    /// Counting them in the kernels is some thirty times as fast.
+    static let bitmapRowsMax: Int = 250_000
+    /// A row of a rollup takes as long as the kernels need for so many of the dataset.
+    static let rollupRowCost: Int = 16
     /// Partials of ragged time edges, for each query shape: a window that moves with now() never asks for one twice.
     static let edgePartialsMax = 16
 

@@ -1,6 +1,7 @@
 package import Columnar
 internal import DuckDBKit
 internal import Platform
+internal import ScanKernels
 
 extension Accelerator {
     /// Those of leibrix.rollups.
@@ -19,6 +20,27 @@ extension Accelerator {
     package var bytes: (rollups: Int, partials: Int) {
         states.reduce((0, 0)) { sum, state in
             (state.rollups.reduce(sum.0) { $0 + $1.bytes }, sum.1 + state.partials.bytes)
+        }
+    }
+
+    /// Memory of the ids, indexes and selections of the scan kernels.
+    package var kernelBytes: Int { datasets.withLock { Array($0.values) }.reduce(0) { $0 + $1.dataset.kernels.bytes } }
+
+    /// Those of leibrix.dataset_indexes.
+    package static let indexColumns: [DataType.Field] = [
+        .init("tenant", .varchar), .init("dataset", .varchar), .init("column_name", .varchar), .init("epochs", .bigInt),
+        .init("bytes", .bigInt), .init("hits", .bigInt),
+    ]
+
+    /// Of one tenant or of all.
+    package func indexRows(tenant: String?) -> [[Value]] {
+        let all = datasets.withLock { Array($0.values) }.map { own in (own.dataset.state.withLock { $0.status }, own) }
+        let shown = all.filter { tenant == nil || $0.0.tenant == tenant }
+        return shown.sorted { ($0.0.tenant, $0.0.name) < ($1.0.tenant, $1.0.name) }.flatMap { status, own in
+            own.dataset.kernels.indexes.map { index in
+                [status.tenant, status.name, index.column].map(Value.string)
+                    + [index.epochs, index.bytes, index.hits].map { Value.integer(Int64($0)) }
+            }
         }
     }
 

@@ -3,6 +3,7 @@
 package import Base
 package import DuckDBKit
 package import Platform
+internal import ScanKernels
 internal import Synchronization
 
 public final class Accelerator: Sendable {
@@ -29,14 +30,17 @@ public final class Accelerator: Sendable {
     package var generation: UInt64 { quarantines.load(ordering: .acquiring) }
     func distrustResults() { quarantines.add(1, ordering: .releasing) }
 
-    private func dataset(_ id: String) -> AcceleratedDataset? { datasets.withLock { $0[id]?.dataset } }
+    func dataset(_ id: String) -> AcceleratedDataset? { datasets.withLock { $0[id]?.dataset } }
 
     package func makeAdmission() -> AggregateAdmission {
-        AggregateAdmission { [self] estimate in
+        AggregateAdmission(kernels: DatasetKernels(self)) { [self] estimate in
             if dataset(estimate.dataset)?.state.withLock({ $0.status.declared.isEmpty }) == false { return nil }
             let isLoneJoin = estimate.hasJoins && estimate.epochs == 1
             let rowsMin = isLoneJoin ? AccelerationLimits.joinedSingleEpochRowsMin : AccelerationLimits.datasetRowsMin
             if estimate.rows < rowsMin { return "the dataset has fewer than \(rowsMin) rows" }
+            if let groups = estimate.kernelGroups, groups * AccelerationLimits.reductionMin <= estimate.rows {
+                return nil
+            }
             let reduces = estimate.sliceGroups * AccelerationLimits.reductionMin <= estimate.sliceRows
             guard reduces else { return "it has nearly as many groups as rows" }
             return estimate.sliceGroups <= AccelerationLimits.rowGroupGroupsMax ? nil : "it has too many groups"
@@ -56,7 +60,7 @@ public final class Accelerator: Sendable {
     /// Before the query runs. `finish` must follow, however it ends.
     package func start(_ plan: AggregatePlan) {
         let room = dataset(plan.aggregate.dataset)?.state.withLock { $0.partials.bytesMax } ?? 0
-        plan.aggregate.assign(plan.steps, merging: plan.mergedSteps, retaining: room / 2)
+        plan.aggregate.assign(plan.steps, merging: plan.mergedSteps, retaining: room / 2, wantsSteps: plan.wantsSteps)
     }
 
     /// Caches the steps that were computed to their end, and learns from the query.
@@ -67,6 +71,7 @@ public final class Accelerator: Sendable {
         dataset.state.withLock { $0.partials.add(computed, to: plan.shape) }
         if let entry = plan.mergedEntry(results[plan.steps.count]) { dataset.state.withLock { $0.partials.add(entry) } }
         for use in plan.uses { dataset.noteUse(use, by: plan.aggregate) }
+        if let hit = plan.cachedStep { dataset.noteUse(ofPartial: hit, by: plan.aggregate) }
         if learns { dataset.noteDemand(plan) }
     }
 

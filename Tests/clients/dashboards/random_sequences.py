@@ -76,6 +76,10 @@ MEASURES = [
     "avg(amount) FILTER (WHERE country = 'DE')",
 ]
 JOINED_MEASURES = ["sum(qty * price)", "count(kind)", "avg(price)", "max(kind)", "sum(amount) FILTER (WHERE price > 5)"]
+JOINS = ["p.product = v.product"] * 2 + [
+    "p.product = v.product + 5 AND country = 'DE'",
+    "(p.product = v.product OR p.product IS NULL AND v.product IS NULL)",
+]
 FILTERS = [
     "country = 'DE'",
     "device <> 'desk'",
@@ -93,6 +97,25 @@ FILTERS = [
     "country = 'nowhere'",
     "v.product IN (SELECT product FROM products WHERE price < 6)",
     "id > 5000000",
+    "EXISTS (SELECT FROM products e WHERE e.product = v.product AND price > 3)",
+    "NOT EXISTS (SELECT FROM products e WHERE e.product = v.qty + 4)",
+    "country IS NOT DISTINCT FROM 'a'",
+]
+# Each column is an expression that folds to another column, under the name of a third.
+SHADOWED = (
+    "(SELECT CASE 'device' WHEN 'country' THEN country ELSE device END AS country, coalesce(NULL, country) AS device, "
+    "qty * 1 AS product, product + 0 AS qty, id - 0 AS visitor, visitor * 1 AS id, ts, tz, d, page, amount, weight, "
+    "paid FROM daily)"
+)
+# The user ben may not read `visitor`. What he asks must neither show it nor spoil the others' answers about it.
+BORROWED = [
+    "SELECT sum(visitor), max(visitor) FROM (SELECT id * 1 AS visitor, {t} FROM daily) v WHERE {range}",
+    "SELECT count(DISTINCT visitor) FROM (SELECT id + 0 AS visitor, {t} FROM daily) v WHERE {range}",
+]
+# They read the session's zone, though no type in them is a timestamp with time zone to DuckDB.
+ZONED = [
+    "SELECT count(*) FROM daily WHERE ('[' || d::text || ',)')::tstzrange @> '[2025-10-25 00:00+00,)'::tstzrange",
+    "SELECT to_char(d, 'DD OF'), count(*) FROM daily WHERE {range} GROUP BY 1",
 ]
 
 
@@ -124,11 +147,11 @@ def time_filter():
 
 def make_tile():
     """A query with {range} for its time filter."""
-    relation = dice.choice([*DATASETS, "daily", "daily_view", "source"])
+    relation = dice.choice([*DATASETS, "daily", "daily_view", "source", SHADOWED])
     keys, measures = pick(KEYS, 2), pick(MEASURES, 3) or ["count(*)"]
     join = dice.choice([""] * 6 + ["JOIN", "LEFT JOIN", "RIGHT JOIN"])
     if join:
-        join += " products p ON p.product = v.product"
+        join += " products p ON " + dice.choice(JOINS)
         keys, measures = keys[:1] + ["kind"], measures + pick(JOINED_MEASURES, 1)
     items = ", ".join(f"{item} AS c{index}" for index, item in enumerate(keys + measures))
     body = f"FROM {relation} v {join} WHERE " + " AND ".join(["{range}"] + pick(FILTERS, 2))
@@ -182,15 +205,34 @@ def set_up(admin):
     admin.execute("CREATE VIEW daily_view AS SELECT * FROM daily WHERE device <> 'phone'")
     admin.execute("CREATE USER ana PASSWORD 'p'")
     admin.execute("GRANT SELECT ON products, daily_view TO ana")
+    admin.execute("CREATE USER ben PASSWORD 'p'")
+    admin.execute("REVOKE SELECT (visitor) ON daily FROM ben")
+
+
+def ask_about_labels_and_zones(session, ben):
+    where = time_filter()
+    for tile in BORROWED:
+        borrowed = tile.replace("{range}", where).replace("{t}", "ts")
+        own = borrowed.replace("id * 1 AS ", "").replace("id + 0 AS ", "")
+        for who, sql in dice.sample([(session, own), (ben, borrowed)], 2):
+            visits.judge(who, sql)
+    with session.transaction(force_rollback=True):
+        session.execute("SET LOCAL sql_dialect = postgres")
+        for zone in dice.sample(["UTC", "Asia/Tokyo", "America/New_York"], 2):
+            session.execute(f"SET LOCAL TimeZone = '{zone}'")
+            for tile in ZONED:
+                visits.judge(session, tile.replace("{range}", "d > '2025-10-23'"))
 
 
 def run(server, queries, tiles):
     sessions = [server.connect(), server.connect("ana")]
     small, plain = server.connect("small"), server.connect()
     plain.execute("SET acceleration = off")
-    asked = []
-    for _ in range(queries):
+    asked, ben = [], server.connect("ben")
+    for number in range(queries):
         session, event = dice.choice(sessions), dice.random()
+        if number % 50 == 0:
+            ask_about_labels_and_zones(session, ben)
         if event < 0.012:
             change_data(sessions[0])
             small.execute("REFRESH DATASET daily")
@@ -216,6 +258,7 @@ def run(server, queries, tiles):
     # Either would hide a wrong rewrite behind a right answer.
     equal(server.execute("SELECT * FROM leibrix.rollups WHERE state IN ('QUARANTINED', 'FAILED')").fetchall(), [])
     equal(server.execute("SELECT query FROM leibrix.queries WHERE route_reason LIKE '%SQLSTATE%'").fetchall(), [])
+    assert "partials.quarantined" not in open(f"{server.folder}/log").read()
 
 
 print(f"seed {seed}")

@@ -170,6 +170,16 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as server:
         assert len(segments("growing")) < 8
         judge(admin, "SELECT country, avg(amount) FROM risky GROUP BY 1", "rollup")
 
+    @checked
+    def stored_calls():
+        """a rollup can hold a sum of x::numeric, and weeks that begin on Sunday in a zone"""
+        with server.connect() as session:
+            session.execute("SET sql_dialect = postgres; SET TimeZone = 'Europe/Berlin'")
+            sql = "SELECT date_trunc('week', tz + interval '1 day'), sum(qty::numeric) FROM visits GROUP BY 1"
+            session.execute("CREATE ROLLUP sundays ON visits AS " + sql)
+            judge(session, sql, "rollup")
+            session.execute("DROP ROLLUP sundays")
+
     declare("least", "visits", "min(visitor)", "paid")
     declare("greatest", "visits", "max(visitor)", "paid")
 

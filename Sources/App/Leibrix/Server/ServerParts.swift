@@ -238,6 +238,9 @@ final class ServerParts: Sendable {
         metrics.computed("leibrix_partial_cache_bytes", "Bytes of cached partial aggregates in this process.") {
             datasets.accelerator.bytes.partials
         }
+        metrics.computed("leibrix_kernel_cache_bytes", "Bytes of the scan kernels' ids, indexes and selections.") {
+            datasets.accelerator.kernelBytes
+        }
         metrics.computed("leibrix_datasets", "Datasets there are.") {
             let others = processes?.reports.reduce(0) { $0 + $1.datasets } ?? 0
             return principals.tenants.reduce(others) { $0 + datasets.datasets(tenant: $1.name).count }

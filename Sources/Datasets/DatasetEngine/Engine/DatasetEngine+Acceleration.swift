@@ -21,6 +21,12 @@ extension DatasetEngine {
         }
     }
 
+    func indexesTable(_ tenant: String?) -> SystemTable {
+        SystemTable(schema: "leibrix", name: "dataset_indexes", columns: Accelerator.indexColumns) { [accelerator] in
+            accelerator.indexRows(tenant: tenant)
+        }
+    }
+
     /// Declares a rollup, or drops it with nil, and waits until this process has built it. One that cannot be built is
     /// not kept. Throws `undefinedDataset`, `limitExceeded` and `invalidOption`.
     public func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on key: TenantName)

@@ -8,6 +8,7 @@ extension DatasetEngine {
     /// leibrix.catalogs, leibrix.datasets, leibrix.epochs and leibrix.loads, of one tenant or of all.
     public func systemTables(tenant: String? = nil) -> [SystemTable] {
         [catalogsTable(tenant), datasetsTable(tenant), epochsTable(tenant), loadsTable(tenant), rollupsTable(tenant)]
+            + [indexesTable(tenant)]
             + accessTables(tenant)
     }
 

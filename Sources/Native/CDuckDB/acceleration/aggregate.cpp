@@ -29,7 +29,10 @@ shared_ptr<StringIds> StringIds::Of(const string &dataset, const string &column)
 LogicalType Term::Type() const {
 	switch (role) {
 	case LBX_COUNT:
+	case LBX_DISTINCT:
 		return LogicalType::BIGINT;
+	case LBX_STATISTIC:
+		return statistic->type;
 	case LBX_SUM:
 		return expression->return_type.IsFloating() ? LogicalType::DOUBLE : LogicalType::HUGEINT;
 	case LBX_BITMAP:
@@ -41,9 +44,26 @@ LogicalType Term::Type() const {
 
 EpochAggregate::EpochAggregate(const shared_ptr<Snapshot> &snapshot, ExpressionSettings settings_p)
 	: snapshot(snapshot), settings(std::move(settings_p)), dataset(snapshot->dataset.id),
-	  settings_text(settings.Text()) {}
+	  settings_text(settings.Text()), names(snapshot->names) {}
 
-idx_t EpochAggregate::Add(lbx_role role, Bound expression) {
+// x::numeric leaves a call that changes nothing and cannot be stored.
+static void RemoveNumericMarkers(Bound &expression) {
+	ExpressionIterator::EnumerateChildren(*expression, RemoveNumericMarkers);
+	if (FunctionName(*expression) == "lbx_numeric") {
+		auto &value = expression->Cast<BoundFunctionExpression>().children[0];
+		if (value->return_type == expression->return_type) {
+			expression = std::move(value);
+		}
+	}
+}
+
+Term EpochAggregate::MakeTerm(lbx_role role, Bound expression) const {
+	RemoveNumericMarkers(expression);
+	// An expression that was simplified to a column still carries the user's label, which may name another column.
+	ReplaceColumns(expression, [&](auto &column) -> Bound {
+		auto &name = names[column.binding.column_index];
+		return make_uniq<BoundColumnRefExpression>(name, column.return_type, column.binding);
+	});
 	Term term{role, std::move(expression)};
 	term.signature = Signature(*term.expression, settings);
 	if (term.IsMeasure() && !term.signature.empty()) {
@@ -53,8 +73,28 @@ idx_t EpochAggregate::Add(lbx_role role, Bound expression) {
 		term.ids = StringIds::Of(dataset, term.signature);
 		term.signature += term.signature.empty() ? "" : std::to_string(term.ids->serial);
 	}
+	return term;
+}
+
+idx_t EpochAggregate::Add(lbx_role role, Bound expression) {
+	return Add(MakeTerm(role, std::move(expression)));
+}
+
+idx_t EpochAggregate::AddStatistic(const Statistic &statistic, Bound expression, Bound second) {
+	auto term = MakeTerm(LBX_STATISTIC, std::move(expression));
+	term.statistic = statistic;
+	if (second) {
+		auto other = MakeTerm(LBX_STATISTIC, std::move(second));
+		term.second = std::move(other.expression);
+		term.signature = term.signature.empty() || other.signature.empty() ? "" : term.signature + other.signature;
+	}
+	term.signature += term.signature.empty() ? "" : statistic.Signature();
+	return Add(std::move(term));
+}
+
+idx_t EpochAggregate::Add(Term term) {
 	for (idx_t i = 0; i < terms.size(); i++) {
-		if (terms[i].role == role && terms[i].signature == term.signature) {
+		if (terms[i].role == term.role && terms[i].signature == term.signature) {
 			return i;
 		}
 	}
@@ -65,7 +105,7 @@ idx_t EpochAggregate::Add(lbx_role role, Bound expression) {
 idx_t EpochAggregate::AddBucket(Bound column, int64_t grain) {
 	auto bucket = std::find_if(terms.begin(), terms.end(), [](auto &term) { return term.is_bucket; });
 	if (bucket == terms.end()) {
-		bucket = terms.insert(bucket, Term{LBX_KEY, std::move(column)});
+		bucket = terms.insert(bucket, MakeTerm(LBX_KEY, std::move(column)));
 	}
 	bucket->is_bucket = true;
 	bucket->grain = std::gcd(bucket->grain, grain);
@@ -86,6 +126,20 @@ vector<LogicalType> EpochAggregate::Types() const {
 		types.push_back(terms[index].Type());
 	}
 	return types;
+}
+
+bool EpochAggregate::HasSets() const {
+	return NeedsKernel() || std::any_of(terms.begin(), terms.end(), [](auto &term) { return term.role == LBX_BITMAP; });
+}
+
+bool EpochAggregate::NeedsKernel() const {
+	return std::any_of(terms.begin(), terms.end(),
+	                   [](auto &term) { return term.role == LBX_DISTINCT || term.role == LBX_STATISTIC; });
+}
+
+bool EpochAggregate::IsPruned(const lbx_row_group &group) const {
+	return std::any_of(bounds.begin(), bounds.end(),
+	                   [&](auto &bound) { return !ZoneOf(group, bound.first).Overlaps(bound.second); });
 }
 
 void EpochAggregate::Assign(shared_ptr<Assignment> next) {
@@ -117,7 +171,6 @@ bool IsInStatistics(const EpochAggregate &aggregate, const lbx_row_group &group)
 }
 
 void EpochAggregate::Finish() {
-	vector<std::pair<column_t, lbx_time_range>> bounds;
 	for (idx_t i = 0; i < terms.size(); i++) {
 		if (terms[i].role == LBX_KEY) {
 			outputs.insert(outputs.begin() + key_count++, i);
@@ -139,13 +192,13 @@ void EpochAggregate::Finish() {
 			auto &slice = slices.back();
 			auto &group = rows->Group(next);
 			auto zone = time_column.IsValid() ? ZoneOf(group, time_column.GetIndex()) : Zone{0, 0, false};
-			auto excludes = [&](auto &bound) { return !ZoneOf(group, bound.first).Overlaps(bound.second); };
+			group_keys.emplace_back(epoch, i);
 			slice.rows += group.rows;
 			slice.is_absent |= rows->IsAbsent(next);
 			slice.time_min = MinValue(slice.time_min, zone.min);
 			slice.time_max = MaxValue(slice.time_max, zone.max);
 			slice.has_null_times |= zone.has_nulls;
-			slice.is_pruned &= std::any_of(bounds.begin(), bounds.end(), excludes);
+			slice.is_pruned &= IsPruned(group);
 			slice.is_in_statistics &= key_count == 0 && IsInStatistics(*this, group);
 		}
 	}

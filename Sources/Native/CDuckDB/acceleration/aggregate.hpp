@@ -1,8 +1,7 @@
 // The part of an aggregate that depends on one dataset alone: keys, filters and mergeable measures. Its result over any
 // rows is a Partial, and the plan above it merges the partials of disjoint sets of rows.
 #pragma once
-#include "expressions.hpp"
-#include "numbering.hpp"
+#include "kernels/kernel_plan.hpp"
 
 namespace lbx {
 
@@ -27,6 +26,9 @@ struct Term {
 	// A key whose expression is the time column, grouped by buckets of `grain`.
 	bool is_bucket = false;
 	shared_ptr<StringIds> ids;
+	std::optional<Statistic> statistic;
+	// A statistic's second input: y, where `expression` is x.
+	Bound second;
 
 	bool IsMeasure() const { return role != LBX_KEY && role != LBX_FILTER && role != LBX_COLUMN; }
 	// In a partial. Exact sums are 128-bit integers without their decimal point.
@@ -34,6 +36,9 @@ struct Term {
 };
 
 struct Partial {
+	// Once the columns are filled: sets the number of rows, and counts their bytes.
+	void Finish(idx_t count);
+
 	DataChunk rows;
 	idx_t bytes = 0;
 	vector<shared_ptr<StringIds>> ids;
@@ -45,6 +50,13 @@ struct Step {
 	idx_t first_row, rows;
 	lbx_time_range range;
 	bool is_merged = false;
+	bool is_kernel = false;
+};
+
+// ORDER BY a measure LIMIT count. `measure` counts among the measures.
+struct TopGroups {
+	uint32_t count = 0, measure = 0;
+	bool is_ascending = false;
 };
 
 // The steps of one run, and the results that it leaves for the cache.
@@ -54,6 +66,7 @@ struct Assignment {
 	// One for each step, and then the union of the merged steps.
 	vector<shared_ptr<Partial>> results;
 	idx_t bytes_left = 0;
+	bool wants_steps = false;
 };
 
 struct EpochAggregate {
@@ -61,6 +74,7 @@ struct EpochAggregate {
 
 	// The index of the term, which is added unless an equal one is there.
 	idx_t Add(lbx_role role, Bound expression);
+	idx_t AddStatistic(const Statistic &statistic, Bound expression, Bound second);
 	// Groups by buckets of the time column that divide `grain`.
 	idx_t AddBucket(Bound column, int64_t grain);
 	// Once all terms are there.
@@ -68,6 +82,11 @@ struct EpochAggregate {
 	// Throws "lbx:replan" once it has retired.
 	shared_ptr<Snapshot> Dataset() const;
 	vector<LogicalType> Types() const;
+	// Whether a measure needs the set of its inputs; and whether it then has no result that could be merged.
+	bool HasSets() const;
+	bool NeedsKernel() const;
+	// Whether zone maps show that no row passes the filters.
+	bool IsPruned(const lbx_row_group &group) const;
 	void Assign(shared_ptr<Assignment> next);
 	shared_ptr<Assignment> Assigned();
 
@@ -81,15 +100,28 @@ struct EpochAggregate {
 	idx_t key_count = 0;
 	duckdb::optional_idx time_column;
 	int32_t time_term = -1;
-	lbx_time_range range = ALL_TIMES;
+	// `written_range` is what the conditions say of any time. `range` may also use the bounds of the dataset's times.
+	lbx_time_range range = ALL_TIMES, written_range = ALL_TIMES;
 	bool has_joins = false;
 	bool runs_at_shards = false;
 	// The query of CREATE ROLLUP, whose terms must also serve rows that are not loaded yet.
 	bool is_declaration = false;
 	vector<lbx_slice> slices;
-	idx_t estimated_rows = 1;
+	// For each row group: its epoch, and its place in that.
+	vector<std::pair<uint64_t, uint32_t>> group_keys;
+	idx_t estimated_rows = 1, slice_groups = 1;
+	// Each combination of the keys is one group of the query's aggregate, and no join stands between the two.
+	bool has_exact_keys = false;
+	TopGroups top;
+	unique_ptr<KernelPlan> kernel;
 
 private:
+	Term MakeTerm(lbx_role role, Bound expression) const;
+	idx_t Add(Term term);
+
+	const vector<string> names;
+	// Filters that are ranges of a column.
+	vector<std::pair<column_t, lbx_time_range>> bounds;
 	static constexpr idx_t SLICE_GROUPS = 4;
 	// A query that was abandoned may still start its pipelines.
 	std::mutex lock;

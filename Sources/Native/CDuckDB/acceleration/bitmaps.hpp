@@ -13,10 +13,19 @@ inline string_t Serialized(const roaring_bitmap_t *bitmap, Vector &owner) {
 	return bytes;
 }
 
+// The kernels count a group's values over all rows at once, and give that number in the place of its only bitmap. No
+// serialized bitmap has this size.
+constexpr idx_t COUNTED_SET_BYTES = 9;
+inline string_t CountedSet(uint64_t count) {
+	char bytes[COUNTED_SET_BYTES] = {};
+	memcpy(bytes, &count, sizeof(count));
+	return string_t(bytes, COUNTED_SET_BYTES);
+}
+
 // Plain data, as the state of DuckDB's aggregates must be: it starts as zeros, and its owner calls Free.
 struct UnionState {
 	roaring_bitmap_t *bitmap;
-	idx_t bytes_seen;
+	idx_t bytes_seen, counted;
 
 	void Add(const roaring_bitmap_t *other, idx_t bytes) {
 		bitmap = bitmap ? bitmap : roaring_bitmap_create();
@@ -27,6 +36,10 @@ struct UnionState {
 	}
 
 	void Add(const string_t &bytes) {
+		if (bytes.GetSize() == COUNTED_SET_BYTES) {
+			counted += duckdb::Load<uint64_t>(duckdb::const_data_ptr_cast(bytes.GetData()));
+			return;
+		}
 		auto other = roaring_bitmap_portable_deserialize_safe(bytes.GetData(), bytes.GetSize());
 		if (!other) {
 			throw duckdb::OutOfMemoryException("no memory for a bitmap of distinct values");

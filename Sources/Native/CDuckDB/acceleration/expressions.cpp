@@ -68,6 +68,18 @@ static bool HasZone(const LogicalType &type) {
 	return type.id() == LogicalTypeId::TIMESTAMP_TZ || type.id() == LogicalTypeId::TIME_TZ;
 }
 
+// Ranges of instants are texts to DuckDB, and are read and shown in the session's zone too.
+static bool DependsOnZone(const LogicalType &type) {
+	return HasZone(type) || (type.HasAlias() && StringUtil::Contains(type.GetAlias(), "tstz"));
+}
+
+// to_char takes a date for midnight in the session's zone, which only some templates show.
+static bool ShowsZoneOfDate(const BoundFunctionExpression &call) {
+	auto &arguments = call.children;
+	return call.function.name == "to_char" && arguments.size() == 2 &&
+	       arguments[0]->return_type.id() == LogicalTypeId::DATE && !ShowsDateOnly(ConstantText(*arguments[1]));
+}
+
 namespace {
 
 struct SignatureWriter {
@@ -90,7 +102,7 @@ struct SignatureWriter {
 	void Write(const Expression &expression) {
 		text += "(" + std::to_string(int(expression.GetExpressionType())) + " ";
 		Word(expression.return_type.ToString());
-		uses_zone |= TypeVisitor::Contains(expression.return_type, HasZone);
+		uses_zone |= TypeVisitor::Contains(expression.return_type, DependsOnZone);
 		switch (expression.GetExpressionClass()) {
 		case ExpressionClass::BOUND_COLUMN_REF:
 			Word(expression.GetAlias());
@@ -104,6 +116,7 @@ struct SignatureWriter {
 			is_complete &= function.original_arguments.empty() && !function.HasBindLambdaCallback() &&
 			               function.GetStability() == FunctionStability::CONSISTENT;
 			uses_dialect = true;
+			uses_zone |= ShowsZoneOfDate(expression.Cast<BoundFunctionExpression>());
 			break;
 		}
 		case ExpressionClass::BOUND_CAST:

@@ -72,8 +72,17 @@ int64_t BucketOf(int64_t ticks, int64_t width);
 bool Narrow(lbx_time_range &range, duckdb::ExpressionType comparison, const duckdb::Value &constant);
 // The column of a condition that is exactly a range of its values.
 duckdb::optional_idx RangeOf(const Expression &condition, bool is_utc, lbx_time_range &range);
+lbx_time_range Intersection(const lbx_time_range &a, const lbx_time_range &b);
+// A range that holds all values which pass a condition on one column, through AND and OR.
+lbx_time_range HullOf(const Expression &condition, bool is_utc);
+// Whether a template of to_char or strftime shows no more than the day.
+bool ShowsDateOnly(string format);
 // The width of buckets of the column in which this call is constant, as date_trunc('month', t) is in days. Or 0.
 int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
+
+// hidden_rows.cpp. Under a row policy: whether one of them could fail on a row of the dataset, whose columns are bound
+// to `table`.
+bool MayFailOnRows(vector<Bound> &expressions, const Snapshot &dataset, idx_t table);
 
 // latest_rows.cpp
 void PlanLatestRows(duckdb::LogicalOperator &plan);

@@ -27,11 +27,21 @@ void lbx_connection_set_admission(duckdb_connection connection, lbx_admit admit,
 	state->admit_context = context;
 }
 
+void lbx_connection_set_kernels(duckdb_connection connection, const lbx_kernels *kernels) {
+	auto &states = *ContextOf(connection).registered_state;
+	states.Remove(Kernels::KEY);
+	if (kernels) {
+		states.Insert(Kernels::KEY, make_shared_ptr<Kernels>(*kernels));
+	}
+}
+
 lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *handle) {
 	auto &own = *handle->aggregate;
 	auto day = own.time_term < 0 ? 0 : TicksPerDay(own.terms[own.time_term].Type());
-	return {own.dataset.c_str(), own.relation.c_str(), own.settings_text.c_str(), own.terms.size(), own.time_term, day,
-	        own.range,           own.slices.data(),    own.slices.size(),         own.has_joins};
+	return {own.dataset.c_str(), own.relation.c_str(),  own.settings_text.c_str(),
+	        own.terms.size(),    own.time_term,         day,
+	        own.range,           own.slices.data(),     own.slices.size(),
+	        own.has_joins,       own.kernel != nullptr, own.slice_groups};
 }
 
 lbx_term lbx_aggregate_term(const lbx_aggregate *handle, size_t index) {
@@ -49,6 +59,9 @@ static void HideConstants(Bound &expression) {
 }
 
 char *lbx_aggregate_label(const lbx_aggregate *handle, size_t term) {
+	if (auto &statistic = handle->aggregate->terms[term].statistic) {
+		return CopyMessage(statistic->function + "()");
+	}
 	auto expression = handle->aggregate->terms[term].expression->Copy();
 	HideConstants(expression);
 	return CopyMessage(expression->ToString());
@@ -74,14 +87,17 @@ static Step StepOf(const lbx_step &step) {
 	        step.first_row,
 	        step.rows,
 	        step.range,
-	        step.is_merged};
+	        step.is_merged,
+	        step.is_kernel};
 }
 
-void lbx_aggregate_assign(lbx_aggregate *handle, const lbx_step *steps, size_t count, uint64_t retained_bytes_max) {
+void lbx_aggregate_assign(lbx_aggregate *handle, const lbx_step *steps, size_t count, uint64_t retained_bytes_max,
+                          bool wants_steps) {
 	auto assignment = make_shared_ptr<Assignment>();
 	std::transform(steps, steps + count, std::back_inserter(assignment->steps), StepOf);
 	assignment->results.resize(count + 1);
 	assignment->bytes_left = retained_bytes_max;
+	assignment->wants_steps = wants_steps;
 	handle->aggregate->Assign(std::move(assignment));
 }
 

@@ -11,6 +11,7 @@
 // are read at the statement's snapshot however old a cached partial is.
 #include "../postgres/dialect.hpp"
 #include "../postgres/passes/row_policies.hpp"
+#include "paths.hpp"
 #include "splitter.hpp"
 
 #include "duckdb/catalog/catalog_entry/aggregate_function_catalog_entry.hpp"
@@ -23,46 +24,9 @@ using namespace duckdb;
 namespace {
 
 using Op = LogicalOperatorType;
-// The places of the operators between an aggregate and a scan, from the scan upwards.
-using Path = vector<unique_ptr<LogicalOperator> *>;
 
 // Views over views can double an expression at each level.
 constexpr idx_t INLINED_COLUMNS_MAX = 1000;
-
-// Whether each row of this input passes, repeats or is dropped by its own values, and is never filled up with NULLs.
-bool PassesRows(LogicalOperator &op, idx_t side) {
-	if (op.type != Op::LOGICAL_COMPARISON_JOIN) {
-		return op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_FILTER ||
-		       op.type == Op::LOGICAL_CROSS_PRODUCT;
-	}
-	auto type = op.Cast<LogicalJoin>().join_type;
-	bool keeps_left =
-		type == JoinType::LEFT || type == JoinType::SEMI || type == JoinType::ANTI || type == JoinType::MARK;
-	return type == JoinType::INNER || (side == 0 ? keeps_left : type == JoinType::RIGHT);
-}
-
-shared_ptr<Snapshot> DatasetOf(const Path &path) {
-	return ScanOf(**path[0])->entry->relation.snapshot;
-}
-
-// To the largest dataset; empty if there is none.
-Path FindPath(unique_ptr<LogicalOperator> &plan) {
-	if (auto scan = ScanOf(*plan)) {
-		auto &snapshot = scan->entry->relation.snapshot;
-		return snapshot && !snapshot->dataset.id.empty() ? Path{&plan} : Path();
-	}
-	Path best;
-	for (idx_t side = 0; side < plan->children.size(); side++) {
-		auto path = PassesRows(*plan, side) ? FindPath(plan->children[side]) : Path();
-		if (!path.empty() && (best.empty() || DatasetOf(path)->RowCount() > DatasetOf(best)->RowCount())) {
-			best = std::move(path);
-		}
-	}
-	if (!best.empty()) {
-		best.push_back(&plan);
-	}
-	return best;
-}
 
 // The conditions that read only these expressions of an operator, as conditions on its input.
 vector<Bound> PushThrough(const vector<Bound> &conditions, idx_t table, const vector<Bound> &expressions) {
@@ -114,11 +78,16 @@ public:
 			std::any_of(path.begin(), path.end(), [](auto op) { return (*op)->children.size() > 1; });
 	}
 
+	// Whether Run took the groups as they are, for the sake of a distinct count or a quantile.
+	bool is_split_exactly = false;
+
 	// `implied` are conditions on the input that filters above the aggregate repeat. Returns why nothing was changed.
-	string Run(const vector<Bound> &implied) {
+	string Run(const vector<Bound> &implied, const Limit &limit, bool may_split_exactly) {
 		if (auto reason = Admit(1); !reason.empty()) {
 			return reason;
 		}
+		SimplifyOuterJoins();
+		splitter.is_null_filled = filling_join < path.size();
 		Collect(implied);
 		if (!splitter.declined.empty()) {
 			return splitter.declined;
@@ -131,27 +100,170 @@ public:
 		}
 		Normalize(filters.expressions);
 		splitter.AddFilters(std::move(filters.expressions), copies.expressions);
-		for (auto &expression : copies.expressions) {
-			splitter.Split(expression);
-		}
+		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
+		is_split_exactly = may_split_exactly && IsPlainAggregate() &&
+		                   std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set);
+		auto ranked = SplitAll(limit);
 		auto groups = splitter.Finish();
-		auto reason = splitter.declined.empty() ? Admit(groups) : splitter.declined;
+		if (!splitter.declined.empty()) {
+			return splitter.declined;
+		}
+		if (splitter.is_null_filled && (aggregate->runs_at_shards || !SuitsFillingJoin())) {
+			return "an outer join fills its columns with NULLs, and an expression would see them";
+		}
+		if (ComputesCorrelatedColumn()) {
+			return "a correlated subquery reads an expression";
+		}
+		aggregate->Finish();
+		PlanKernel(limit, ranked);
+		if (is_split_exactly && !aggregate->kernel) {
+			return "the scan kernels cannot compute it";
+		}
+		auto reason = Admit(groups);
 		if (reason.empty()) {
-			aggregate->Finish();
-			aggregate->estimated_rows = MinValue<double>(groups * aggregate->slices.size(), dataset->RowCount());
+			aggregate->slice_groups = MinValue<double>(groups, dataset->RowCount());
+			aggregate->estimated_rows = EstimateRows(groups);
 			Commit();
 		}
 		return reason;
 	}
 
 private:
+	static bool IsCall(const Expression &copy) { return copy.GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE; }
+
+	// Of the partials together. The kernels give one row for each group where the slices would give many.
+	idx_t EstimateRows(double slice_groups) const {
+		constexpr double TOP_ROWS = 4096;
+		auto rows = MinValue<double>(slice_groups * aggregate->slices.size(), dataset->RowCount());
+		if (aggregate->kernel) {
+			rows = MinValue(rows, aggregate->top.count > 0 ? aggregate->top.count + TOP_ROWS : kernel_groups);
+		}
+		return MaxValue(rows, 1.0);
+	}
+
+	// One GROUP BY over the dataset alone, so that the copies are its groups and calls.
+	bool IsPlainAggregate() const {
+		if (top.type != Op::LOGICAL_AGGREGATE_AND_GROUP_BY || aggregate->has_joins || aggregate->runs_at_shards ||
+		    aggregate->is_declaration) {
+			return false;
+		}
+		auto &own = top.Cast<LogicalAggregate>();
+		auto &sets = own.grouping_sets;
+		return (sets.empty() || (sets.size() == 1 && sets[0].size() == own.groups.size())) &&
+		       places.size() == own.groups.size() + own.expressions.size();
+	}
+
+	// Returns the term by which the limit orders.
+	optional_idx SplitAll(const Limit &limit) {
+		bool is_ranked = limit.count > 0 && limit.column && IsPlainAggregate() &&
+		                 limit.column->table_index == top.Cast<LogicalAggregate>().aggregate_index;
+		optional_idx ranked;
+		for (idx_t i = 0; i < places.size(); i++) {
+			is_split_exactly ? splitter.SplitExactly(copies.expressions[i]) : splitter.Split(copies.expressions[i]);
+			if (is_ranked && places[i] == &top.expressions[limit.column->column_index]) {
+				ranked = splitter.ranked_term;
+			}
+		}
+		return ranked;
+	}
+
+	bool HasExactKeys() const {
+		std::set<idx_t> keys;
+		for (auto &copy : copies.expressions) {
+			auto column = ColumnOf(*copy);
+			if (column && EqualsByBytes(column->return_type)) {
+				keys.insert(column->binding.column_index);
+			} else if (!IsCall(*copy)) {
+				return false;
+			}
+		}
+		return keys.size() == aggregate->key_count;
+	}
+
+	void PlanKernel(const Limit &limit, optional_idx ranked) {
+		aggregate->has_exact_keys = IsPlainAggregate() && HasExactKeys();
+		if (is_split_exactly && !aggregate->has_exact_keys) {
+			return;
+		}
+		aggregate->kernel = KernelPlan::Of(context, *aggregate);
+		kernel_groups = aggregate->kernel ? splitter.AllGroups() : 0;
+		if (aggregate->has_exact_keys && ranked.IsValid()) {
+			auto &outputs = aggregate->outputs;
+			auto output = std::find(outputs.begin(), outputs.end(), ranked.GetIndex()) - outputs.begin();
+			aggregate->top = {uint32_t(limit.count), uint32_t(output - aggregate->key_count), limit.is_ascending};
+		}
+	}
+
 	// Filters run in any order, and all terms run before a join, which may be the policy's.
 	bool MayFailOnHiddenRows() {
-		auto can_throw = [](const LogicalOperator &op) {
-			return std::any_of(op.expressions.begin(), op.expressions.end(), [](auto &own) { return own->CanThrow(); });
+		if (!HasRowPolicy(context, *ScanOf(get))) {
+			return false;
+		}
+		// A policy without a subquery is a filter and a projection just above the scan, and leaves no join.
+		auto is_of_query = [](auto place) {
+			auto &op = **place;
+			auto type =
+				op.type == Op::LOGICAL_COMPARISON_JOIN ? op.template Cast<LogicalJoin>().join_type : JoinType::INVALID;
+			return op.children.size() < 2 || type == JoinType::INNER || type == JoinType::LEFT;
 		};
-		return HasRowPolicy(context, *ScanOf(get)) &&
-		       (can_throw(filters) || (aggregate->has_joins && can_throw(copies)));
+		bool is_plain_policy = path.size() > 2 && (*path[1])->type == Op::LOGICAL_FILTER &&
+		                       (*path[2])->type == Op::LOGICAL_PROJECTION &&
+		                       std::all_of(path.begin(), path.end(), is_of_query);
+		bool may_fail = MayFailOnRows(copies.expressions, *dataset, get.table_index);
+		return MayFailOnRows(filters.expressions, *dataset, get.table_index) ||
+		       (may_fail && aggregate->has_joins && !is_plain_policy);
+	}
+
+	// Above an outer join a row without a partner has NULL for each term. That is right for a column, its sum and its
+	// extremes; and counts are set apart. Projections below the join would have computed their own values.
+	bool SuitsFillingJoin() const {
+		auto is_column = [](const Bound &expression) { return ColumnOf(*expression); };
+		for (idx_t i = 0; i < filling_join; i++) {
+			auto &op = **path[i];
+			if (op.children.size() > 1 || (op.type == Op::LOGICAL_PROJECTION &&
+			                               !std::all_of(op.expressions.begin(), op.expressions.end(), is_column))) {
+				return false;
+			}
+		}
+		return std::all_of(aggregate->terms.begin(), aggregate->terms.end(), [&](const Term &term) {
+			return term.role == LBX_FILTER || is_column(term.expression) ||
+			       (term.role == LBX_COUNT && ConstantOf(*term.expression)) ||
+			       (term.role == LBX_KEY && KeepsNull(*term.expression));
+		});
+	}
+
+	// DuckDB takes the outer values of a correlated subquery from columns alone.
+	bool ComputesCorrelatedColumn() const {
+		for (auto place : path) {
+			if ((*place)->type != Op::LOGICAL_DELIM_JOIN) {
+				continue;
+			}
+			for (auto &column : (*place)->Cast<LogicalComparisonJoin>().duplicate_eliminated_columns) {
+				auto index = std::find(places.begin(), places.end(), &column) - places.begin();
+				if (!ColumnOf(*copies.expressions[index])) {
+					return true;
+				}
+			}
+		}
+		return false;
+	}
+
+	// A WHERE that rejects the filled-in rows makes an inner join, as the optimizer would later.
+	void SimplifyOuterJoins() {
+		for (; filling_join < path.size(); filling_join = FirstFillingJoin(path)) {
+			bool rejects = false;
+			for (idx_t i = filling_join + 1; i < path.size(); i++) {
+				auto &op = **path[i];
+				for (idx_t k = 0; op.type == Op::LOGICAL_FILTER && k < op.expressions.size(); k++) {
+					auto condition = Inline(*op.expressions[k]);
+					rejects |= splitter.IsOfDataset(*condition) && RejectsNulls(*condition);
+				}
+			}
+			if (!rejects) {
+				return;
+			}
+			(*path[filling_join])->Cast<LogicalJoin>().join_type = JoinType::INNER;
+		}
 	}
 
 	string Admit(double groups) {
@@ -160,8 +272,13 @@ private:
 		lbx_estimate estimate{
 			aggregate->dataset.c_str(), rows, epochs, slice_rows, idx_t(MinValue<double>(groups, slice_rows)),
 			aggregate->has_joins};
+		if (aggregate->kernel) {
+			// With a limit few groups are returned, but all are computed. Below a join they lose the join's filters.
+			auto all = kernel_groups * (aggregate->has_joins ? 4 : 1);
+			estimate.kernel_groups = 1 + (aggregate->top.count > 0 && aggregate->key_count == 1 ? all / 8 : all);
+		}
 		std::unique_ptr<char, decltype(&free)> reason(state.admit(state.admit_context, &estimate), free);
-		return reason ? reason.get() : "";
+		return reason ? StringUtil::Replace(reason.get(), "the dataset", "dataset " + ScanOf(get)->name) : "";
 	}
 
 	// A copy without the projections of the path.
@@ -198,24 +315,24 @@ private:
 			}
 		}
 		for (auto &condition : implied) {
-			if (auto copy = Inline(*condition); splitter.IsOfDataset(*copy)) {
+			if (auto copy = Inline(*condition); splitter.IsOfDataset(*copy) && !splitter.is_null_filled) {
 				filters.expressions.push_back(std::move(copy));
 			}
 		}
-		auto collect = [&](LogicalOperator &op) {
+		auto collect = [&](LogicalOperator &op, bool is_filled) {
 			LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *place) {
 				auto copy = Inline(**place);
-				bool moves = op.type == Op::LOGICAL_FILTER && splitter.IsOfDataset(*copy);
+				bool moves = op.type == Op::LOGICAL_FILTER && !is_filled && splitter.IsOfDataset(*copy);
 				(moves ? filters.expressions : copies.expressions).push_back(std::move(copy));
 				(moves ? moved : places).push_back(place);
 			});
 		};
-		for (auto op : path) {
-			if ((*op)->type != Op::LOGICAL_PROJECTION) {
-				collect(**op);
+		for (idx_t i = 0; i < path.size(); i++) {
+			if ((*path[i])->type != Op::LOGICAL_PROJECTION) {
+				collect(**path[i], i > filling_join);
 			}
 		}
-		collect(top);
+		collect(top, true);
 	}
 
 	void Commit() {
@@ -242,7 +359,7 @@ private:
 				op.expressions.erase(std::remove(op.expressions.begin(), op.expressions.end(), nullptr),
 				                     op.expressions.end());
 				op.Cast<LogicalFilter>().projection_map.clear();
-			} else if (op.type == Op::LOGICAL_COMPARISON_JOIN) {
+			} else if (IsJoin(op)) {
 				op.Cast<LogicalJoin>().left_projection_map.clear();
 				op.Cast<LogicalJoin>().right_projection_map.clear();
 			}
@@ -298,6 +415,8 @@ private:
 	const shared_ptr<EpochAggregate> aggregate;
 	TermSplitter splitter;
 	idx_t inlined = 0;
+	double kernel_groups = 0;
+	idx_t filling_join = FirstFillingJoin(path);
 	// Conditions on the dataset alone, and where they stood.
 	LogicalFilter filters;
 	vector<Bound *> moved;
@@ -306,7 +425,8 @@ private:
 	vector<Bound *> places;
 };
 
-void Match(Optimizer &optimizer, FactsState &state, LogicalOperator &op, vector<Bound> conditions, bool is_distinct) {
+void Match(Optimizer &optimizer, FactsState &state, LogicalOperator &op, vector<Bound> conditions, bool is_distinct,
+           const Limit &limit) {
 	bool merges = false;
 	if (op.type == Op::LOGICAL_FILTER) {
 		LogicalFilter::SplitPredicates(op.expressions);
@@ -329,11 +449,22 @@ void Match(Optimizer &optimizer, FactsState &state, LogicalOperator &op, vector<
 	// A correlated subquery reads the few rows that its outer values select.
 	for (idx_t i = 0; i < (op.type == Op::LOGICAL_DELIM_JOIN ? 1 : op.children.size()); i++) {
 		Match(optimizer, state, *op.children[i], merges ? vector<Bound>() : std::exchange(conditions, {}),
-		      drops_duplicates);
+		      drops_duplicates, LimitBelow(op, limit));
 	}
-	if (auto path = merges ? FindPath(op.children[0]) : Path(); !path.empty()) {
-		auto reason = AggregateRewrite(optimizer, state, op, std::move(path)).Run(conditions);
+	auto path = merges ? FindPath(op.children[0]) : Path();
+	auto path_rows = path.empty() ? 0 : DatasetOf(path)->RowCount();
+	bool misses_largest = merges && LargestDatasetRows(*op.children[0]) > path_rows;
+	if (!path.empty()) {
+		AggregateRewrite first(optimizer, state, op, path);
+		auto reason = first.Run(conditions, limit, true);
+		if (!reason.empty() && first.is_split_exactly) {
+			reason = AggregateRewrite(optimizer, state, op, std::move(path)).Run(conditions, limit, false);
+		}
 		state.facts->declined = reason.empty() ? state.facts->declined : reason;
+	}
+	if (misses_largest) {
+		state.facts->declined = "a set operation, window, limit or join that partials cannot pass stands between the "
+								"aggregate and its largest dataset";
 	}
 }
 
@@ -352,7 +483,7 @@ void MatchAggregates(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan, Fa
 	if (Contains(*plan, Op::LOGICAL_MATERIALIZED_CTE) && Contains(*plan, Op::LOGICAL_AGGREGATE_AND_GROUP_BY)) {
 		plan = CTEInlining(optimizer).Optimize(std::move(plan));
 	}
-	Match(optimizer, state, *plan, {}, false);
+	Match(optimizer, state, *plan, {}, false, {});
 }
 
 } // namespace lbx

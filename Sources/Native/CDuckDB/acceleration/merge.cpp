@@ -122,6 +122,7 @@ struct MergeBitmaps {
 	}
 	template <class STATE, class OP>
 	static void Combine(const STATE &source, STATE &target, AggregateInputData &) {
+		target.counted += source.counted;
 		if (source.bitmap) {
 			roaring_bitmap_repair_after_lazy(source.bitmap);
 			target.Add(source.bitmap, source.bytes_seen);
@@ -132,7 +133,7 @@ struct MergeBitmaps {
 		if (state.bitmap) {
 			roaring_bitmap_repair_after_lazy(state.bitmap);
 		}
-		target = state.bitmap ? roaring_bitmap_get_cardinality(state.bitmap) : 0;
+		target = state.bitmap ? roaring_bitmap_get_cardinality(state.bitmap) : state.counted;
 	}
 	template <class STATE>
 	static void Destroy(STATE &state, AggregateInputData &) {

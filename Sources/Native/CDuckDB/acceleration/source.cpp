@@ -30,6 +30,8 @@ struct SourceState final : GlobalTableFunctionState {
 	shared_ptr<Assignment> assignment;
 	idx_t rows = 0;
 	std::atomic<idx_t> next{0};
+	vector<KernelResult> from_kernels;
+	std::atomic<idx_t> next_from_kernels{0};
 	// Under the assignment's lock: the union of what the threads have merged, and the steps that it still lacks.
 	unique_ptr<Totals> merged;
 	idx_t unmerged_steps = 0;
@@ -43,7 +45,35 @@ struct SourceThread final : LocalTableFunctionState {
 	idx_t merged_steps = 0;
 };
 
-unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &, TableFunctionInitInput &input) {
+void Retain(Assignment &assignment, idx_t index, const shared_ptr<Partial> &partial) {
+	std::lock_guard<std::mutex> guard(assignment.lock);
+	if (partial->bytes <= assignment.bytes_left) {
+		assignment.bytes_left -= partial->bytes;
+		assignment.results[index] = partial;
+	}
+}
+
+vector<KernelResult> RunKernelSteps(ClientContext &context, const EpochAggregate &aggregate, Assignment &assignment) {
+	vector<const Step *> steps;
+	for (auto &step : assignment.steps) {
+		if (step.is_kernel) {
+			steps.push_back(&step);
+		}
+	}
+	if (steps.empty()) {
+		return {};
+	}
+	bool is_complete = steps.size() == assignment.steps.size();
+	auto results = RunKernels(context, aggregate, steps, assignment.wants_steps, is_complete);
+	for (auto &result : results) {
+		if (result.step.IsValid()) {
+			Retain(assignment, steps[result.step.GetIndex()] - assignment.steps.data(), result.partial);
+		}
+	}
+	return results;
+}
+
+unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &context, TableFunctionInitInput &input) {
 	auto &aggregate = *input.bind_data->Cast<SourceData>().aggregate;
 	auto state = make_uniq<SourceState>();
 	state->dataset = aggregate.Dataset();
@@ -52,9 +82,14 @@ unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &, TableFunctionI
 		state->assignment = make_shared_ptr<Assignment>();
 		for (auto &slice : aggregate.slices) {
 			state->assignment->steps.push_back({nullptr, nullptr, slice.first_row, slice.rows, aggregate.range});
+			state->assignment->steps.back().is_kernel = aggregate.NeedsKernel();
 		}
 	}
+	state->from_kernels = RunKernelSteps(context, aggregate, *state->assignment);
 	for (auto &step : state->assignment->steps) {
+		if (step.is_kernel) {
+			continue;
+		}
 		// Merging a byte of a partial takes about as long as scanning a row.
 		state->rows += step.cached ? step.cached->bytes : step.rows;
 		state->unmerged_steps += step.is_merged;
@@ -73,10 +108,8 @@ shared_ptr<Partial> RunStep(ClientContext &context, TableFunctionInput &input, A
 		runner = make_uniq<StepRunner>(context, *input.bind_data->Cast<SourceData>().aggregate, step.rollup);
 	}
 	auto partial = runner->Run(step);
-	std::lock_guard<std::mutex> guard(assignment.lock);
-	if (!step.rollup && partial->bytes <= assignment.bytes_left) {
-		assignment.bytes_left -= partial->bytes;
-		assignment.results[index] = partial;
+	if (!step.rollup) {
+		Retain(assignment, index, partial);
 	}
 	return partial;
 }
@@ -102,7 +135,13 @@ shared_ptr<Partial> NextPartial(ClientContext &context, TableFunctionInput &inpu
 	auto &aggregate = *input.bind_data->Cast<SourceData>().aggregate;
 	auto &state = input.global_state->Cast<SourceState>();
 	auto &thread = input.local_state->Cast<SourceThread>();
-	for (idx_t index; (index = state.next++) < state.assignment->steps.size(); thread.merged_steps++) {
+	if (auto index = state.next_from_kernels++; index < state.from_kernels.size()) {
+		return std::move(state.from_kernels[index].partial);
+	}
+	for (idx_t index; (index = state.next++) < state.assignment->steps.size();) {
+		if (state.assignment->steps[index].is_kernel) {
+			continue;
+		}
 		auto partial = RunStep(context, input, *state.assignment, index);
 		if (!state.assignment->steps[index].is_merged) {
 			return partial;
@@ -113,6 +152,7 @@ shared_ptr<Partial> NextPartial(ClientContext &context, TableFunctionInput &inpu
 		if (!thread.merged->Merge(*partial)) {
 			return partial;
 		}
+		thread.merged_steps++;
 	}
 	if (thread.merged_steps == 0) {
 		return nullptr;
@@ -141,7 +181,7 @@ void ReadSource(ClientContext &context, TableFunctionInput &input, DataChunk &ou
 			                       output.size());
 		}
 		thread.position += count;
-		bytes += thread.partial->bytes;
+		bytes += thread.partial->bytes / rows.size() * count;
 		output.SetCardinality(output.size() + count);
 	}
 }
@@ -156,6 +196,9 @@ TableFunction PartialSourceFunction() {
 	function.init_local = [](auto &, auto &, auto *) -> unique_ptr<LocalTableFunctionState> {
 		return make_uniq<SourceThread>();
 	};
+	// The kernels run at the start, on the statement's own thread, and DuckDB's threads help them. On one of those they
+	// would have one helper less, since the statement's thread takes only the tasks of its own pipelines.
+	function.global_initialization = TableFunctionInitialization::INITIALIZE_ON_SCHEDULE;
 	function.cardinality = [](ClientContext &, const FunctionData *data) {
 		return make_uniq<NodeStatistics>(data->Cast<SourceData>().aggregate->estimated_rows);
 	};

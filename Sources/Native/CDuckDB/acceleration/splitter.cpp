@@ -2,6 +2,8 @@
 #include "../postgres/functions/numeric/open_type.hpp"
 #include "measures.hpp"
 
+#include "duckdb/function/aggregate/distributive_function_utils.hpp"
+
 #include <cmath>
 #include <numeric>
 
@@ -10,6 +12,8 @@ using namespace duckdb;
 
 // An expression over columns with more values than this is grouped by itself: floor(amount / 250), and not amount.
 static constexpr idx_t FEW_VALUES = 256;
+// DuckDB turns sum(x + 1), sum(x + 2), … into one sum and one count.
+static constexpr int64_t ADDITION_SUMS_MAX = 3;
 
 TermSplitter::TermSplitter(ClientContext &context, EpochAggregate &aggregate, idx_t dataset_table, idx_t partial_table)
 	: context(context), aggregate(aggregate), dataset(aggregate.Dataset()), dataset_table(dataset_table),
@@ -77,19 +81,39 @@ void TermSplitter::AddFilters(vector<Bound> conditions, const vector<Bound> &oth
 	if (aggregate.time_column.IsValid()) {
 		aggregate.time_term = aggregate.Add(LBX_COLUMN, Column(aggregate.time_column.GetIndex()));
 	}
+	auto calendar = ALL_TIMES;
 	for (auto &condition : conditions) {
 		lbx_time_range range;
 		auto column = RangeOf(*condition, aggregate.settings.IsUTC(), range);
 		auto constant = ConstantOf(*condition);
 		if (column.IsValid() && column == aggregate.time_column) {
-			aggregate.range = {true, MaxValue(aggregate.range.low, range.low),
-			                   MinValue(aggregate.range.high, range.high)};
+			aggregate.written_range = Intersection(aggregate.written_range, range);
 		} else if (!constant) {
-			aggregate.Add(LBX_FILTER, std::move(condition));
+			if (!IsCalendarRange(*condition, calendar)) {
+				aggregate.Add(LBX_FILTER, std::move(condition));
+			}
 		} else if (constant->IsNull() || !BooleanValue::Get(*constant)) {
 			declined = "no row can pass the filter";
 		}
 	}
+	aggregate.range = Intersection(aggregate.written_range, calendar);
+}
+
+// A condition such as `t::date BETWEEN …` in some zone, or two periods joined by OR.
+bool TermSplitter::IsCalendarRange(const Expression &condition, lbx_time_range &range) const {
+	bool is_of_time = aggregate.time_column.IsValid() && !aggregate.is_declaration;
+	EachColumn(condition, [&](auto &column) { is_of_time &= aggregate.time_column == column.binding.column_index; });
+	if (!is_of_time) {
+		return false;
+	}
+	auto time = aggregate.time_column.GetIndex();
+	Zone all{INT64_MAX, INT64_MIN, false};
+	for (idx_t group = 0; group < dataset->GroupCount(); group++) {
+		auto zone = ZoneOf(dataset->Group(group), time);
+		all = {MinValue(all.min, zone.min), MaxValue(all.max, zone.max), all.has_nulls || zone.has_nulls};
+	}
+	range = Intersection(range, HullOf(condition, aggregate.settings.IsUTC()));
+	return NarrowByCalendar(context, condition, time, aggregate.settings.IsUTC(), all, range);
 }
 
 int64_t TermSplitter::Grain(const Expression &expression) const {
@@ -157,6 +181,17 @@ static Bound OnlyWhere(const Bound &condition, Bound value) {
 	return make_uniq<BoundCaseExpression>(condition->Copy(), std::move(value), std::move(null));
 }
 
+static Bound IsNotNull(Bound value) {
+	// A cast of a number to a double is NULL only where the number is, and the kernels test a column's own bits.
+	if (value->GetExpressionClass() == ExpressionClass::BOUND_CAST && value->return_type == LogicalType::DOUBLE) {
+		auto &child = value->Cast<BoundCastExpression>().child;
+		value = std::move(child->return_type.IsNumeric() ? child : value);
+	}
+	auto test = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_IS_NOT_NULL, LogicalType::BOOLEAN);
+	test->children.push_back(std::move(value));
+	return std::move(test);
+}
+
 static Bound EveryRow() {
 	return make_uniq<BoundConstantExpression>(Value::BOOLEAN(true));
 }
@@ -169,11 +204,21 @@ Bound TermSplitter::Count(Bound argument) {
 	if (column && aggregate.is_declaration) {
 		aggregate.Add(LBX_COUNT, argument->Copy());
 	}
-	return Reference(aggregate.Add(LBX_COUNT, is_never_null ? EveryRow() : std::move(argument)));
+	// A row that an outer join has added counts as a row, but has no value.
+	auto when_filled = Value::BIGINT(constant && is_never_null);
+	auto count = Reference(aggregate.Add(LBX_COUNT, is_never_null ? EveryRow() : std::move(argument)));
+	if (!is_null_filled) {
+		return count;
+	}
+	auto known = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_COALESCE, LogicalType::BIGINT);
+	known->children = Arguments(std::move(count), make_uniq<BoundConstantExpression>(when_filled));
+	return std::move(known);
 }
 
 Bound TermSplitter::SplitCount(Bound argument) {
-	auto count = Count(IsOfDataset(*argument) ? std::exchange(argument, EveryRow()) : EveryRow());
+	bool is_own = IsOfDataset(*argument);
+	auto count = Count(is_own ? std::exchange(argument, EveryRow()) : EveryRow());
+	ranked_term = is_own && ColumnOf(*count) ? ColumnOf(*count)->binding.column_index : optional_idx();
 	Split(argument);
 	Bound scale = make_uniq<BoundConstantExpression>(Value::INTEGER(0));
 	return MakeMerge({MergeOptions::COUNT}, Arguments(std::move(argument), std::move(count), std::move(scale)),
@@ -200,15 +245,18 @@ Bound TermSplitter::SplitSum(BoundAggregateExpression &call, MergeOptions::Kind 
 		}
 	} else {
 		if (call.children.size() == 2) {
-			Bound is_set =
-				make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_IS_NOT_NULL, LogicalType::BOOLEAN);
-			is_set->Cast<BoundOperatorExpression>().children.push_back(value->Copy());
+			auto is_set = IsNotNull(value->Copy());
 			scale = Reference(aggregate.Add(LBX_MAX, OnlyWhere(is_set, std::move(call.children[1]))));
 		}
 		if (kind == MergeOptions::AVERAGE || aggregate.is_declaration) {
 			count = Count(value->Copy());
 		}
-		value = Reference(aggregate.Add(LBX_SUM, std::move(value)));
+		auto term = aggregate.Add(LBX_SUM, std::move(value));
+		// A numeric without a precision is text, and a real is rounded.
+		auto kind_of_sum = KindOf(call.return_type);
+		bool keeps_order = kind_of_sum != LBX_VALUE_TEXT && call.return_type.id() != LogicalTypeId::FLOAT;
+		ranked_term = kind == MergeOptions::SUM && keeps_order ? term : optional_idx();
+		value = Reference(term);
 	}
 	return MakeMerge(options, Arguments(std::move(value), std::move(count), std::move(scale)), call.return_type);
 }
@@ -251,6 +299,7 @@ void TermSplitter::SplitCall(Bound &expression) {
 	static const unordered_set<string> of_distinct_values{"min", "max", "bool_and", "bool_or", "approx_count_distinct"};
 	auto &call = expression->Cast<BoundAggregateExpression>();
 	auto name = call.function.name;
+	ranked_term = optional_idx();
 	auto &type = call.children.empty() ? call.return_type : call.children[0]->return_type;
 	bool is_plain = !call.IsDistinct() && !call.order_bys;
 	bool is_single = call.children.size() == 1 && !call.order_bys && IsOfDataset(call);
@@ -265,7 +314,8 @@ void TermSplitter::SplitCall(Bound &expression) {
 		call.children[0] = Reference(aggregate.Add(name == "min" ? LBX_MIN : LBX_MAX, argument()));
 		call.filter = nullptr;
 	} else if (is_single && name == "count" && FitsBitmap(*call.children[0])) {
-		auto bitmap = Reference(aggregate.Add(LBX_BITMAP, argument()));
+		ranked_term = aggregate.Add(LBX_BITMAP, argument());
+		auto bitmap = Reference(ranked_term.GetIndex());
 		expression = MakeMerge({MergeOptions::DISTINCT}, Arguments(std::move(bitmap)), LogicalType::BIGINT);
 	} else if (call.IsDistinct() || (of_distinct_values.count(name) && call.children.size() == 1) ||
 	           call.GetAlias() == "__collated_group") {
@@ -274,6 +324,56 @@ void TermSplitter::SplitCall(Bound &expression) {
 	} else {
 		declined = name + "() cannot be merged from sums and counts";
 	}
+}
+
+bool TermSplitter::NeedsSet(const Expression &expression) const {
+	auto &call = expression.Cast<BoundAggregateExpression>();
+	if (call.function.name == "count" && call.IsDistinct()) {
+		return call.children.size() == 1 && IsOfDataset(call) && IsOpaque(*call.children[0], false);
+	}
+	return IsOfDataset(call) && Statistic::Of(*dataset, call);
+}
+
+void TermSplitter::SplitExactly(Bound &expression) {
+	if (expression->GetExpressionClass() != ExpressionClass::BOUND_AGGREGATE) {
+		expression = Reference(aggregate.Add(LBX_KEY, std::move(expression)));
+		return;
+	}
+	auto &call = expression->Cast<BoundAggregateExpression>();
+	bool counts_distinct = call.function.name == "count" && call.IsDistinct() && call.children.size() == 1;
+	ranked_term = optional_idx();
+	if (auto statistic = Statistic::Of(*dataset, call)) {
+		// Of a pair the first is y. Both count only where neither is NULL.
+		auto input = [&](Bound &own, Bound &other) {
+			return OnlyWhere(call.filter, OnlyWhere(&own == &other ? nullptr : IsNotNull(other->Copy()), own->Copy()));
+		};
+		auto &x = call.children.back(), &y = call.children.front();
+		auto term = aggregate.AddStatistic(*statistic, input(x, y), &x == &y ? nullptr : input(y, x));
+		expression = make_uniq<BoundAggregateExpression>(FirstFunctionGetter::GetFunction(call.return_type),
+		                                                 Arguments(Reference(term)), nullptr, nullptr,
+		                                                 AggregateType::NON_DISTINCT);
+	} else if (counts_distinct && (call.order_bys || !FitsBitmap(*call.children[0]))) {
+		ranked_term = aggregate.Add(LBX_DISTINCT, OnlyWhere(call.filter, std::move(call.children[0])));
+		Bound scale = make_uniq<BoundConstantExpression>(Value::INTEGER(0));
+		auto arguments = Arguments(EveryRow(), Reference(ranked_term.GetIndex()), std::move(scale));
+		expression = MakeMerge({MergeOptions::COUNT}, std::move(arguments), LogicalType::BIGINT);
+	} else {
+		SplitCall(expression);
+	}
+}
+
+double TermSplitter::AllGroups() const {
+	double product = 1;
+	for (auto &term : aggregate.terms) {
+		auto column = term.is_bucket ? nullptr : ColumnOf(*term.expression);
+		if (term.role == LBX_KEY && column) {
+			auto distinct = dataset->ColumnStatistics(column->binding.column_index)->GetDistinctCount();
+			product *= distinct ? distinct : dataset->RowCount();
+		} else if (term.role == LBX_KEY) {
+			product *= MaxValue(EstimateValues(term), 1.0) * dataset->dataset.epochs.size();
+		}
+	}
+	return MinValue<double>(product, dataset->RowCount());
 }
 
 double TermSplitter::EstimateValues(const Term &key) const {
@@ -289,6 +389,15 @@ double TermSplitter::EstimateValues(const Term &key) const {
 		auto zone = ZoneOf(group, aggregate.time_column.GetIndex());
 		return MinValue<double>((double(zone.max) - double(zone.min)) / key.grain,
 		                        Distinct(aggregate.time_column.GetIndex()));
+	}
+	auto &time = aggregate.time_column;
+	if (auto function = time.IsValid()
+	                        ? TimeFunction::Of(context, *key.expression, time.GetIndex(), aggregate.settings.IsUTC())
+	                        : nullptr) {
+		auto zone = ZoneOf(group, time.GetIndex());
+		if (auto buckets = (double(zone.max) - double(zone.min)) / function->grain + 1; buckets <= SAMPLE_ROWS) {
+			return buckets;
+		}
 	}
 	// An expression is tried on a few rows. If nearly all differ, it does not reduce.
 	auto count = MinValue<idx_t>(SAMPLE_ROWS, group.rows);
@@ -318,6 +427,10 @@ double TermSplitter::Finish() {
 	if (aggregate.is_declaration ||
 	    std::none_of(terms.begin(), terms.end(), [](auto &term) { return term.IsMeasure(); })) {
 		Count(EveryRow());
+	}
+	auto is_computed_sum = [](auto &term) { return term.role == LBX_SUM && FunctionName(*term.expression) == "+"; };
+	if (!aggregate.is_declaration && std::count_if(terms.begin(), terms.end(), is_computed_sum) > ADDITION_SUMS_MAX) {
+		declined = "DuckDB computes its many sums of additions from a few";
 	}
 	double product = 1, largest = 1;
 	for (idx_t i = 0; i < terms.size() && declined.empty(); i++) {

@@ -10,6 +10,13 @@ public:
 	// Columns of the dataset are bound to `dataset_table`. The results refer to terms by `partial_table`.
 	TermSplitter(ClientContext &context, EpochAggregate &aggregate, idx_t dataset_table, idx_t partial_table);
 
+	// Whether the call is a quantile, a variance or a regression, or a distinct count of more values than are worth
+	// grouping by.
+	bool NeedsSet(const Expression &call) const;
+	// In the place of Split, for all groups and calls of an aggregate with such a call. The groups become the keys as
+	// they are, so that the kernels can finish each group's measures.
+	void SplitExactly(Bound &expression);
+
 	// Whether it reads no other relation.
 	bool IsOfDataset(const Expression &expression) const;
 	Bound Column(column_t column) const;
@@ -20,11 +27,20 @@ public:
 	// Last. Returns the estimated number of groups in a slice.
 	double Finish();
 
+	// The groups of all rows together, after Finish.
+	double AllGroups() const;
+
+	// An outer join above the partials adds rows in which all terms are NULL.
+	bool is_null_filled = false;
+	// The term whose order is that of the call which was split last, if it is a count or a plain sum.
+	duckdb::optional_idx ranked_term;
 	// Why the aggregate cannot be split.
 	string declined;
 
 private:
 	void ChooseTime(const vector<Bound> &conditions, const vector<Bound> &others);
+	// Narrows `range`, and returns whether that says all that the condition does.
+	bool IsCalendarRange(const Expression &condition, lbx_time_range &range) const;
 	void SplitColumns(Bound &expression);
 	void SplitCall(Bound &expression);
 	Bound SplitSum(duckdb::BoundAggregateExpression &call, MergeOptions::Kind kind);

@@ -42,6 +42,13 @@ StepRunner::StepRunner(ClientContext &context, const EpochAggregate &aggregate, 
 		                                     : OverInput(OverSource(term)));
 		executor.AddExpression(*expressions.back());
 		value_types.push_back(expressions.back()->return_type);
+		if (term.role == LBX_KEY) {
+			bool may_be_of_time = !merges && time_column.IsValid() && !ColumnOf(*term.expression);
+			time_functions.push_back(
+				may_be_of_time
+					? TimeFunction::Of(context, *term.expression, time_column.GetIndex(), aggregate.settings.IsUTC())
+					: nullptr);
+		}
 	}
 	for (auto column : decoded) {
 		input_types.push_back(source->types[column]);
@@ -177,6 +184,7 @@ void StepRunner::ScanGroup(idx_t group, idx_t begin, idx_t end, Totals &totals) 
 		return;
 	}
 	budget->Spend(end - begin);
+	FindTimeSteps(group);
 	// Rows that pass are gathered into full vectors.
 	sel_t selected[2 * STANDARD_VECTOR_SIZE];
 	idx_t pending = 0;
@@ -228,7 +236,14 @@ void StepRunner::AddRows(idx_t group, Slice slice, Totals &totals) {
 		}
 	}
 	values.Reset();
-	executor.Execute(input, values);
+	executor.SetChunk(input);
+	for (idx_t i = 0; i < values.ColumnCount(); i++) {
+		if (i < aggregate.key_count && time_steps[i]) {
+			DecodeSteps(group, slice, *time_steps[i], values.data[i]);
+		} else {
+			executor.ExecuteExpression(i, values.data[i]);
+		}
+	}
 	keys.Reset();
 	for (idx_t i = 0; i < aggregate.key_count; i++) {
 		if (auto &term = aggregate.terms[aggregate.outputs[i]]; term.is_bucket) {
@@ -267,6 +282,29 @@ void StepRunner::DecodeBuckets(idx_t group, const Slice &slice, int64_t width, V
 			ticks[row] = bucket = start;
 		}
 	}
+}
+
+void StepRunner::FindTimeSteps(idx_t group) {
+	time_steps.clear();
+	for (auto &function : time_functions) {
+		auto &rows = source->Group(group);
+		auto zone = function ? ZoneOf(rows, time_column.GetIndex()) : Zone{0, 0, true};
+		time_steps.push_back(
+			zone.has_nulls ? nullptr : TimeSteps::Of(context, *function, zone.min, zone.max, false, rows.rows / 16));
+	}
+}
+
+void StepRunner::DecodeSteps(idx_t group, const Slice &slice, TimeSteps &steps, Vector &result) {
+	auto &type = source->types[time_column.GetIndex()];
+	Vector times(type);
+	DecodeCopy(type, source->Group(group).columns[time_column.GetIndex()], slice, times);
+	bool is_date = type.InternalType() == PhysicalType::INT32;
+	auto data = FlatVector::GetData(times);
+	SelectionVector ids(slice.count);
+	for (idx_t row = 0; row < slice.count; row++) {
+		ids[row] = steps.ids[steps.IntervalOf(is_date ? Load<int32_t>(data + 4 * row) : Load<int64_t>(data + 8 * row))];
+	}
+	result.Slice(steps.Values(), ids, slice.count);
 }
 
 void StepRunner::AddStatistics(idx_t group, Totals &totals) {

@@ -25,6 +25,8 @@ private:
 	void AddRows(idx_t group, Slice slice, Totals &totals);
 	void DecodeInput(idx_t group, const Slice &slice);
 	void DecodeBuckets(idx_t group, const Slice &slice, int64_t width, Vector &result);
+	void DecodeSteps(idx_t group, const Slice &slice, TimeSteps &steps, Vector &result);
+	void FindTimeSteps(idx_t group);
 	void AddStatistics(idx_t group, Totals &totals);
 
 	ClientContext &context;
@@ -40,6 +42,9 @@ private:
 	duckdb::TableFilterSet filters;
 	unique_ptr<Predicates> predicates;
 	vector<Bound> expressions;
+	// For each key that is a function of the time: that, and if they are few, its values in the current row group.
+	vector<unique_ptr<TimeFunction>> time_functions;
+	vector<unique_ptr<TimeSteps>> time_steps;
 	duckdb::ExpressionExecutor executor, residual_executor;
 	DataChunk input, values, keys;
 };

@@ -148,6 +148,31 @@ optional_idx RangeOf(const Expression &condition, bool is_utc, lbx_time_range &r
 	return ColumnOf(*side) ? ColumnOf(*side)->binding.column_index : optional_idx();
 }
 
+lbx_time_range Intersection(const lbx_time_range &a, const lbx_time_range &b) {
+	return {a.is_set || b.is_set, MaxValue(a.low, b.low), MinValue(a.high, b.high)};
+}
+
+lbx_time_range HullOf(const Expression &condition, bool is_utc) {
+	if (condition.GetExpressionClass() == ExpressionClass::BOUND_BETWEEN) {
+		auto &between = condition.Cast<BoundBetweenExpression>();
+		BoundComparisonExpression lower(between.LowerComparisonType(), between.input->Copy(), between.lower->Copy());
+		BoundComparisonExpression upper(between.UpperComparisonType(), between.input->Copy(), between.upper->Copy());
+		return Intersection(HullOf(lower, is_utc), HullOf(upper, is_utc));
+	}
+	if (condition.GetExpressionClass() != ExpressionClass::BOUND_CONJUNCTION) {
+		lbx_time_range range;
+		return RangeOf(condition, is_utc, range).IsValid() ? range : ALL_TIMES;
+	}
+	auto &parts = condition.Cast<BoundConjunctionExpression>().children;
+	auto hull = HullOf(*parts[0], is_utc);
+	for (idx_t i = 1; i < parts.size(); i++) {
+		auto own = HullOf(*parts[i], is_utc);
+		lbx_time_range both{hull.is_set && own.is_set, MinValue(hull.low, own.low), MaxValue(hull.high, own.high)};
+		hull = condition.GetExpressionType() == ExpressionType::CONJUNCTION_AND ? Intersection(hull, own) : both;
+	}
+	return hull;
+}
+
 static int64_t IntervalGrain(const Expression &expression) {
 	auto value = ConstantOf(expression);
 	bool is_interval = value && !value->IsNull() && value->type().id() == LogicalTypeId::INTERVAL;
@@ -186,7 +211,7 @@ static int64_t AlignmentOf(const Expression &expression, column_t time, bool is_
 	return CommonGrain(AlignmentOf(*arguments[0], time, is_utc), IntervalGrain(*arguments.back()));
 }
 
-static bool ShowsDateOnly(string format) {
+bool ShowsDateOnly(string format) {
 	for (auto field : {"YYYY", "Month", "Mon", "MM", "DD", "FM", "%Y", "%m", "%d", "%b", "%B"}) {
 		format = StringUtil::Replace(format, field, "-");
 	}

@@ -38,8 +38,6 @@ bool Totals::Merge(Partial &partial) {
 }
 
 shared_ptr<Partial> Totals::Finish() {
-	// What a vector and the first block of a string heap take besides the values.
-	constexpr idx_t VECTOR_BYTES = 256, HEAP_BYTES = 2048;
 	auto partial = make_shared_ptr<Partial>();
 	auto count = grouping.Count();
 	partial->rows.data.reserve(aggregate.outputs.size());
@@ -51,20 +49,28 @@ shared_ptr<Partial> Totals::Finish() {
 		} else {
 			partial->bytes += measures[i - aggregate.key_count]->Finish(column);
 		}
+		if (term.ids) {
+			partial->ids.push_back(term.ids);
+		}
+	}
+	partial->Finish(count);
+	return partial;
+}
+
+void Partial::Finish(idx_t count) {
+	// What a vector and the first block of a string heap take besides the values.
+	constexpr idx_t VECTOR_BYTES = 256, HEAP_BYTES = 2048;
+	for (auto &column : rows.data) {
 		auto physical = column.GetType().InternalType();
 		idx_t heap = 0;
 		for (idx_t row = 0; physical == PhysicalType::VARCHAR && row < count; row++) {
 			auto &text = FlatVector::GetData<string_t>(column)[row];
 			heap += FlatVector::IsNull(column, row) || text.IsInlined() ? 0 : text.GetSize();
 		}
-		partial->bytes += VECTOR_BYTES + count * GetTypeIdSize(physical) + (heap ? HEAP_BYTES + heap + heap / 2 : 0);
-		if (term.ids) {
-			partial->ids.push_back(term.ids);
-		}
+		bytes += VECTOR_BYTES + count * GetTypeIdSize(physical) + (heap ? HEAP_BYTES + heap + heap / 2 : 0);
 	}
-	partial->rows.SetCapacity(MaxValue<idx_t>(count, 1));
-	partial->rows.SetCardinality(count);
-	return partial;
+	rows.SetCapacity(MaxValue<idx_t>(count, 1));
+	rows.SetCardinality(count);
 }
 
 } // namespace lbx

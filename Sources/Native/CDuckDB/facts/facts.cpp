@@ -214,7 +214,7 @@ static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOpe
 		auto snapshot = aggregate->Dataset();
 		if (auto relation = FindRelation(*state->facts, *snapshot)) {
 			bool is_own = aggregate->time_column == snapshot->dataset.time_column;
-			AddTimeRange(*relation, *snapshot, is_own ? aggregate->range : ALL_TIMES);
+			AddTimeRange(*relation, *snapshot, is_own ? aggregate->written_range : ALL_TIMES);
 		}
 	}
 }

@@ -15,16 +15,40 @@ typedef struct lbx_estimate {
 	uint64_t rows, epochs;
 	uint64_t slice_rows, slice_groups; // of a typical slice
 	bool has_joins;
+	// If the scan kernels can compute it: the groups that they would return for all rows. Otherwise 0.
+	uint64_t kernel_groups;
 } lbx_estimate;
 
 // Returns NULL to admit an aggregate, or a malloc'ed reason.
 typedef char *(*lbx_admit)(void *context, const lbx_estimate *estimate);
 // NULL turns matching off. The context must live until the next call. `declares`: plans define rollups and never run.
 void lbx_connection_set_admission(duckdb_connection connection, lbx_admit admit, void *context, bool declares);
+
+// The scan kernels: `run` takes an lbx_kernel_request and returns an lbx_kernel_status. Plans keep them, and `release`
+// is called after the last.
+typedef struct lbx_kernels {
+	void *context;
+	uint32_t (*run)(void *context, const char *dataset, const void *request);
+	void (*release)(void *context);
+} lbx_kernels;
+// For what is planned from now on. NULL: none.
+void lbx_connection_set_kernels(duckdb_connection connection, const lbx_kernels *kernels);
 // Once for each instance.
 char *lbx_acceleration_install(duckdb_connection connection);
 
-typedef enum lbx_role { LBX_KEY, LBX_FILTER, LBX_COUNT, LBX_SUM, LBX_MIN, LBX_MAX, LBX_BITMAP, LBX_COLUMN } lbx_role;
+// Rollups store these numbers. The last two cannot be merged: the kernels compute them over all rows at once.
+typedef enum lbx_role {
+	LBX_KEY,
+	LBX_FILTER,
+	LBX_COUNT,
+	LBX_SUM,
+	LBX_MIN,
+	LBX_MAX,
+	LBX_BITMAP,
+	LBX_COLUMN,
+	LBX_DISTINCT,
+	LBX_STATISTIC
+} lbx_role;
 
 // An expression over the dataset's columns, and what the aggregate does with it.
 typedef struct lbx_term {
@@ -64,6 +88,8 @@ typedef struct lbx_aggregate_view {
 	const lbx_slice *slices;
 	size_t slice_count;
 	bool has_joins;
+	bool has_kernel; // the scan kernels can compute it; bitmaps only by counting over all rows at once
+	uint64_t slice_groups;
 } lbx_aggregate_view;
 
 typedef struct lbx_step {
@@ -72,6 +98,7 @@ typedef struct lbx_step {
 	uint64_t first_row, rows;
 	lbx_time_range range;
 	bool is_merged; // part of one more result, also if it is cached
+	bool is_kernel; // a scan of the dataset, by the kernels
 } lbx_step;
 
 lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *aggregate);
@@ -81,8 +108,9 @@ char *lbx_aggregate_label(const lbx_aggregate *aggregate, size_t term);
 char *lbx_aggregate_store(const lbx_aggregate *aggregate, size_t term);
 
 // For the plan's next run, which otherwise scans every slice. Results of steps over the dataset are retained up to
-// `retained_bytes_max`.
-void lbx_aggregate_assign(lbx_aggregate *aggregate, const lbx_step *steps, size_t count, uint64_t retained_bytes_max);
+// `retained_bytes_max`. Unless `wants_steps`, the kernels compute their steps together, and leave no result.
+void lbx_aggregate_assign(lbx_aggregate *aggregate, const lbx_step *steps, size_t count, uint64_t retained_bytes_max,
+                          bool wants_steps);
 // Ends the assignment. Sets one entry for each step: its complete result, or NULL. One more entry follows for
 // the merged steps together.
 void lbx_aggregate_collect(lbx_aggregate *aggregate, lbx_partial **results, size_t count);

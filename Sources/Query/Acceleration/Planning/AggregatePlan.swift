@@ -1,6 +1,7 @@
 // Chooses a provider for each epoch: statistics, the smallest rollup that covers the query, a cached partial, or a scan.
 // Every row that passes the query's time range is in exactly one step. It asks nobody and takes O(slices + rollups).
 package import DuckDBKit
+internal import Platform
 
 /// How much each provider does for a query.
 package struct ProviderSummary: Sendable, Equatable {
@@ -42,6 +43,12 @@ package struct AggregatePlan: Sendable {
         var epochs: [(id: UInt64, rows: Range<Int>, range: TickRange?)] = []
     }
 
+    struct CachedStep: Sendable {
+        let partial: PartialAggregate
+        let rows: Range<Int>
+        let range: TickRange?
+    }
+
     package let aggregate: EpochAggregate
     package private(set) var summary = ProviderSummary()
     let shape: String
@@ -49,6 +56,12 @@ package struct AggregatePlan: Sendable {
     /// The steps whose results are worth caching.
     private(set) var scans: [(step: Int, key: PartialCache.Key, rows: Int)] = []
     private(set) var uses: [Use]
+    /// One of the cached partials that it uses, drawn for a check.
+    private(set) var cachedStep: CachedStep?
+    private let draw: Int = Int(truncatingIfNeeded: Clock.system.monotonicNanos() >> 4 & 0xFF_FFFF)
+    private var usesKernel: Bool = false
+    /// The kernels finish each group's distinct counts or statistics, so they must see all rows.
+    private var isWhole: Bool = false
     /// Rows that the query reads without acceleration.
     private(set) var plainRows = 0
     /// The slices whose partials are also cached as one, and their steps.
@@ -63,8 +76,11 @@ package struct AggregatePlan: Sendable {
     ) {
         (self.aggregate, self.shape) = (aggregate, shape)
         let covering = rollups.filter { $0.definition.covers(aggregate) }.sorted { $0.rows < $1.rows }
-        uses = covering.map { Use(rollup: $0, bucket: $0.definition.bucket(for: aggregate)) }
+        let paying = covering.filter { $0.isDeclared || !aggregate.hasKernel || $0.beatsKernels(on: aggregate) }
+        uses = paying.map { Use(rollup: $0, bucket: $0.definition.bucket(for: aggregate)) }
         if uses.isEmpty { planMerge(merged) }
+        chooseKernel(cached)
+        let cached = isWhole ? [:] : cached
         for epoch in aggregate.epochs {
             let needed = epoch.lazy.filter { !$0.isPruned && aggregate.range?.overlaps($0.times) ?? true }
             guard !needed.isEmpty else { continue }
@@ -80,6 +96,26 @@ package struct AggregatePlan: Sendable {
         uses.removeAll { $0.epochs.isEmpty }
         summary.rollups = uses.map(\.rollup.name)
         if uses.isEmpty { summary.withoutRollup = reason(covering.first, hasRollups: !rollups.isEmpty) }
+    }
+
+    /// Whether the kernels are to leave a partial for each of their steps.
+    var wantsSteps: Bool {
+        !isWhole && scans.count * aggregate.sliceGroups <= AccelerationLimits.kernelPartialGroupsMax
+    }
+
+    private mutating func chooseKernel(_ cached: PartialCache.Partials) {
+        guard aggregate.hasKernel else { return }
+        isWhole = aggregate.terms.contains { $0.role == .distinct || $0.role == .statistic }
+        let hasBitmaps = aggregate.terms.contains { $0.role == .bitmap }
+        if hasBitmaps, !isWhole {
+            let known = Set(cached.keys.map(\.epoch)).union((reused?.slices ?? []).map(\.epoch))
+            let missing = aggregate.slices.filter { slice in
+                !slice.isPruned && aggregate.range?.overlaps(slice.times) ?? true && !known.contains(slice.epoch)
+            }
+            isWhole = missing.reduce(0) { $0 + $1.rows.count } > AccelerationLimits.bitmapRowsMax
+        }
+        usesKernel = isWhole || !hasBitmaps
+        if isWhole { (mergedSlices, mergedSteps, reused, steps, summary) = ([], [], nil, [], ProviderSummary()) }
     }
 
     /// The newest epoch is left out, since the next refresh may replace it. Groups by time would not shrink.
@@ -117,12 +153,20 @@ package struct AggregatePlan: Sendable {
 
     private func reason(_ covering: Rollup?, hasRollups: Bool) -> String {
         if plainRows == 0 { return "statistics answer it" }
-        if aggregate.terms.contains(where: { $0.role == .bitmap }) { return "rollups hold no large distinct counts" }
+        if let statistic = aggregate.terms.firstIndex(where: { $0.role == .statistic }) {
+            return "\(aggregate.label(ofTerm: statistic)) cannot be merged from sums and counts"
+        }
+        if aggregate.terms.contains(where: { $0.role == .bitmap || $0.role == .distinct }) {
+            return "rollups hold no large distinct counts"
+        }
         guard let covering else {
             return hasRollups
                 ? "no rollup has its dimensions, measures and time grain" : "the dataset has no rollup yet"
         }
         guard covering.state == .ready else { return "rollup \(covering.name) is \(covering.state.rawValue)" }
+        guard covering.isDeclared || !aggregate.hasKernel || covering.beatsKernels(on: aggregate) else {
+            return "scanning is faster than rollup \(covering.name)"
+        }
         return "rollup \(covering.name) has no whole time bucket of the range"
     }
 
@@ -171,6 +215,9 @@ package struct AggregatePlan: Sendable {
             // The slices of an evicted epoch are not those that it had in memory.
             if !slice.isEvicted, let partial = cached[key] {
                 summary.cachedSlices += 1
+                if draw % summary.cachedSlices == 0 {
+                    cachedStep = CachedStep(partial: partial, rows: slice.rows, range: range)
+                }
                 steps.append(.cached(partial))
                 continue
             }
@@ -185,7 +232,8 @@ package struct AggregatePlan: Sendable {
                 summary.rows += slice.rows.count
                 scans.append((steps.count, key, slice.rows.count))
             }
-            steps.append(.scan(rows: slice.rows, range))
+            let isKernel = usesKernel && !(range == nil && slice.isInStatistics)
+            steps.append(isKernel ? .kernel(rows: slice.rows, range) : .scan(rows: slice.rows, range))
         }
     }
 }

@@ -40,6 +40,8 @@ struct Rollup: Sendable {
     let usage = Usage()
     var state = State.building
     var reason: String?
+    /// It failed for a reason that passes, a full disk.
+    var isWorthRetrying: Bool = false
     private(set) var parts: [Part] = []
     /// By epoch.
     private(set) var places: [UInt64: Place] = [:]
@@ -53,6 +55,12 @@ struct Rollup: Sendable {
 
     var bytes: Int { parts.reduce(0) { $0 + $1.bytes } }
     var isUsable: Bool { state == .ready || state == .building }
+
+    /// Whether reading it takes less time than the scan kernels need for the rows that it stands for.
+    func beatsKernels(on aggregate: EpochAggregate) -> Bool {
+        let datasetRows = aggregate.slices.last?.rows.upperBound ?? 0
+        return rows <= AccelerationLimits.freeRows / 2 || rows * AccelerationLimits.rollupRowCost <= datasetRows
+    }
 
     mutating func setParts(_ parts: [Part]) {
         (self.parts, places, rows) = (parts, [:], parts.reduce(0) { $0 + $1.snapshot.rowCount })

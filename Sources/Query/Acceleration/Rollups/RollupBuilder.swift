@@ -28,7 +28,10 @@ struct RollupBuilder {
         else { return nil }
         guard !definition.terms.isEmpty else { return epochs.count }
         let sample = largest.prefix(AccelerationLimits.sampleRowsMax)
-        let groupsMax = sample.count / AccelerationLimits.reductionMin
+        // A larger rollup must also beat the scan kernels.
+        let free = Int(Double(AccelerationLimits.freeRows / 2) * Double(sample.count) / Double(dataset.rowCount))
+        let groupsMax = min(
+            sample.count / AccelerationLimits.reductionMin, max(free, sample.count / AccelerationLimits.rollupRowCost))
         guard let partial = try? connection.compute(.scan(rows: sample, nil), of: aggregate, groupsMax: groupsMax)
         else { return nil }
         return Int(Double(partial.batch.rowCount) * Double(dataset.rowCount) / Double(sample.count))

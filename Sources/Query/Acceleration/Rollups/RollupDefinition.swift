@@ -105,7 +105,7 @@ extension RollupNeed {
             definition.time = RollupDefinition.Time(column: term(time), bucket: day, ticksPerDay: day)
         }
         for (index, own) in aggregate.terms.enumerated() where own.role != .column {
-            guard own.role != .bitmap else { return nil }
+            guard ![.bitmap, .distinct, .statistic].contains(own.role) else { return nil }
             if own.isMeasure {
                 definition.measures.insert(term(index))
                 continue

@@ -11,23 +11,29 @@ struct RollupFiles {
 
     private static let manifest = "rollup.json"
     /// Signatures and the meaning of functions are those of one DuckDB.
-    private static let format = "1 " + Database.version
+    private static let format = "2 " + Database.version
+    /// Its terms could be named by a query's labels. Its definitions are kept, and its rows are computed again.
+    private static let labelledFormat: String = "1 " + Database.version
 
     func folder(of rollup: Rollup) -> String {
         directory + "/" + stableDigest([rollup.name, rollup.definition.digest])
     }
 
     func load() -> [Rollup] {
-        ((try? Files.list(directory)) ?? []).compactMap { entry in
+        ((try? Files.list(directory)) ?? []).filter { $0.name != IndexFile.name }.compactMap { entry in
             let folder = directory + "/" + entry.name
             guard let json = try? JSON.parse(utf8: Files.read(folder + "/" + Self.manifest)),
-                json["format"]?.string == Self.format,
+                let format = json["format"]?.string, format == Self.format || format == Self.labelledFormat,
                 let definition = json["definition"].flatMap(RollupDefinition.init(json:)),
                 case var rollup = Rollup(definition, declaredAs: json["declared"]?.string),
                 self.folder(of: rollup) == folder
             else {
                 try? Files.removeTree(folder)
                 return nil
+            }
+            guard format == Self.format else {
+                try? removeUnused(of: rollup)
+                return rollup
             }
             if let reason = json["quarantined"]?.string {
                 (rollup.state, rollup.reason) = (.quarantined, reason)

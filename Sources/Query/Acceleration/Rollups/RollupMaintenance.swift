@@ -4,6 +4,7 @@ internal import Base
 internal import DuckDBKit
 internal import Glibc
 internal import Platform
+internal import ScanKernels
 
 /// Used by the maintenance thread alone.
 final class RollupMaintenance: @unchecked Sendable {
@@ -32,31 +33,62 @@ final class RollupMaintenance: @unchecked Sendable {
         if hasChanged {
             follow(status.declared)
             dataset.state.withLock { $0.partials.keep(epochs: Set(snapshot.epochIDs)) }
+            dataset.kernels.keep(epochs: Set(snapshot.epochIDs))
+        }
+        saveIndexes()
+        if let check = dataset.state.withLock({ exchange(&$0.partialCheck, with: nil) }),
+            (try? check.agrees(makeBuilder(snapshot, accelerator))) == false
+        {
+            distrustPartials(of: status, accelerator)
         }
         let demands = takeDemands(at: accelerator.now)
         guard !rollups.isEmpty || (demands ?? []).reduce(0, { $0 + $1.heat }) >= AccelerationLimits.heatToBuild else {
             return
         }
-        let builder = RollupBuilder(connection: try accelerator.connection(), dataset: snapshot, files: files) {
-            accelerator.isStopped
-        }
+        let builder = try makeBuilder(snapshot, accelerator)
         for check in checks where (try? check.agrees(builder)) == false {
             // Before, for whoever sees the quarantine; after, for results that the rollup gave meanwhile.
             accelerator.distrustResults()
             quarantine(check.rollup, of: status)
             accelerator.distrustResults()
         }
-        for index in rollups.indices where hasChanged {
-            // A declared rollup that failed is tried again with each new snapshot.
-            if rollups[index].isUsable || rollups[index].isDeclared && rollups[index].state == .failed {
-                build(index, builder)
-            }
+        for (index, rollup) in rollups.enumerated() {
+            // A rollup that met a full disk is tried again with each advice, a declared one also with each new snapshot.
+            let retries = rollup.isDeclared && hasChanged || rollup.isWorthRetrying && (hasChanged || demands != nil)
+            if rollup.isUsable ? hasChanged : rollup.state == .failed && retries { build(index, builder) }
         }
         if let demands { advise(demands, builder) }
     }
 
+    private func makeBuilder(_ snapshot: RelationSnapshot, _ accelerator: Accelerator) throws(LeibrixError)
+        -> RollupBuilder
+    {
+        RollupBuilder(connection: try accelerator.connection(), dataset: snapshot, files: files) {
+            accelerator.isStopped
+        }
+    }
+
+    private func saveIndexes() {
+        let indexes = dataset.kernels.indexes
+        let signatures = Set(indexes.map(\.signature))
+        guard dataset.state.withLock({ exchange(&$0.savedIndexes, with: signatures) }) != signatures else { return }
+        // Without the file the same queries ask for the same indexes again.
+        try? IndexFile(directory: files.directory).save(indexes)
+    }
+
+    private func distrustPartials(of status: DatasetStatus, _ accelerator: Accelerator) {
+        Log.error("partials.quarantined", .text("tenant", status.tenant), .text("dataset", status.name))
+        dataset.state.withLock { state in
+            state.distrustsPartials = true
+            state.partials.share(0, withRollupBytes: 0)
+        }
+        dataset.kernels.clear()
+        accelerator.distrustResults()
+    }
+
     private func load(learns: Bool) {
         isLoaded = true
+        IndexFile(directory: files.directory).restore(into: dataset.kernels)
         rollups = files.load()
         if !learns { remove { !$0.isDeclared } }
         // Demand is not stored: a rollup starts with the heat that it was built for.
@@ -141,6 +173,7 @@ final class RollupMaintenance: @unchecked Sendable {
             let labels = failing.map(\.label).joined(separator: ", ")
             rollup.reason = isOfRow ? "\(labels) fails on a row" : error.message
             rollup.state = .failed
+            rollup.isWorthRetrying = error.code == .diskFull
             rollup.setParts([])
             try? Files.removeTree(files.folder(of: rollup))
             dataset.state.withLock { $0.hasNewDemand = !failing.isEmpty || $0.hasNewDemand }

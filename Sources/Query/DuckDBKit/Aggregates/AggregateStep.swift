@@ -13,15 +13,18 @@ package struct TickRange: Sendable, Hashable {
 package enum AggregateStep: Sendable {
     case cached(PartialAggregate)
     case scan(rows: Range<Int>, TickRange?)
+    /// A scan of whole row groups by the scan kernels.
+    case kernel(rows: Range<Int>, TickRange?)
     /// The snapshot's columns are named by their terms' signatures.
     case rollup(RelationSnapshot, rows: Range<Int>, TickRange?)
 
     var coded: lbx_step {
         var step = unsafe lbx_step()
         if case .rollup(let snapshot, _, _) = self { unsafe step.rollup = unsafe snapshot.handle }
+        if case .kernel = self { unsafe step.is_kernel = true }
         switch self {
         case .cached(let partial): unsafe step.cached = unsafe partial.handle
-        case .scan(let rows, let range), .rollup(_, let rows, let range):
+        case .scan(let rows, let range), .kernel(let rows, let range), .rollup(_, let rows, let range):
             unsafe step.first_row = UInt64(rows.lowerBound)
             unsafe step.rows = UInt64(rows.count)
             unsafe step.range = lbx_time_range(is_set: range != nil, low: range?.low ?? .min, high: range?.high ?? .max)

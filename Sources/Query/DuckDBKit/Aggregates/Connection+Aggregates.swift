@@ -12,6 +12,8 @@ package final class AggregateAdmission: Sendable {
         package let sliceRows: Int
         package let sliceGroups: Int
         package let hasJoins: Bool
+        /// If the scan kernels can compute it: the groups that they would return for all rows.
+        package let kernelGroups: Int?
     }
 
     /// For the query of CREATE ROLLUP, whose plan is never run.
@@ -19,25 +21,53 @@ package final class AggregateAdmission: Sendable {
 
     fileprivate let refusal: @Sendable (Estimate) -> String?
 
+    fileprivate let kernels: (any AggregateKernels)?
+
     /// `refusal` returns why not, or nil. It is called from inside DuckDB.
-    package init(refusal: @escaping @Sendable (Estimate) -> String?) { self.refusal = refusal }
+    package init(kernels: (any AggregateKernels)? = nil, refusal: @escaping @Sendable (Estimate) -> String?) {
+        (self.kernels, self.refusal) = (kernels, refusal)
+    }
+}
+
+/// The scan kernels, as a plan calls them on DuckDB's threads. Plans keep a reference.
+package protocol AggregateKernels: AnyObject, Sendable {
+    /// Takes an `lbx_kernel_request`, and returns an `lbx_kernel_status`.
+    func run(_ request: OpaquePointer, dataset: String) -> UInt32
 }
 
 extension Connection {
     /// For what is planned from now on; nil turns acceleration off.
     package func setAdmission(_ admission: AggregateAdmission?) {
         self.admission = admission
+        setKernels(admission?.kernels)
         guard let admission else { return unsafe lbx_connection_set_admission(handle, nil, nil, false) }
         let admit: lbx_admit = { context, estimate in
             guard let context = unsafe context, let known = unsafe estimate?.pointee else { return nil }
             let reason = unsafe Unmanaged<AggregateAdmission>.fromOpaque(context).takeUnretainedValue().refusal(
                 AggregateAdmission.Estimate(
                     dataset: String(cString: known.dataset), rows: Int(known.rows), epochs: Int(known.epochs),
-                    sliceRows: Int(known.slice_rows), sliceGroups: Int(known.slice_groups), hasJoins: known.has_joins))
+                    sliceRows: Int(known.slice_rows), sliceGroups: Int(known.slice_groups), hasJoins: known.has_joins,
+                    kernelGroups: known.kernel_groups > 0 ? Int(known.kernel_groups) : nil))
             return unsafe reason.flatMap { unsafe strdup($0) }
         }
         let context = unsafe Unmanaged.passUnretained(admission).toOpaque()
         unsafe lbx_connection_set_admission(handle, admit, context, admission === AggregateAdmission.declaration)
+    }
+
+    private func setKernels(_ kernels: (any AggregateKernels)?) {
+        final class Box {
+            let kernels: any AggregateKernels
+            init(_ kernels: any AggregateKernels) { self.kernels = kernels }
+        }
+        guard let kernels else { return unsafe lbx_connection_set_kernels(handle, nil) }
+        var native = unsafe lbx_kernels()
+        unsafe native.context = unsafe Unmanaged.passRetained(Box(kernels)).toOpaque()
+        unsafe native.run = { box, dataset, request in
+            unsafe Unmanaged<Box>.fromOpaque(box.unsafelyUnwrapped).takeUnretainedValue().kernels.run(
+                OpaquePointer(request.unsafelyUnwrapped), dataset: String(cString: dataset.unsafelyUnwrapped))
+        }
+        unsafe native.release = { unsafe Unmanaged<Box>.fromOpaque($0.unsafelyUnwrapped).release() }
+        unsafe lbx_connection_set_kernels(handle, &native)
     }
 
     /// Binds stored terms, keys first, to a dataset. With a `bucket` the first is the time column, which is grouped by

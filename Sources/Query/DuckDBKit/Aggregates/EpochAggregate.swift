@@ -6,7 +6,11 @@ internal import Glibc
 package final class EpochAggregate: @unchecked Sendable {
     /// An expression over the dataset's columns, and what the aggregate does with it.
     package struct Term: Sendable {
-        package enum Role: UInt32, Sendable { case key, filter, count, sum, min, max, bitmap, column }
+        package enum Role: UInt32, Sendable {
+            case key, filter, count, sum, min, max, bitmap, column
+            /// These have no results that could be merged: the scan kernels compute them over all rows at once.
+            case distinct, statistic
+        }
 
         package let role: Role
         /// Equal signatures mean equal values.
@@ -46,6 +50,10 @@ package final class EpochAggregate: @unchecked Sendable {
     package let range: TickRange?
     package let slices: [Slice]
     package let hasJoins: Bool
+    /// The scan kernels can compute it. They count the members of a bitmap, over all rows at once.
+    package let hasKernel: Bool
+    /// Estimated, in a typical slice.
+    package let sliceGroups: Int
     let handle: OpaquePointer
     /// Bound expressions may point to it.
     private let connection: Connection
@@ -59,6 +67,7 @@ package final class EpochAggregate: @unchecked Sendable {
         timeTerm = unsafe view.time_term < 0 ? nil : Int(view.time_term)
         ticksPerDay = unsafe view.day
         hasJoins = unsafe view.has_joins
+        (hasKernel, sliceGroups) = unsafe (view.has_kernel, Int(view.slice_groups))
         range = unsafe view.range.is_set ? TickRange(low: view.range.low, high: view.range.high) : nil
         terms = unsafe (0..<view.term_count).map { index in
             let term = unsafe lbx_aggregate_term(handle, index)
@@ -92,11 +101,14 @@ package final class EpochAggregate: @unchecked Sendable {
     }
 
     /// Sets the steps of the plan's next run, which retains so many bytes of what it computes from the dataset.
-    /// The steps at the indexes `merging` also leave one result together.
-    package func assign(_ steps: [AggregateStep], merging: [Int], retaining bytes: Int) {
+    /// The steps at the indexes `merging` also leave one result together. Unless `wantsSteps`, those of the kernels
+    /// are computed together and leave none.
+    package func assign(_ steps: [AggregateStep], merging: [Int], retaining bytes: Int, wantsSteps: Bool) {
         var coded = unsafe steps.map { unsafe $0.coded }
         for index in merging { unsafe coded[index].is_merged = true }
-        withExtendedLifetime(steps) { unsafe lbx_aggregate_assign(handle, coded, steps.count, UInt64(bytes)) }
+        withExtendedLifetime(steps) {
+            unsafe lbx_aggregate_assign(handle, coded, steps.count, UInt64(bytes), wantsSteps)
+        }
     }
 
     /// Ends the assignment. For each of its steps, and then for the merged ones: the complete result, if retained.

@@ -3,6 +3,7 @@
 #include "../rows.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
+#include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/types/timestamp.hpp"
 
 namespace lbx {
@@ -81,6 +82,16 @@ static ScalarFunction Stepwise(ScalarFunction function) {
 	return function;
 }
 
+// All that its bind finds is the session's calendar, so a rollup can store the call and bind it again.
+static ScalarFunction Storable(ScalarFunction function) {
+	function.SetSerializeCallback([](Serializer &, const optional_ptr<FunctionData>, const ScalarFunction &) {});
+	function.SetDeserializeCallback([](Deserializer &reader, ScalarFunction &own) {
+		vector<Bound> unused;
+		return own.GetBindCallback()(reader.Get<ClientContext &>(), own, unused);
+	});
+	return function;
+}
+
 void AddMoments(ClientContext &context, Functions &functions) {
 	const vector<LogicalType> sides = {LogicalType::TIMESTAMP_TZ, LogicalType::INTERVAL};
 	for (auto name : {"+", "-"}) {
@@ -89,7 +100,7 @@ void AddMoments(ClientContext &context, Functions &functions) {
 		for (auto function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 			if (std::is_permutation(sides.begin(), sides.end(), function.arguments.begin(), function.arguments.end())) {
 				function.name = name;
-				functions.Replace(Stepwise(WithinCalendar(function)));
+				functions.Replace(Storable(Stepwise(WithinCalendar(function))));
 			}
 		}
 	}

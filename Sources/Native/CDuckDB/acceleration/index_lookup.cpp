@@ -1,0 +1,63 @@
+#include "aggregate.hpp"
+
+#include "duckdb/planner/filter/conjunction_filter.hpp"
+#include "duckdb/planner/filter/optional_filter.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+// A smaller scan ends before the kernels have been asked.
+static constexpr idx_t LOOKUP_ROWS_MIN = 100000;
+
+// The conditions that hold for the whole scan. Those of joins and of a Top-N may be left out.
+static void CollectConditions(const TableFilter &filter, const Expression &column, vector<Bound> &conditions) {
+	switch (filter.filter_type) {
+	case TableFilterType::CONJUNCTION_AND:
+		for (auto &child : filter.Cast<ConjunctionAndFilter>().child_filters) {
+			CollectConditions(*child, column, conditions);
+		}
+		return;
+	case TableFilterType::OPTIONAL_FILTER:
+		if (auto &child = filter.Cast<OptionalFilter>().child_filter) {
+			CollectConditions(*child, column, conditions);
+		}
+		return;
+	case TableFilterType::CONSTANT_COMPARISON:
+	case TableFilterType::IN_FILTER:
+	case TableFilterType::EXPRESSION_FILTER:
+		conditions.push_back(filter.ToExpression(column));
+		return;
+	default:
+		return;
+	}
+}
+
+FoundRows FindRowsByIndex(ClientContext &context, const shared_ptr<Snapshot> &dataset, const vector<column_t> &columns,
+                          const TableFilterSet &filters, const vector<idx_t> &groups) {
+	if (dataset->dataset.id.empty() || dataset->RowCount() < LOOKUP_ROWS_MIN ||
+	    !context.registered_state->Get<Kernels>(Kernels::KEY)) {
+		return {};
+	}
+	vector<Bound> conditions;
+	for (auto &[slot, filter] : filters.filters) {
+		if (auto column = columns[slot]; column < dataset->ColumnCount()) {
+			CollectConditions(*filter, BoundColumnRefExpression(dataset->types[column], {0, column}), conditions);
+		}
+	}
+	auto picks_values = [](const Bound &condition) {
+		auto kind = condition->GetExpressionType();
+		return kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN;
+	};
+	if (std::none_of(conditions.begin(), conditions.end(), picks_values)) {
+		return {};
+	}
+	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
+	for (auto &condition : conditions) {
+		selection.Add(LBX_FILTER, std::move(condition));
+	}
+	selection.Finish();
+	selection.kernel = KernelPlan::Of(context, selection);
+	return selection.kernel ? LookUpRows(context, selection, groups) : FoundRows();
+}
+
+} // namespace lbx

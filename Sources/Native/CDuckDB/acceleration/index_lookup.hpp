@@ -1,0 +1,15 @@
+// An ordinary scan of a dataset asks the indexes of the scan kernels for its rows before it starts.
+#pragma once
+#include "../snapshot.hpp"
+
+#include "duckdb/planner/table_filter.hpp"
+
+namespace lbx {
+
+// By row group. No other row of such a group passes the filters.
+using FoundRows = std::unordered_map<idx_t, std::vector<uint32_t>>;
+
+FoundRows FindRowsByIndex(ClientContext &context, const shared_ptr<Snapshot> &dataset, const vector<column_t> &columns,
+                          const duckdb::TableFilterSet &filters, const vector<idx_t> &groups);
+
+} // namespace lbx

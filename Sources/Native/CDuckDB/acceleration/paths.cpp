@@ -1,0 +1,128 @@
+#include "paths.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+bool IsJoin(const LogicalOperator &op) {
+	return op.type == LogicalOperatorType::LOGICAL_COMPARISON_JOIN ||
+	       op.type == LogicalOperatorType::LOGICAL_ANY_JOIN || op.type == LogicalOperatorType::LOGICAL_DELIM_JOIN;
+}
+
+static bool FillsWithNulls(LogicalOperator &op, idx_t side) {
+	return IsJoin(op) && op.Cast<LogicalJoin>().join_type == (side == 0 ? JoinType::RIGHT : JoinType::LEFT);
+}
+
+// Whether each row of this input passes, repeats or is dropped by its own values.
+static bool PassesRows(LogicalOperator &op, idx_t side) {
+	if (!IsJoin(op)) {
+		return op.type == LogicalOperatorType::LOGICAL_PROJECTION || op.type == LogicalOperatorType::LOGICAL_FILTER ||
+		       op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT;
+	}
+	auto type = op.Cast<LogicalJoin>().join_type;
+	bool tests_left = type == JoinType::SEMI || type == JoinType::ANTI || type == JoinType::MARK;
+	// EXISTS. Its subquery reads the distinct values of some columns, which partial groups have as well.
+	if (op.type == LogicalOperatorType::LOGICAL_DELIM_JOIN) {
+		auto &join = op.Cast<LogicalComparisonJoin>();
+		auto &read = join.duplicate_eliminated_columns;
+		return side == 0 && tests_left && !join.delim_flipped &&
+		       std::all_of(read.begin(), read.end(), [](auto &column) { return ColumnOf(*column); });
+	}
+	return type == JoinType::INNER || type == JoinType::LEFT || type == JoinType::RIGHT || (side == 0 && tests_left);
+}
+
+shared_ptr<Snapshot> DatasetOf(const Path &path) {
+	return ScanOf(**path[0])->entry->relation.snapshot;
+}
+
+Path FindPath(unique_ptr<LogicalOperator> &plan) {
+	if (auto scan = ScanOf(*plan)) {
+		auto &snapshot = scan->entry->relation.snapshot;
+		return snapshot && !snapshot->dataset.id.empty() ? Path{&plan} : Path();
+	}
+	Path best;
+	for (idx_t side = 0; side < plan->children.size(); side++) {
+		auto path = PassesRows(*plan, side) ? FindPath(plan->children[side]) : Path();
+		if (!path.empty() && (best.empty() || DatasetOf(path)->RowCount() > DatasetOf(best)->RowCount())) {
+			best = std::move(path);
+		}
+	}
+	if (!best.empty()) {
+		best.push_back(&plan);
+	}
+	return best;
+}
+
+idx_t FirstFillingJoin(const Path &path) {
+	for (idx_t i = 1; i < path.size(); i++) {
+		auto &op = **path[i];
+		if (FillsWithNulls(op, path[i - 1] - op.children.data())) {
+			return i;
+		}
+	}
+	return path.size();
+}
+
+bool KeepsNull(const Expression &expression) {
+	if (expression.GetExpressionClass() == ExpressionClass::BOUND_CAST) {
+		return KeepsNull(*expression.Cast<BoundCastExpression>().child);
+	}
+	auto &name = FunctionName(expression);
+	if (name == "date_trunc" || name == "timezone") {
+		auto &arguments = expression.Cast<BoundFunctionExpression>().children;
+		return arguments.size() == 2 && ConstantOf(*arguments[0]) && KeepsNull(*arguments[1]);
+	}
+	return ColumnOf(expression);
+}
+
+bool RejectsNulls(const Expression &condition) {
+	auto kind = condition.GetExpressionType();
+	bool compares = (kind >= ExpressionType::COMPARE_EQUAL && kind <= ExpressionType::COMPARE_GREATERTHANOREQUALTO) ||
+	                kind == ExpressionType::COMPARE_BETWEEN;
+	bool rejects = false, is_first = true;
+	ExpressionIterator::EnumerateChildren(condition, [&](const Expression &child) {
+		bool decides = kind == ExpressionType::COMPARE_IN || kind == ExpressionType::COMPARE_BETWEEN
+		                   ? std::exchange(is_first, false)
+		                   : compares;
+		rejects |= decides && KeepsNull(child);
+	});
+	return rejects;
+}
+
+idx_t LargestDatasetRows(LogicalOperator &plan) {
+	if (auto scan = ScanOf(plan)) {
+		auto &snapshot = scan->entry->relation.snapshot;
+		return snapshot && !snapshot->dataset.id.empty() ? snapshot->RowCount() : 0;
+	}
+	idx_t rows = 0;
+	for (idx_t i = 0; plan.type != LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY && i < plan.children.size();
+	     i++) {
+		rows = MaxValue(rows, LargestDatasetRows(*plan.children[i]));
+	}
+	return rows;
+}
+
+Limit LimitBelow(LogicalOperator &op, const Limit &limit) {
+	constexpr idx_t COUNT_MAX = 100000;
+	if (op.type == LogicalOperatorType::LOGICAL_LIMIT) {
+		auto constant = [](const BoundLimitNode &node) {
+			return node.Type() == LimitNodeType::CONSTANT_VALUE ? MinValue(node.GetConstantValue(), COUNT_MAX)
+			                                                    : COUNT_MAX;
+		};
+		auto &own = op.Cast<LogicalLimit>();
+		auto count =
+			constant(own.limit_val) + (own.offset_val.Type() == LimitNodeType::UNSET ? 0 : constant(own.offset_val));
+		return {count < COUNT_MAX ? count : 0};
+	}
+	if (op.type == LogicalOperatorType::LOGICAL_ORDER_BY && !limit.column) {
+		auto &first = op.Cast<LogicalOrder>().orders[0];
+		auto column = ColumnOf(*first.expression);
+		return column ? Limit{limit.count, column->binding, first.type == OrderType::ASCENDING} : Limit();
+	}
+	if (op.type == LogicalOperatorType::LOGICAL_PROJECTION && limit.column) {
+		auto column = ColumnOf(*op.expressions[limit.column->column_index]);
+		return column ? Limit{limit.count, column->binding, limit.is_ascending} : Limit();
+	}
+	return op.type == LogicalOperatorType::LOGICAL_PROJECTION ? limit : Limit();
+}
+
+} // namespace lbx

@@ -1,0 +1,33 @@
+// The operators between an aggregate and the scan of a dataset, and the limit above it.
+#pragma once
+#include "expressions.hpp"
+
+namespace lbx {
+
+// Their places, from the scan upwards.
+using Path = vector<unique_ptr<duckdb::LogicalOperator> *>;
+
+// To the largest dataset whose rows pass, repeat or are dropped by their own values; empty if there is none.
+Path FindPath(unique_ptr<duckdb::LogicalOperator> &plan);
+shared_ptr<Snapshot> DatasetOf(const Path &path);
+bool IsJoin(const duckdb::LogicalOperator &op);
+// The place in the path of the lowest outer join that fills the dataset's columns with NULLs, or the path's size.
+idx_t FirstFillingJoin(const Path &path);
+// Whether it is a column under casts and truncations, which are NULL where that is.
+bool KeepsNull(const Expression &expression);
+// Whether a condition on the dataset drops the rows that an outer join has filled in, as a comparison does.
+bool RejectsNulls(const Expression &condition);
+// The rows of the largest dataset anywhere below the operator, short of another aggregate.
+idx_t LargestDatasetRows(duckdb::LogicalOperator &plan);
+
+// ORDER BY column LIMIT count above an operator, with nothing between them that drops rows.
+struct Limit {
+	idx_t count = 0;
+	std::optional<duckdb::ColumnBinding> column;
+	bool is_ascending = false;
+};
+
+// The limit as it holds for the input of the operator.
+Limit LimitBelow(duckdb::LogicalOperator &op, const Limit &limit);
+
+} // namespace lbx
