@@ -1,10 +1,13 @@
 """Traces as a real OTLP receiver (rotel) shows them. usage: tracing.py LEIBRIX FOLDER"""
+import http.server
 import os
 import pathlib
 import re
 import secrets
 import sys
+import threading
 
+import requests
 import rotel
 from check import checked, done, equal
 from own_server import Server, parquet_lake
@@ -20,6 +23,25 @@ RECEIVER = [
     "--otlp-http-endpoint", address, "--exporter", "blackhole",
     "--debug-log", "traces", "--debug-log-verbosity", "detailed",
 ]
+
+
+class BusyAtFirst(http.server.BaseHTTPRequestHandler):
+    """Stands before the receiver, and refuses the first export of each process."""
+
+    refused = set()
+
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        role, status = re.search(rb"leibrix-\w+", body)[0], 503
+        if role in self.refused:
+            with requests.Session() as session:
+                session.trust_env = False
+                headers = {"Content-Type": "application/json"}
+                status = session.post(f"http://{address}{self.path}", body, headers=headers).status_code
+        self.refused.add(role)
+        self.send_response_only(status)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
 
 
 def new_parent(flags="01"):
@@ -48,15 +70,19 @@ def expect_chain(traceparent, *names):
 
 
 with running(RECEIVER, log, address) as receiver:
-    with SmallCluster(program, folder, worker=FLAGS, gateway=FLAGS) as cluster:
+    busy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), BusyAtFirst)
+    threading.Thread(target=busy.serve_forever, daemon=True).start()
+    flags = ["--otel-endpoint", f"http://127.0.0.1:{busy.server_port}"]
+    with SmallCluster(program, folder, worker=flags, gateway=flags) as cluster:
         @checked
         def _():
-            """an HTTP request is one trace across gateway and worker, without its constants"""
+            """an HTTP request is one trace across gateway and worker, without its constants, though exports fail"""
             unsampled, parent = new_parent("00"), new_parent()
             for traceparent in unsampled, "00-bad", parent:
                 Client(cluster).rows("SELECT 'private', count(*) FROM range(3)", traceparent=traceparent)
             assert "range" in expect_chain(parent, "gateway POST /query", "worker SELECT")
-            equal(log.read_text().count("Span #"), 2)
+            # After a timeout a span may arrive twice.
+            equal(len(set(re.findall(r"^ *ID *: (.*)$", log.read_text(), re.M))), 2)
             assert "private" not in log.read_text()
 
         @checked
