@@ -7,29 +7,35 @@ BUILD = LD_PRELOAD=libmimalloc.so.2 MIMALLOC_LARGE_OS_PAGES=1 $(SWIFT) build
 # Tests/XCTMain.swift finds them without an index.
 BUILD_TESTS = $(BUILD) --disable-index-store --build-tests
 
-.PHONY: setup build library run test check lint bench docs fmt fuzz soak examples install package clean
+.PHONY: setup server build library run test check lint bench docs fmt fuzz soak examples install package clean
 
 setup:
 	@scripts/setup
 
 # SCRATCH=FOLDER builds there, and not in .build, which one build at a time can use.
-build: setup
-	$(BUILD) -c release --product leibrix $(if $(SCRATCH),--scratch-path $(SCRATCH))
+RELEASE = scripts/build $(or $(SCRATCH),.build)
+
+server: setup
+	@SWIFT="$(SWIFT)" $(RELEASE) leibrix
+
+# The server, and the benchmarks that `leibrix bench` starts.
+build: server
+	@SWIFT="$(SWIFT)" $(RELEASE) leibrix-bench
 
 # The C library, as libleibrix-c.so beside the executable. It is installed as libleibrix.so.
 library: build
-	$(BUILD) -c release --product leibrix-c $(if $(SCRATCH),--scratch-path $(SCRATCH))
+	@SWIFT="$(SWIFT)" $(RELEASE) leibrix-c
 
-# The demo: TPC-H as Iceberg tables, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
+# The demo: TPC-H and two dashboard pages, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
 # FROM=PATH_OR_URI serves your own tables instead.
-run: build
+run: server
 	.build/release/leibrix $(if $(FROM),up "$$FROM",demo --scale $(or $(SCALE),1)) $(if $(ONCE),--once)
 
 # What only the tests start is fetched while they compile.
 test:
 	@scripts/setup
 	@scripts/setup --tests & $(BUILD_TESTS) && wait $$!
-	scripts/test --width $(WIDTH) $(if $(CI),--retry)
+	scripts/test --width $(WIDTH) --retry
 
 # One suite, and no more built than it needs: make check T=SessionTests, or a part of it: F=PointTests.
 check:
@@ -51,6 +57,7 @@ docs:
 	@scripts/setup
 	$(BUILD) --product leibrix
 	.build/debug/leibrix check-config --reference > docs/operating/configuration.md
+	scripts/function-reference .build/debug/leibrix > docs/sql/function-reference.md
 
 fmt:
 	scripts/lint --fix
@@ -65,14 +72,14 @@ soak: build
 	@scripts/setup --tests
 	$(BUILD_TESTS)
 	LEIBRIX_SOAK=1 LEIBRIX_SOAK_SECONDS=$(or $(SECONDS),3600) LEIBRIX_QUERIES=$(or $(QUERIES),5000) \
-	  scripts/test --width $(WIDTH) --silence 10800 --filter 'SoakTests|CrashTests|CrashHistoryTests|KillTests|KilledTablesTests|KilledTableViewsTests|BackPressureTests|RefreshTests|DifferentialTests|AgreementTests|IcebergTests|SimulationTests|ShardTests|MutationTests'
+	  scripts/test --width $(WIDTH) --silence 10800
 
 # The programs of Examples/, from a package of their own that has this one as a dependency.
 examples:
 	@scripts/setup
 	for name in Trades FraudDetection IoT; do $(SWIFT) run --package-path Examples --scratch-path .build $$name || exit 1; done
 
-# BINARY=PATH takes another build than the release, with the libleibrix-c.so beside it.
+# BINARY=PATH takes another build than the release, with leibrix-bench and libleibrix-c.so beside it.
 BINARY ?= .build/release/leibrix
 PREFIX ?= /usr/local
 

@@ -177,10 +177,12 @@ let rooms: [Room] = [
     Room(5, "Cluster/Gateway", uses: [
         "TokenAuth", "Tracing",
         "SessionLink",
-        "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Session", "PostgresDoor", "HTTPDoor", "PostgresClient",
+        "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Doorway", "PostgresDoor", "HTTPDoor", "PostgresClient",
     ]),
     // Floor 6: what a user holds.
+    Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
     Room(6, "App/Leibrix", uses: [
+        "SampleDashboards",
         "HTTPClient", "TokenAuth", "Tracing",
         "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
@@ -196,9 +198,10 @@ let rooms: [Room] = [
         "CLeibrix", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "DatasetEngine", "Connectors", "StreamHost",
         "ValueFormats", "Leibrix",
     ]),
-    Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),
+    Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "SampleDashboards", "Leibrix"]),
+    Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
-        "Leibrix", "Benchmarks", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
+        "Leibrix", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
 ]
 
@@ -256,7 +259,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/EmbeddedTests", ["Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform"]),
-    ("App/ServerTests", ["leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("App/ServerTests", ["leibrix-cli", "leibrix-bench", "SampleDashboards", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform"]),
 ]
 
 /// `LEIBRIX_ONLY=SQLSyntaxTests swift test` builds that test target and what it needs, nothing else.
@@ -296,6 +299,27 @@ let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], 
 /// Small targets that simulations run for hours of their own time. Assertions stay.
 let simulated: Set = ["Platform", "Coordination"]
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
+/// Release builds optimise these less, since no row and no query passes through them. `-Osize` saves a quarter
+/// of the compiler's time, and `-Onone` four fifths.
+let coldTargets: [String: String] = [
+    // A cluster's changes, leases and watches; a new leader reads all records through it.
+    "EtcdClient": "-Osize",
+    // The metadata of a commit to a lake. DuckDB writes the rows.
+    "IcebergWriter": "-Onone",
+    // Cgroups, when a process starts or a quota changes.
+    "ResourceControl": "-Onone",
+    // SQL text for the demo and the benchmarks, generated before any clock starts.
+    "SampleDashboards": "-Onone", "Nexmark": "-Onone",
+]
+func releaseOptimization(_ name: String) -> [SwiftSetting] {
+    coldTargets[name].map { [.unsafeFlags([$0, "-assert-config", "Release"], .when(configuration: .release))] } ?? []
+}
+/// Session takes an eighth of a release build, on one core, and the last targets wait for it. With this variable, which
+/// scripts/build sets, the protocol servers wait for Session's inputs too, and so fill another core while it compiles.
+func orderingDependencies(_ name: String) -> [String] {
+    guard Context.environment["LEIBRIX_RELEASE_ORDER"] != nil, name == "ValueFormats" else { return [] }
+    return ["DatasetEngine", "StreamHost", "PostgresCatalog", "QueryExecution"]
+}
 /// A backtrace names lines; everything else a debugger could know of DuckDB's templates takes a fifth of the time.
 let lines = ["-Xclang", "-debug-info-kind=line-tables-only"]
 let cSettings: [CSetting] = [.unsafeFlags(headers + lines + ["-fvisibility=hidden", "-O2"])]
@@ -305,6 +329,12 @@ let cxxSettings: [CXXSetting] = [
 ]
 /// Optimising DuckDB's templates would double a debug build's wait for them.
 let unoptimized: [CXXSetting] = [.unsafeFlags(["-O0"], .when(configuration: .debug))]
+/// DuckDB's headers are compiled once, as a Clang module, and not for each unit.
+let precompiled: [CXXSetting] = {
+    let folder = "\(Context.packageDirectory)/Sources/Native/CDuckDB/precompiled"
+    let module = ["-fmodules", "-fno-implicit-module-maps", "-fmodule-map-file=\(folder)/duckdb.modulemap"]
+    return [.unsafeFlags(module + ["-include", "\(folder)/duckdb_headers.hpp"])]
+}()
 let linkPaths: [LinkerSetting] = [
     .unsafeFlags(deps.flatMap { ["-L\($0)/duckdb/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/duckdb/lib"] }),
     // Every edit ends with two links of the whole server, and lld takes a fraction of gold's time.
@@ -318,18 +348,21 @@ let sharedLibrary: [LinkerSetting] = [
 ]
 
 func target(_ room: Room) -> Target {
-    let dependencies = room.uses.map { Target.Dependency.target(name: $0) }
+    let dependencies = (room.uses + orderingDependencies(room.name)).map { Target.Dependency.target(name: $0) }
     let links = room.links.map { LinkerSetting.linkedLibrary($0) } + (room.name == "LeibrixC" ? sharedLibrary : [])
     switch room.kind {
     case .c, .system:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", sources: room.units,
             cSettings: cSettings + room.headers.map { folder in .unsafeFlags(["-w"] + deps.map { "-I\($0)/\(folder)" }) },
-            cxxSettings: cxxSettings + (room.name == "CDuckDB" ? unoptimized : []), linkerSettings: linkPaths + links)
+            cxxSettings: cxxSettings + (room.name == "CDuckDB" ? unoptimized + precompiled : []),
+            linkerSettings: linkPaths + links)
     case .swift:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
-            swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : []) + (simulated.contains(room.name) ? optimized : []), linkerSettings: links)
+            swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : [])
+                + (simulated.contains(room.name) ? optimized : [])
+                + releaseOptimization(room.name), linkerSettings: links)
     case .executable:
         return .executableTarget(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", swiftSettings: swiftSettings,
@@ -345,6 +378,7 @@ let package = Package(
             .library(name: "Leibrix", targets: ["Leibrix"]),
             .library(name: "leibrix-c", type: .dynamic, targets: ["LeibrixC"]),
             .executable(name: "leibrix", targets: ["leibrix-cli"]),
+            .executable(name: "leibrix-bench", targets: ["leibrix-bench"]),
         ],
     targets: wantedRooms().map(target) + [.target(name: "Waiting", path: "Tests/Waiting", swiftSettings: swiftSettings)]
         + wantedTests.map { test in

@@ -15,7 +15,8 @@ HERE = Path(__file__).resolve().parent
 # Debian 12 has glibc 2.36.
 TAG = "py3-none-manylinux_2_36_x86_64"
 UNUSED = shutil.ignore_patterns("include", "pkgconfig", "console", "systemd", "sysusers.d", "man", "bash-completion",
-                                "monitoring", "leibrix.yaml", "README.md", "libpystub.so", "tpch.duckdb_extension")
+                                "monitoring", "leibrix.yaml", "README.md", "libpystub.so", "tpch.duckdb_extension",
+                                "leibrix-bench")
 
 
 def rename_debian_libraries(runtime: Path) -> None:

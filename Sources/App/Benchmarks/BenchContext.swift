@@ -3,6 +3,7 @@ internal import Base
 internal import DuckDBKit
 internal import Foundation
 public import Leibrix
+internal import SampleDashboards
 
 public struct BenchContext: Sendable {
     public var scale: Double
@@ -12,13 +13,15 @@ public struct BenchContext: Sendable {
     public var cache: String
     public var executable: String
     public var extensions: String
+    /// The pages that the benchmark `dashboard` runs.
+    public var dashboardPages = BenchOptions.dashboardPages
     /// Lines of progress; the command prints them.
     public var progress: @Sendable (String) -> Void
     /// That of the running benchmark, which hears of each figure as soon as it is measured.
     @TaskLocal static var running: BenchContext?
 
     public init(
-        scale: Double = 1, threads: Int = Machine.processors, rounds: Int = 3, cache: String? = nil, executable: String = "/proc/self/exe",
+        scale: Double = 1, threads: Int = Machine.processors, rounds: Int = 3, cache: String? = nil, executable: String,
         extensions: String? = nil,
         progress: @escaping @Sendable (String) -> Void = { _ in }
     ) {
@@ -36,6 +39,11 @@ public struct BenchContext: Sendable {
         [("scale", BenchReport.short(scale)), ("threads", "\(threads)"), ("rounds", "\(rounds)"), ("DuckDB", Database.version)]
     }
 
+    /// Too little data to measure: such a run shows that a benchmark works.
+    var isSmall: Bool { scale < 0.1 }
+    /// Above the tests' scale, peers that `scripts/setup --bench` installs are run too.
+    var runsPeers: Bool { scale > 0.01 }
+
     func temporaryFolder(_ label: String) throws -> String {
         let path = NSTemporaryDirectory() + "leibrix-bench-\(label)-\(UUID().uuidString.prefix(8))"
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
@@ -46,34 +54,40 @@ public struct BenchContext: Sendable {
 
 /// The benchmarks by name.
 public enum Bench {
-    public static let all: [(name: String, summary: String, run: @Sendable (BenchContext) throws -> [BenchReport])] = [
-        ("residency", "a dataset with memory for a third of it, and fallback", { [try ResidencyBench.run($0)] }),
-        ("dashboard", "tiles with new filters, beside DuckDB and ClickHouse", { [try DashboardBench.run($0)] }),
-        ("load", "Parquet to READY, beside DuckDB's CREATE TABLE AS", { [try LoadBench.run($0)] }),
-        ("engine", "loading and the 22 queries in-process, without a server, beside DuckDB in memory", { [try TPCHBench.runInProcess($0)] }),
-        ("tpch", "the 22 queries over the wire, beside DuckDB in memory", { [try TPCHBench.runOverTheWire($0)] }),
-        ("tpchtables", "the same on tables: loaded, changed, beside a writer; reads by key beside it", { [try TPCHTablesBench.run($0)] }),
-        ("latency", "tiny statements, beside DuckDB in-process and PostgreSQL", { [try LatencyBench.run($0)] }),
-        ("pgbench", "pgbench's scripts, single durable rows and COPY, beside PostgreSQL", { [try PgbenchBench.run($0)] }),
-        ("ycsb", "YCSB's workloads A to F over the wire, beside PostgreSQL", { [try YCSBBench.run($0)] }),
-        ("tpcc", "TPC-C over the wire, consistency checked afterwards, beside PostgreSQL", { [try TPCCBench.run($0)] }),
-        ("ch", "CH-benCHmark: TPC-C with its 22 questions beside it, beside PostgreSQL", { [try CHBench.run($0)] }),
-        ("fetch", "six million rows as text and binary, beside PostgreSQL", { [try FetchBench.run($0)] }),
-        ("connections", "64 busy connections and 2,000 idle ones", { [try ConnectionsBench.run($0)] }),
-        ("isolation", "a tenant's own process, beside one in the server's", { [try IsolationBench.run($0)] }),
-        ("tenants", "a dashboard beside saturating tenants, beside PostgreSQL", { [try TenantsBench.run($0)] }),
-        ("memory", "resident memory, beside DuckDB in memory; after 50 refreshes", { [try MemoryBench.run($0)] }),
-        ("index", "the learned index, beside absl::btree_map and a model over a sorted array", { [IndexBench.run($0)] }),
-        ("wal", "durable commits alone and in groups, and reads by key, in-process, beside SQLite", { [try CommitBench.run($0)] }),
-        ("tables", "rows into a table, kill -9, and the restart beside the load", { [try TableRestartBench.run($0)] }),
-        ("streams", "streams through SQL: push to callback, windows, checkpoints; beside DuckDB and laminardb", { [try StreamsBench.run($0)] }),
-        (
-            "connectors", "Kafka beside kcat, and mirrors beside PostgreSQL's subscriber",
-            { [try ConnectorsBench.run($0)] }
-        ),
-        ("nexmark", "Nexmark's queries through SQL, beside Flink", { [try NexmarkBench.run($0)] }),
-        ("restart", "warm restart: exec to the first right answer", { [try RestartBench.run($0)] }),
-    ]
+    public static let all = BenchOptions.benchmarks
+
+    private static func measure(_ name: String, _ context: BenchContext) throws -> [BenchReport] {
+        switch name {
+        case "residency": [try ResidencyBench.run(context)]
+        case "dashboard":
+            try context.dashboardPages.map { page in
+                try EventPage.Kind(rawValue: page).map { try EventPageBench.run($0, context) }
+                    ?? DashboardBench.run(context)
+            }
+        case "load": [try LoadBench.run(context)]
+        case "engine": [try TPCHBench.runInProcess(context)]
+        case "tpch": [try TPCHBench.runOverTheWire(context)]
+        case "tpchtables": [try TPCHTablesBench.run(context)]
+        case "latency": [try LatencyBench.run(context)]
+        case "pgbench": [try PgbenchBench.run(context)]
+        case "ycsb": [try YCSBBench.run(context)]
+        case "tpcc": [try TPCCBench.run(context)]
+        case "ch": [try CHBench.run(context)]
+        case "fetch": [try FetchBench.run(context)]
+        case "connections": [try ConnectionsBench.run(context)]
+        case "isolation": [try IsolationBench.run(context)]
+        case "tenants": [try TenantsBench.run(context)]
+        case "memory": [try MemoryBench.run(context)]
+        case "index": [IndexBench.run(context)]
+        case "wal": [try CommitBench.run(context)]
+        case "tables": [try TableRestartBench.run(context)]
+        case "streams": [try StreamsBench.run(context)]
+        case "connectors": [try ConnectorsBench.run(context)]
+        case "nexmark": [try NexmarkBench.run(context)]
+        case "restart": [try RestartBench.run(context)]
+        default: throw LeibrixError(.internal, "the benchmark \(name) is listed and has no implementation")
+        }
+    }
 
     /// The memory benchmark's peer, which that one starts in a process of its own.
     public static func duckdbResident(_ context: BenchContext) throws -> Int { try MemoryBench.residentWithDuckDB(context) }
@@ -89,7 +103,8 @@ public enum Bench {
         }
         return try chosen.flatMap { bench in
             context.progress("\(bench.name): \(bench.summary)")
-            let reports = try BenchContext.$running.withValue(context) { try bench.run(context) }
+            let reports = try BenchContext.$running.withValue(context) { try measure(bench.name, context) }
+            for figure in reports.flatMap(\.figures) where !context.isSmall { try figure.requireMeasured() }
             try reports.forEach(finished)
             return reports
         }

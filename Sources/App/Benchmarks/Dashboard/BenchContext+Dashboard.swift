@@ -1,7 +1,8 @@
+internal import Base
 internal import DuckDBKit
 internal import Foundation
-internal import Leibrix
 internal import PostgresClient
+internal import SampleDashboards
 
 extension BenchContext {
     func dashboardSample(millions: Double) throws -> SampleDashboard {
@@ -10,6 +11,22 @@ extension BenchContext {
         try sample.write(TPCHData.database(self).connect())
         try? FileManager.default.removeItem(atPath: sample.path(ofDay: SampleDashboard.days))
         return sample
+    }
+
+    func waitForDerivedData(_ wire: PostgresConnection) throws {
+        try DerivedData.waitUntilBuilt(quietMS: isSmall ? 200 : 3_000) { try wire.query($0)[0].textRows }
+    }
+
+    func derivedMemory(_ wire: PostgresConnection, name: String, atMost: Double) throws -> BenchFigure {
+        func megabytes(_ sql: String) throws -> Double {
+            guard let bytes = try wire.query(sql)[0].text(0, 0).flatMap(Double.init) else {
+                throw LeibrixError(.internal, "the server reports no size", detail: sql)
+            }
+            return bytes / 1e6
+        }
+        return BenchFigure(
+            name, unit: "MB", ours: try megabytes(DerivedData.bytesQuery),
+            peer: try megabytes("SELECT sum(bytes) FROM leibrix.datasets"), peerName: "the datasets", atMost: atMost)
     }
 
     func serving<T>(_ statements: [String], _ body: (BenchServer, PostgresConnection) throws -> T) throws -> T {

@@ -1,15 +1,14 @@
-// The sample dashboard over the wire, with default settings, beside DuckDB and ClickHouse in-process on their own tables.
-// All three get the same page loads to warm up, and are then timed once on each query of other page loads.
+// The narrow page, whose three filter columns rollups cover: over the wire, with default settings, beside DuckDB on its
+// own tables, ClickHouse with projections, and itself without acceleration. All get the same page loads to warm up, and
+// are then timed once on each query of other page loads. Every answer is compared with DuckDB's.
 internal import Base
 internal import DuckDBKit
 internal import Foundation
-internal import Leibrix
 internal import Platform
 internal import PostgresClient
+internal import SampleDashboards
 
 struct DashboardBench {
-    private typealias Tile = SampleDashboard.Tile
-
     private let context: BenchContext
     private let learning: [Tile]
     private let measured: [Tile]
@@ -35,77 +34,71 @@ struct DashboardBench {
         return report
     }
 
-    private func milliseconds(_ tiles: [Tile], _ run: (String) throws -> Void) rethrows -> [Double] {
-        try tiles.map { tile in try Timing.seconds { try run(tile.sql) }.seconds * 1_000 }
+    private func learnAndMeasure(_ wire: PostgresConnection, against reference: TileRun) throws -> TileRun {
+        try TileRun.leibrix(learning, wire).check(learning, against: reference[0..<learning.count])
+        try context.waitForDerivedData(wire)
+        let run = try TileRun.leibrix(measured, wire)
+        try run.check(measured, against: timed(reference))
+        return run
     }
 
-    private func milliseconds(_ tiles: [Tile], _ wire: PostgresConnection) throws -> [Double] {
-        try milliseconds(tiles) { _ = try wire.count($0) }
-    }
+    private func timed(_ run: TileRun) -> TileRun { run[learning.count..<learning.count + measured.count] }
 
-    private func learnAndMeasure(_ wire: PostgresConnection) throws -> [Double] {
-        _ = try milliseconds(learning, wire)
-        try SampleDashboard.waitForRollups { try wire.query($0)[0].textRows }
-        return try milliseconds(measured, wire)
+    private func reference(_ sample: SampleDashboard) throws -> (connection: Connection, run: TileRun) {
+        let native = try TPCHData.database(context).connect()
+        try sample.attach(to: native, as: "TABLE")
+        return (native, try TileRun.duckDB(learning + measured, native))
     }
 
     private mutating func compare() throws {
         let sample = try context.dashboardSample(millions: 20)
-        let native = try TPCHData.database(context).connect()
-        try sample.attach(to: native, as: "TABLE")
-        let duckDB = try milliseconds(learning + measured) { try TPCHBench.drain(native, $0) }
-        var peers = [(name: "DuckDB in memory", times: Array(duckDB[learning.count...]))]
-        if let times = try ClickHousePeer.milliseconds((learning + measured).map(\.sql), over: sample, context) {
-            peers.append(("ClickHouse", Array(times[learning.count...])))
-        }
+        let (native, duckDB) = try reference(sample)
+        let tiles = learning + measured
+        let clickHouse = try ClickHousePeer(sample).run(
+            tiles.map { ClickHousePeer.usingDays($0.sql) }, for: tiles, against: duckDB, context)
+        let peers = ([duckDB] + (clickHouse.map { [$0] } ?? [])).map(timed)
         let bench = self
         figures += try context.serving(sample.statements) { server, wire in
             let page = SampleDashboard.page(where: "visited_at >= '\(SampleDashboard.date(90))' AND device <> 'tablet'")
-            let firstMS = try bench.milliseconds(page, wire).reduce(0, +)
-            let ours = try bench.learnAndMeasure(wire)
-            for (index, tile) in bench.measured.prefix(4 * page.count).enumerated() {
-                try TPCHBench.expectEqual(index, wire.query(tile.sql)[0].textRows, TPCHBench.rows(native, tile.sql))
+            func pageMS() throws -> Double {
+                let run = try TileRun.leibrix(page, wire)
+                try run.check(page, against: TileRun.duckDB(page, native))
+                return run.milliseconds.reduce(0, +)
             }
-            var figures =
-                try bench.newFilters(ours, peers, tiles: page.map(\.name)) + [bench.memory(wire), bench.repeated(wire)]
-            _ = try bench.milliseconds(page, wire)
+            let firstMS = try pageMS()
+            let ours = try bench.learnAndMeasure(wire, against: duckDB)
+            var figures = ours.tileFigures(bench.measured, tilesPerPage: page.count, beside: peers)
+            figures += try bench.newFilters(ours, peers, plain: bench.withoutAcceleration(server, against: duckDB))
+            figures += try [
+                bench.context.derivedMemory(wire, name: "rollups and caches", atMost: 0.25), bench.repeated(wire),
+            ]
+            _ = try pageMS()
             try sample.write(day: SampleDashboard.days, native)
+            try native.execute(
+                "INSERT INTO visits FROM read_parquet(\(sqlString(sample.path(ofDay: SampleDashboard.days))))")
             _ = try wire.query("REFRESH DATASET visits")
-            let afterMS = try bench.milliseconds(page, wire).reduce(0, +)
             figures.append(
                 BenchFigure(
-                    "a page after an appended day", unit: "ms", ours: afterMS, peer: firstMS,
+                    "a page after an appended day", unit: "ms", ours: try pageMS(), peer: firstMS,
                     peerName: "its first time", atMost: 0.1))
             return figures
         }
     }
 
-    private func newFilters(_ ours: [Double], _ peers: [(name: String, times: [Double])], tiles: [String])
-        -> [BenchFigure]
-    {
-        func beside(_ name: String, atMost: Double? = nil, _ measure: ([Double]) -> Double) -> [BenchFigure] {
-            peers.sorted { measure($0.times) < measure($1.times) }.map {
-                BenchFigure(
-                    name, unit: "ms", ours: measure(ours), peer: measure($0.times), peerName: $0.name, atMost: atMost)
-            }
-        }
-        let each = tiles.map { name in
-            beside("\(name), median") { Timing.quantile(zip(measured, $0).filter { $0.0.name == name }.map(\.1), 0.5) }[
-                0]
-        }
-        return each + beside("new filters, median", atMost: 1.0 / 15) { Timing.quantile($0, 0.5) }
-            + beside("new filters, p99", atMost: 1.0 / 3) { Timing.quantile($0, 0.99) }
+    private func withoutAcceleration(_ server: BenchServer, against reference: TileRun) throws -> TileRun {
+        let plain = try server.connect()
+        _ = try plain.query("SET acceleration = off")
+        let run = try TileRun.measure("acceleration off", measured) { try plain.query($0)[0].textRows }
+        try run.check(measured, against: timed(reference))
+        return run
     }
 
-    private func memory(_ wire: PostgresConnection) throws -> BenchFigure {
-        func megabytes(_ sql: String) throws -> Double {
-            (try wire.query(sql)[0].textRows[0][0].flatMap(Double.init) ?? 0) / 1e6
+    private func newFilters(_ ours: TileRun, _ peers: [TileRun], plain: TileRun) -> [BenchFigure] {
+        [("median", 0.5, 1.0 / 15), ("p99", 0.99, 1.0 / 3)].flatMap { name, fraction, bound in
+            func time(_ run: TileRun) -> Double { Timing.quantile(run.milliseconds, fraction) }
+            return ours.figures("new filters, \(name)", beside: peers, atMost: bound, time)
+                + ours.figures("new filters, \(name)", beside: [plain], time)
         }
-        let derived = try megabytes(
-            "SELECT sum(value) FROM leibrix.metrics WHERE name ~ '^leibrix_(rollup|partial_cache|result_cache)_bytes$'")
-        let epochs = try megabytes("SELECT sum(bytes) FROM leibrix.datasets")
-        return BenchFigure(
-            "rollups and caches", unit: "MB", ours: derived, peer: epochs, peerName: "the datasets", atMost: 0.25)
     }
 
     /// The median tile. The two take turns, so that both meet the same noise.
@@ -122,14 +115,16 @@ struct DashboardBench {
 
     private mutating func growth() throws {
         let medians = try [4.0, 40].map { millions in
-            try context.serving(context.dashboardSample(millions: millions).statements) {
-                Timing.quantile(try learnAndMeasure($1), 0.5)
+            let sample = try context.dashboardSample(millions: millions)
+            let duckDB = try reference(sample).run
+            return try context.serving(sample.statements) {
+                Timing.quantile(try learnAndMeasure($1, against: duckDB).milliseconds, 0.5)
             }
         }
         figures.append(
             BenchFigure(
-                "median at twice the rows", unit: "ms", ours: medians[1], peer: medians[0],
-                peerName: "at a fifth of them", atMost: 2))
+                "median at 40M rows", unit: "ms", ours: medians[1], peer: medians[0],
+                peerName: "at 4M rows", atMost: 2))
     }
 
     /// Each query's first run with acceleration, between two runs without. One before them maps the pages.

@@ -3,9 +3,9 @@
 internal import Base
 internal import DuckDBKit
 internal import Foundation
-internal import Leibrix
 internal import Platform
 internal import PostgresClient
+internal import SampleDashboards
 
 struct ResidencyBench {
     private typealias Days = Range<Int>

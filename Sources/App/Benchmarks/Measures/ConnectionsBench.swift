@@ -37,7 +37,8 @@ enum ConnectionsBench {
         }
         let after = server.child.residentBytes
         for connection in connections { connection.close() }
-        return [BenchFigure("idle connection", unit: "KB", ours: Double(max(0, after - before)) / Double(count) / 1024, atMost: 32)]
+        let kilobytes = Double(after - before) / Double(count) / 1024
+        return [BenchFigure("idle connection", unit: "KB", ours: kilobytes, atMost: 32)]
     }
 
     private static func shares(_ server: BenchServer, _ count: Int, _ seconds: Double) throws -> [BenchFigure] {

@@ -1,5 +1,6 @@
-// Nexmark through SQL and the library, one core, beside Flink with one slot in a process of its own, over the same rows in memory, and beside bytewax and pathway. Rows come in batches
+// Nexmark through SQL and the library, one core, beside Flink with one slot in a process of its own, over the same rows in memory, and beside bytewax. Rows come in batches
 // of 1,024, the relations in the order of their times; results leave to a listener that counts them.
+// Each system's count is checked against DuckDB's over the same rows.
 internal import Base
 internal import Columnar
 internal import DuckDBKit
@@ -18,44 +19,48 @@ enum NexmarkBench {
         let connection = try Database(DatabaseConfiguration(threads: 1)).connect()
         try Nexmark.generate(connection, seed: 1, events: events)
         var theirs: [String: Double] = [:]
-        if context.scale >= 0.1, let flink = FlinkPeer(context, folder: folder) {
+        if context.runsPeers, let flink = FlinkPeer(context, folder: folder) {
             try write(connection, folder)
             context.progress("Flink")
             theirs = try flink.run(flinkQueries, rounds: 2)
         }
-        let others = context.scale >= 0.1 ? try PythonNexmark.rates(context, connection, events: min(events, 200_000), folder: folder) : []
+        let others =
+            context.runsPeers
+            ? try PythonNexmark.rates(context, connection, events: min(events, 200_000), folder: folder) : []
         let pushes = try pushes(connection)
         for query in Nexmark.cases where query.readsStreams {
             context.progress(query.name)
+            let (name, stream, batch) = comparable(query)
+            let expected = try NexmarkAnswer(query.name, batch: batch, connection)
             var best = Double.infinity
-            for _ in 0..<max(1, min(context.rounds, 2)) { best = min(best, try seconds(query.stream, pushes)) }
-            let peer = theirs[query.name].flatMap { $0 > 0 ? Double(events) / $0 : nil }
-            if let failed = theirs[query.name], failed < 0 { context.progress("LEFT OUT: Flink does not run \(query.name)") }
-            report.figures.append(
-                BenchFigure(query.name, unit: "events/s", ours: Double(events) / best, peer: peer, peerName: peer == nil ? "" : "Flink", atLeast: peer == nil ? nil : 10))
+            for _ in 0..<max(1, min(context.rounds, 2)) { best = min(best, try seconds(stream, pushes, expected)) }
+            let rate = Double(events) / best
+            if let seconds = theirs[query.name] {
+                try expected.checkFlink(rows: theirs["\(query.name) rows"], connection)
+                report.figures.append(
+                    BenchFigure(
+                        name, unit: "events/s", ours: rate, peer: Double(events) / seconds, peerName: "Flink",
+                        atLeast: 10))
+            } else {
+                report.figures.append(BenchFigure(name, unit: "events/s", ours: rate))
+            }
             for other in others {
-                guard let rate = other.queries[query.name] else { continue }
-                report.figures.append(BenchFigure(query.name, unit: "events/s", ours: Double(events) / best, peer: rate, peerName: other.peer, atLeast: 1))
+                guard let peer = other.queries[query.name] else { continue }
+                report.figures.append(
+                    BenchFigure(name, unit: "events/s", ours: rate, peer: peer, peerName: other.peer, atLeast: 1))
             }
         }
-        report.figures += try regularExpression(pushes, events: events, flinkSeconds: theirs["q21"])
         return report
     }
 
-    /// q21 with the regular expression that Flink runs. The one in `Nexmark.cases` has LIKE and split_part instead.
-    private static func regularExpression(
-        _ pushes: [(relation: Int, batch: Batch)], events: Int, flinkSeconds: Double?
-    ) throws -> [BenchFigure] {
+    /// q21 of `Nexmark.cases` has LIKE and split_part, which are cheaper than the regular expression that Flink runs.
+    private static func comparable(_ query: Nexmark.Case) -> (name: String, stream: String, batch: String) {
+        guard query.name == "q21", let flink = flinkQueries.first(where: { $0.name == query.name }) else {
+            return (query.name, query.stream, query.batch ?? query.stream)
+        }
         // Without a match regexp_extract gives an empty text, where Flink's gives NULL.
-        guard let sql = flinkQueries.first(where: { $0.name == "q21" })?.sql.replacing("IS NOT NULL", with: "<> ''")
-        else { return [] }
-        let (name, rate) = (
-            "q21 with regexp_extract", Double(events) / (try min(seconds(sql, pushes), seconds(sql, pushes)))
-        )
-        let own = BenchFigure(name, unit: "events/s", ours: rate, atLeast: 1e6)
-        guard let flinkSeconds, flinkSeconds > 0 else { return [own] }
-        let peer = Double(events) / flinkSeconds
-        return [own, BenchFigure(name, unit: "events/s", ours: rate, peer: peer, peerName: "Flink")]
+        let sql = flink.sql.replacing("IS NOT NULL", with: "<> \(sqlString(""))")
+        return ("q21 with regexp_extract", sql, sql)
     }
 
     /// Batches of all relations by the time of their first row.
@@ -74,7 +79,9 @@ enum NexmarkBench {
         return made.sorted { ($0.time, $0.relation) < ($1.time, $1.relation) }.map { ($0.relation, $0.batch) }
     }
 
-    private static func seconds(_ query: String, _ pushes: [(relation: Int, batch: Batch)]) throws -> Double {
+    private static func seconds(_ query: String, _ pushes: [(relation: Int, batch: Batch)], _ expected: NexmarkAnswer)
+        throws -> Double
+    {
         let sources = Nexmark.relations.map { relation in
             "CREATE SOURCE \(relation.name) (\(relation.columns.map { "\($0.name) \($0.type)" }.joined(separator: ", ")), WATERMARK FOR ts)"
         }
@@ -86,7 +93,7 @@ enum NexmarkBench {
         }
         defer { try? Waiting.run { await db.shutdown() } }
         let ports = try Nexmark.relations.map { try db.port($0.name) }
-        let seen = SeenRows(sumOf: nil)
+        let seen = expected.makeTally()
         let listener = try db.listen("answer") { seen.add($0) }
         defer { listener.cancel() }
         let seconds = try Timing.seconds {
@@ -96,7 +103,7 @@ enum NexmarkBench {
                 try port.push { $0.set(time, StreamData.start + 1_000 * 86_400 * 1_000_000) }
             }
         }.seconds
-        guard seen.rows > 0 else { throw LeibrixError(.internal, "no results", detail: query) }
+        try expected.check(seen)
         return seconds
     }
 
@@ -114,10 +121,16 @@ enum NexmarkBench {
         ("q1", "SELECT auction, bidder, 0.908 * price AS price, ts, extra FROM bid"),
         ("q2", "SELECT auction, price FROM bid WHERE MOD(auction, 123) = 0"),
         ("q5", "SELECT AuctionBids.auction, AuctionBids.num FROM (SELECT auction, COUNT(*) AS num, window_start AS starttime, window_end AS endtime FROM TABLE(HOP(TABLE bid, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '10' SECOND)) GROUP BY auction, window_start, window_end) AS AuctionBids JOIN (SELECT MAX(CountBids.num) AS maxn, CountBids.starttime, CountBids.endtime FROM (SELECT COUNT(*) AS num, window_start AS starttime, window_end AS endtime FROM TABLE(HOP(TABLE bid, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '10' SECOND)) GROUP BY auction, window_start, window_end) AS CountBids GROUP BY CountBids.starttime, CountBids.endtime) AS MaxBids ON AuctionBids.starttime = MaxBids.starttime AND AuctionBids.endtime = MaxBids.endtime AND AuctionBids.num >= MaxBids.maxn"),
-        ("q7", "SELECT B.auction, B.price, B.bidder, B.ts, B.extra FROM bid B JOIN (SELECT MAX(price) AS maxprice, window_end AS ts FROM TABLE(TUMBLE(TABLE bid, DESCRIPTOR(ts), INTERVAL '10' SECOND)) GROUP BY window_start, window_end) B1 ON B.price = B1.maxprice WHERE B.ts BETWEEN B1.ts - INTERVAL '10' SECOND AND B1.ts"),
+        (
+            "q7",
+            "SELECT B.auction, B.price, B.bidder, B.ts FROM bid B JOIN (SELECT MAX(price) AS maxprice, window_end AS ts FROM TABLE(TUMBLE(TABLE bid, DESCRIPTOR(ts), INTERVAL '10' SECOND)) GROUP BY window_start, window_end) B1 ON B.price = B1.maxprice WHERE B.ts >= B1.ts - INTERVAL '10' SECOND AND B.ts < B1.ts"
+        ),
         ("q8", "SELECT P.id, P.name, P.starttime FROM (SELECT id, name, window_start AS starttime, window_end AS endtime FROM TABLE(TUMBLE(TABLE person, DESCRIPTOR(ts), INTERVAL '10' SECOND)) GROUP BY id, name, window_start, window_end) P JOIN (SELECT seller, window_start AS starttime, window_end AS endtime FROM TABLE(TUMBLE(TABLE auction, DESCRIPTOR(ts), INTERVAL '10' SECOND)) GROUP BY seller, window_start, window_end) A ON P.id = A.seller AND P.starttime = A.starttime AND P.endtime = A.endtime"),
         ("q10", "SELECT auction, bidder, price, ts, extra, DATE_FORMAT(ts, 'yyyy-MM-dd') AS `day`, DATE_FORMAT(ts, 'HH:mm') AS `minute` FROM bid"),
-        ("q11", "SELECT bidder, COUNT(*) AS n, window_start AS s, window_end AS e FROM TABLE(SESSION(TABLE bid PARTITION BY bidder, DESCRIPTOR(ts), INTERVAL '2' SECOND)) GROUP BY bidder, window_start, window_end"),
+        (
+            "q11",
+            "SELECT bidder, COUNT(*) AS n, window_start AS s FROM TABLE(SESSION(TABLE bid PARTITION BY bidder, DESCRIPTOR(ts), INTERVAL '2' SECOND)) GROUP BY bidder, window_start, window_end"
+        ),
         ("q14", "SELECT auction, bidder, 0.908 * price AS price, CASE WHEN HOUR(ts) >= 8 AND HOUR(ts) <= 18 THEN 'dayTime' WHEN HOUR(ts) <= 6 OR HOUR(ts) >= 20 THEN 'nightTime' ELSE 'otherTime' END AS kind, ts, extra, CHAR_LENGTH(extra) - CHAR_LENGTH(REPLACE(extra, 'c', '')) AS c_counts FROM bid WHERE 0.908 * price > 1000000 AND 0.908 * price < 50000000"),
         ("q15", "SELECT DATE_FORMAT(ts, 'yyyy-MM-dd') AS `day`, COUNT(*) AS total_bids, COUNT(*) FILTER (WHERE price < 10000) AS rank1_bids, COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_bids, COUNT(*) FILTER (WHERE price >= 1000000) AS rank3_bids, COUNT(DISTINCT bidder) AS bidders, COUNT(DISTINCT bidder) FILTER (WHERE price < 10000) AS rank1_bidders, COUNT(DISTINCT bidder) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_bidders, COUNT(DISTINCT bidder) FILTER (WHERE price >= 1000000) AS rank3_bidders, COUNT(DISTINCT auction) AS auctions, COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS rank1_auctions, COUNT(DISTINCT auction) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_auctions, COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS rank3_auctions FROM bid GROUP BY DATE_FORMAT(ts, 'yyyy-MM-dd')"),
         ("q16", "SELECT channel, DATE_FORMAT(ts, 'yyyy-MM-dd') AS `day`, MAX(DATE_FORMAT(ts, 'HH:mm')) AS `minute`, COUNT(*) AS total_bids, COUNT(*) FILTER (WHERE price < 10000) AS rank1_bids, COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_bids, COUNT(*) FILTER (WHERE price >= 1000000) AS rank3_bids, COUNT(DISTINCT bidder) AS bidders, COUNT(DISTINCT bidder) FILTER (WHERE price < 10000) AS rank1_bidders, COUNT(DISTINCT bidder) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_bidders, COUNT(DISTINCT bidder) FILTER (WHERE price >= 1000000) AS rank3_bidders, COUNT(DISTINCT auction) AS auctions, COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS rank1_auctions, COUNT(DISTINCT auction) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_auctions, COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS rank3_auctions FROM bid GROUP BY channel, DATE_FORMAT(ts, 'yyyy-MM-dd')"),

@@ -13,23 +13,27 @@ extension StreamsBench {
     private final class Checkpointer: Sendable {
         private let isStopped = Atomic<Bool>(false)
         private let count = Atomic<Int>(0)
+        private let failure = Mutex<(any Error)?>(nil)
         private let end = Doorbell()
 
         init(_ run: StreamRun) {
             let db = run.db
             Thread.detachNewThread { [self] in
-                while !isStopped.load(ordering: .acquiring) {
-                    guard (try? Waiting.run { try await db.checkpoint() }) != nil else { break }
-                    count.add(1, ordering: .relaxed)
-                }
+                do {
+                    repeat {
+                        _ = try Waiting.run { try await db.checkpoint() }
+                        count.add(1, ordering: .relaxed)
+                    } while !isStopped.load(ordering: .acquiring)
+                } catch { failure.withLock { $0 = error } }
                 end.ring()
             }
         }
 
         /// How many there were.
-        func stop() -> Int {
+        func stop() throws -> Int {
             isStopped.store(true, ordering: .releasing)
             _ = end.wait()
+            if let error = failure.withLock({ $0 }) { throw error }
             return count.load(ordering: .relaxed)
         }
     }
@@ -63,14 +67,14 @@ extension StreamsBench {
     static func checkpoints(_ context: BenchContext, _ folder: String) throws -> [BenchFigure] {
         context.progress("checkpoints")
         let keys = max(10_000, Int(1_000_000 * context.scale))
-        let data = try StreamData(context, rows: max(20_000, Int(4_000_000 * context.scale)), keys: keys, windows: 1, folder: folder)
+        let data = try StreamData(context, rows: max(20_000, Int(4_000_000 * context.scale)), keys: keys, windows: 1)
         let isShort = context.scale < 0.1
         let run = try filled(data, checkpoints: .seconds(86_400))
         defer { run.close() }
         let calm = try push(data, run, seconds: isShort ? 0.2 : 5)
         let checkpointer = Checkpointer(run)
         let busy = try push(data, run, seconds: isShort ? 0.2 : 4)
-        let count = checkpointer.stop()
+        let count = try checkpointer.stop()
         let regular = try filled(data, checkpoints: isShort ? .milliseconds(100) : .seconds(10))
         defer { regular.close() }
         let steady = try push(data, regular, seconds: isShort ? 0.3 : 20.5)
@@ -81,7 +85,8 @@ extension StreamsBench {
             BenchFigure("longest push of 1,024 rows without checkpoints", unit: "ms", ours: calm.longest),
             BenchFigure("rows while checkpoints are written without a pause", unit: "rows/s", ours: busy.rate, peer: calm.rate, peerName: "without"),
             BenchFigure("longest push of 1,024 rows then", unit: "ms", ours: busy.longest),
-            BenchFigure("milliseconds a checkpoint takes then", unit: "ms", ours: 4_000 / Double(max(count, 1))),
+            BenchFigure(
+                "milliseconds a checkpoint takes then", unit: "ms", ours: (isShort ? 200 : 4_000) / Double(count)),
             try recovery(data, folder, label),
         ]
     }
@@ -101,7 +106,9 @@ extension StreamsBench {
             return seconds
         }
         let (full, empty) = (try open(place), try open(folder + "/empty"))
-        return BenchFigure("opening a database with \(label) of streams' state, less an empty one", unit: "s", ours: max(0, full - empty), atMost: 1)
+        return BenchFigure(
+            "opening a database with \(label) of streams' state, less an empty one", unit: "s", ours: full - empty,
+            atMost: 1)
     }
 
     /// The rows in batches of a hundred times the size: each push waits for the disk.
@@ -120,7 +127,7 @@ extension StreamsBench {
     /// What the log costs a row: the same rows into a stream of a database that keeps them, in large batches, less the time without a log.
     static func capture(_ context: BenchContext, _ folder: String) throws -> [BenchFigure] {
         context.progress("the log")
-        let data = try StreamData(context, rows: max(20_000, Int(2_000_000 * context.scale)), keys: 1_000, windows: 1, folder: folder)
+        let data = try StreamData(context, rows: max(20_000, Int(2_000_000 * context.scale)), keys: 1_000, windows: 1)
         let large = joined(data)
         func seconds(_ folder: String?) throws -> Double {
             let run = try StreamRun("\(StreamRun.source); CREATE STREAM out AS \(closing)", folder: folder)
@@ -135,7 +142,9 @@ extension StreamsBench {
         }
         let rows = Double(data.rows)
         return [
-            BenchFigure("the log's part of a row, written and synced, batches of 100,000", unit: "ns", ours: max(0, (kept - free) / rows * 1e9), atMost: 10),
+            BenchFigure(
+                "the log's part of a row, written and synced, batches of 100,000", unit: "ns",
+                ours: (kept - free) / rows * 1e9, atMost: 10),
             BenchFigure(
                 "rows with a log, batches of 100,000", unit: "rows/s", ours: rows / kept, peer: rows / free,
                 peerName: "without", atLeast: 0.4),

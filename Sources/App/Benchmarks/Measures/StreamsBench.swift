@@ -10,9 +10,9 @@ internal import Leibrix
 internal import Platform
 
 enum StreamsBench {
-    static let queries: [(name: String, ours: String, theirs: String)] = [
-        ("filter and project", "SELECT k, v + 1 AS w FROM numbers WHERE v > 5", "SELECT k, v + 1 AS w FROM numbers WHERE v > 5"),
-        ("running COUNT and SUM by key", "SELECT k, count(*) AS n, sum(v) AS total FROM numbers GROUP BY k", ""),
+    static let queries: [(name: String, ours: String)] = [
+        ("filter and project", "SELECT k, v + 1 AS w FROM numbers WHERE v > 5"),
+        ("running COUNT and SUM by key", "SELECT k, count(*) AS n, sum(v) AS total FROM numbers GROUP BY k"),
     ]
     static let tumbling =
         "SELECT k, window_start AS w, count(*) AS n, sum(v) AS total, avg(v) AS mean FROM numbers GROUP BY k, tumble(ts, INTERVAL '10 seconds') EMIT ON WINDOW CLOSE"
@@ -21,10 +21,9 @@ enum StreamsBench {
         let folder = try context.temporaryFolder("streams")
         defer { try? FileManager.default.removeItem(atPath: folder) }
         var report = BenchReport(name: "streams", settings: context.settings)
-        let laminar = PythonPeer(context, module: "laminardb", folder: folder)
         report.figures += machine(context)
-        for query in queries { report.figures += try latency(context, query, laminar) }
-        for keys in [1_000, 1_000_000] { report.figures += try throughput(context, keys: keys, laminar, folder) }
+        for query in queries { report.figures += try latency(context, query) }
+        for keys in [1_000, 1_000_000] { report.figures += try throughput(context, keys: keys) }
         report.figures += try expressions(context)
         report.figures += try checkpoints(context, folder)
         report.figures += try capture(context, folder)
@@ -68,9 +67,8 @@ enum StreamsBench {
     /// Nanoseconds from one row to the next.
     private static let interval: UInt64 = 10_000
 
-    private static func latency(
-        _ context: BenchContext, _ query: (name: String, ours: String, theirs: String), _ laminar: PythonPeer?
-    ) throws -> [BenchFigure] {
+    private static func latency(_ context: BenchContext, _ query: (name: String, ours: String)) throws -> [BenchFigure]
+    {
         context.progress("latency: \(query.name)")
         let rows = max(5_000, Int(1_000_000 * context.scale))
         let run = try StreamRun("\(StreamRun.source); CREATE STREAM out AS \(query.ours)", checkpoints: .seconds(1))
@@ -94,25 +92,18 @@ enum StreamsBench {
             }
         }
         guard samples.nanos.count == rows else { throw LeibrixError(.internal, "\(samples.nanos.count) results of \(rows) rows") }
-        var theirs: [String: Double]?
-        if let laminar, !query.theirs.isEmpty {
-            theirs = try laminar.run(LaminarScripts.latency, [query.theirs, "100", "\(max(50, Int(1_000 * min(context.scale, 1))))"])
-        }
         let label = "push to callback, \(query.name), 100,000 rows/s"
-        return [("median", 0.5, 1.0, "median"), ("p99", 0.99, 5.0, "p99"), ("p99.9", 0.999, nil as Double?, "p999")].flatMap { part in
-            let ours = samples.at(part.1) / 1_000
-            let own = BenchFigure("\(label): \(part.0)", unit: "us", ours: ours, atMost: part.2)
-            guard let peer = theirs?[part.3], (theirs?["seen"] ?? 0) > 0 else { return [own] }
-            return [own, BenchFigure("\(label): \(part.0)", unit: "us", ours: ours, peer: peer / 1_000, peerName: "laminardb, 100 rows/s")]
+        return [("median", 0.5, 1.0), ("p99", 0.99, 5.0), ("p99.9", 0.999, nil as Double?)].map { part in
+            BenchFigure("\(label): \(part.0)", unit: "us", ours: samples.at(part.1) / 1_000, atMost: part.2)
         }
     }
 
     // MARK: throughput
 
-    private static func throughput(_ context: BenchContext, keys: Int, _ laminar: PythonPeer?, _ folder: String) throws -> [BenchFigure] {
+    private static func throughput(_ context: BenchContext, keys: Int) throws -> [BenchFigure] {
         context.progress("tumbling windows of \(keys) keys")
         let rows = max(20_000, Int(8_000_000 * context.scale))
-        let data = try StreamData(context, rows: rows, keys: keys, windows: 2, folder: folder)
+        let data = try StreamData(context, rows: rows, keys: keys, windows: 2)
         let batch = "SELECT k, time_bucket(INTERVAL '10 seconds', ts) AS w, count(*) AS n, sum(v) AS total, avg(v) AS mean FROM numbers GROUP BY ALL"
         let expected = try data.connection.rows("SELECT count(*)::BIGINT, sum(n)::BIGINT FROM (\(batch))")[0]
         var theirs = 0.0
@@ -123,25 +114,13 @@ enum StreamsBench {
         }
         let label = "tumbling COUNT, SUM, AVG, \(BenchReport.short(Double(keys))) keys"
         let one = ours[1] ?? 0
-        var figures = [
+        return [
             BenchFigure(
                 "\(label), batches of 1,024", unit: "rows/s", ours: one, peer: theirs, peerName: "DuckDB GROUP BY, one thread", atLeast: keys > 100_000 ? 1.0 / 3 : 0.5),
             BenchFigure(
                 "\(label), two cores", unit: "rows/s", ours: ours[2] ?? 0, peer: one, peerName: "one core",
                 atLeast: context.threads > 1 ? 1.8 : nil),
         ]
-        if let laminar {
-            let part = max(20_000, rows / 16)
-            let sql = "SELECT k, count(*) AS n, sum(v) AS total, avg(v) AS mean FROM numbers GROUP BY k, TUMBLE(ts, INTERVAL '10' SECOND) EMIT ON WINDOW CLOSE"
-            let answer = try laminar.run(LaminarScripts.throughput, [sql, try data.parquet(rows: part)])
-            guard (answer["results"] ?? 0) > 0 else {
-                context.progress("LEFT OUT: laminardb took \(part) rows and gave no result")
-                return figures
-            }
-            figures.append(
-                BenchFigure("\(label), batches of 1,024", unit: "rows/s", ours: one, peer: answer["rate"], peerName: "laminardb", atLeast: keys > 100_000 ? nil : 20))
-        }
-        return figures
     }
 
     private static func drain(_ connection: Connection, _ sql: String) throws {

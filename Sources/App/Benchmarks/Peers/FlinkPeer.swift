@@ -1,5 +1,6 @@
 // Flink of PyPI (scripts/setup --bench) with the JDK of Debian: one process runs all queries over rows that lie in its memory as Flink's own RowData, one slot,
 // objects reused, into a black hole. The time is from the first row that a source hands out to the end of the job; the best of some runs counts.
+// An untimed run before them counts the rows of the result.
 internal import Base
 internal import Foundation
 
@@ -27,7 +28,7 @@ struct FlinkPeer {
         }
     }
 
-    /// Seconds each query took; less than 0 where it failed. `folder` holds NAME.tsv of each relation.
+    /// Seconds each query took, and as "QUERY rows" its result's rows. `folder` holds NAME.tsv of each relation.
     func run(_ queries: [(name: String, sql: String)], rounds: Int) throws -> [String: Double] {
         let list = "\(folder)/queries.tsv"
         try queries.map { "\($0.name)\t\($0.sql)\n" }.joined().write(toFile: list, atomically: true, encoding: .utf8)
@@ -46,16 +47,26 @@ struct FlinkPeer {
         import java.util.*;
         import org.apache.flink.configuration.*;
         import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+        import org.apache.flink.streaming.api.functions.sink.legacy.SinkFunction;
         import org.apache.flink.streaming.api.functions.source.legacy.SourceFunction;
         import org.apache.flink.table.api.*;
         import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
+        import org.apache.flink.table.connector.ChangelogMode;
         import org.apache.flink.table.data.*;
         import org.apache.flink.table.runtime.typeutils.InternalTypeInfo;
         import org.apache.flink.table.types.logical.*;
+        import org.apache.flink.types.Row;
+        import org.apache.flink.types.RowKind;
 
         public class FlinkPeer {
             static final Map<String, RowData[]> ROWS = new HashMap<>();
-            static volatile long first;
+            static volatile long first, counted;
+
+            static class Counter implements SinkFunction<Row> {
+                public void invoke(Row row, Context context) {
+                    counted += row.getKind() == RowKind.INSERT || row.getKind() == RowKind.UPDATE_AFTER ? 1 : -1;
+                }
+            }
 
             static class Source implements SourceFunction<RowData> {
                 final String name;
@@ -100,20 +111,12 @@ struct FlinkPeer {
                 StringBuilder json = new StringBuilder("{");
                 for (String line : Files.readAllLines(Paths.get(args[1]))) {
                     String[] parts = line.split("\t", 2);
-                    double best = 0;
-                    for (int round = 0; round < Integer.parseInt(args[2]); round++) {
-                        try {
-                            best = best == 0 ? run(parts[1]) : Math.min(best, run(parts[1]));
-                        } catch (Exception e) {
-                            Throwable t = e;
-                            while (t.getCause() != null) t = t.getCause();
-                            System.out.println(parts[0] + ": " + t);
-                            best = -1;
-                            break;
-                        }
-                    }
+                    run(parts[1], true);
+                    double best = Double.MAX_VALUE;
+                    for (int round = 0; round < Integer.parseInt(args[2]); round++) best = Math.min(best, run(parts[1], false));
                     if (json.length() > 1) json.append(", ");
                     json.append("\"").append(parts[0]).append("\": ").append(best);
+                    json.append(", \"").append(parts[0]).append(" rows\": ").append(counted);
                     System.out.println(parts[0] + " " + best);
                     System.out.flush();
                 }
@@ -122,7 +125,7 @@ struct FlinkPeer {
                 System.exit(0);
             }
 
-            static double run(String sql) throws Exception {
+            static double run(String sql, boolean counts) throws Exception {
                 Configuration settings = new Configuration();
                 settings.setString("taskmanager.numberOfTaskSlots", "1");
                 settings.setString("pipeline.object-reuse", "true");
@@ -142,6 +145,12 @@ struct FlinkPeer {
                     schema.watermark("ts", "ts");
                     InternalTypeInfo<RowData> info = InternalTypeInfo.of(RowType.of(types, names));
                     tables.createTemporaryView(relation[0], env.addSource(new Source(relation[0]), relation[0], info), schema.build());
+                }
+                if (counts) {
+                    counted = 0;
+                    tables.toChangelogStream(tables.sqlQuery(sql), Schema.derived(), ChangelogMode.all()).addSink(new Counter());
+                    env.execute();
+                    return 0;
                 }
                 first = 0;
                 tables.createTemporaryView("answer", tables.sqlQuery(sql));

@@ -36,6 +36,17 @@ public struct BenchFigure: Sendable {
         if let atLeast { return value >= atLeast }
         return nil
     }
+
+    /// Throws for a time, rate or size that is not positive: no samples, a counter that could not be read, or a
+    /// difference that noise has turned round. Counts have no unit, and may be zero.
+    public func requireMeasured() throws {
+        let isSigned = unit.isEmpty || name.contains(", above ")
+        for value in [ours, peer ?? 1] where !value.isFinite || (value <= 0 && !isSigned) {
+            throw LeibrixError(
+                .internal, "\(value) \(unit) is no measurement of \(name)",
+                hint: "Run it again on an idle machine, or with a larger --scale.")
+        }
+    }
 }
 
 public struct BenchReport: Sendable {

@@ -1,4 +1,4 @@
-// Rows (k, v, ts) by one generator for everybody: a table of DuckDB's, the batches that are pushed, and a Parquet file for peers.
+// Rows (k, v, ts) by one generator for everybody: a table of DuckDB's, and the batches that are pushed.
 internal import Base
 internal import Columnar
 internal import DuckDBKit
@@ -14,11 +14,10 @@ struct StreamData {
     let keys: Int
     let connection: Connection
     let batches: [Batch]
-    private let folder: String
 
     /// `windows` is how many windows of ten seconds the rows fill, about.
-    init(_ context: BenchContext, rows: Int, keys: Int, windows: Int, folder: String) throws {
-        (self.rows, self.keys, self.folder) = (rows, keys, folder)
+    init(_ context: BenchContext, rows: Int, keys: Int, windows: Int) throws {
+        (self.rows, self.keys) = (rows, keys)
         connection = try Database(DatabaseConfiguration(threads: 1)).connect()
         let step = max(1, windows * 10_000_000 / rows)
         try connection.execute(
@@ -34,14 +33,5 @@ struct StreamData {
             }
         }
         batches = made
-    }
-
-    /// The rows as a file, written when somebody asks.
-    func parquet(rows count: Int) throws -> String {
-        let path = "\(folder)/numbers-\(keys)-\(count).parquet"
-        if !FileManager.default.fileExists(atPath: path) {
-            try connection.execute("COPY (SELECT k, v, ts FROM numbers LIMIT \(count)) TO '\(path)' (FORMAT parquet)")
-        }
-        return path
     }
 }

@@ -2,10 +2,10 @@
 internal import Base
 internal import Catalog
 internal import ClusterStore
+internal import Doorway
 internal import Platform
 internal import PostgresDoor
 internal import Reactor
-internal import Session
 
 extension GatewayConnection {
     /// False when the connection was for something else, or the client left.

@@ -1,8 +1,8 @@
 internal import Base
 internal import Coordination
+internal import Doorway
 internal import PostgresDoor
 internal import Reactor
-internal import Session
 
 extension GatewayConnection {
     /// Until the client leaves or the gateway stops.

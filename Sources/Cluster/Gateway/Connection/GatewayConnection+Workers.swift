@@ -2,9 +2,9 @@
 internal import Base
 internal import ClusterStore
 internal import Coordination
+internal import Doorway
 internal import Platform
 internal import Reactor
-internal import Session
 
 extension GatewayConnection {
     var hasHome: Bool { directory.home(of: tenant) != nil }

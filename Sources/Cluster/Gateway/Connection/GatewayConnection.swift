@@ -2,9 +2,9 @@
 // tell the difference: between statements, and in the middle of one that changes nothing and of whose answer the client has seen nothing.
 internal import Base
 internal import ClusterStore
+internal import Doorway
 internal import PostgresDoor
 internal import Reactor
-internal import Session
 
 final class GatewayConnection {
     let socket: Socket

@@ -2,10 +2,10 @@
 // the same exchange that any client has.
 internal import Base
 internal import Coordination
+internal import Doorway
 internal import PostgresClient
 internal import PostgresDoor
 internal import Reactor
-internal import Session
 
 /// Closed when it is let go of.
 final class WorkerConnection {

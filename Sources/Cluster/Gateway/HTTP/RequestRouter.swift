@@ -4,10 +4,10 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import Coordination
+internal import Doorway
 internal import HTTPDoor
 internal import Platform
 internal import Reactor
-internal import Session
 
 struct RequestRouter: RequestForwarder {
     let directory: GatewayDirectory

@@ -1,8 +1,8 @@
 internal import Catalog
 internal import ClusterStore
+internal import Doorway
 internal import Platform
 internal import Reactor
-internal import Session
 
 extension ClusterView {
     /// As a single server does: loopback trusts the administrator until a password is set; everybody else proves one, and who cannot have one gets

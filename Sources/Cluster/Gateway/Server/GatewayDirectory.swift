@@ -3,10 +3,10 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import Coordination
+internal import Doorway
 internal import EtcdClient
 internal import Platform
 internal import Reactor
-internal import Session
 
 final class GatewayDirectory: Sendable {
     private struct Entry {

@@ -1,8 +1,8 @@
 internal import Base
 internal import ClusterStore
+internal import Doorway
 internal import PostgresDoor
 internal import Reactor
-internal import Session
 internal import SessionLink
 
 /// Sessions for the protocols beside this gateway. Each is a gateway connection whose client has already logged in.

@@ -4,7 +4,7 @@ import Foundation
 
 struct SeedRun {
     private static let environment = ProcessInfo.processInfo.environment
-    private static let isSoak = environment["LEIBRIX_SOAK"] != nil
+    static let isSoak = environment["LEIBRIX_SOAK"] != nil
 
     /// For a test that takes one seed and counts nothing.
     static let single = environment["LEIBRIX_SEED"].flatMap { UInt64($0) } ?? (isSoak ? UInt64(Date().timeIntervalSince1970) : 1_798_291_363)

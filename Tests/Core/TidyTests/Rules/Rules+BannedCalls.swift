@@ -36,7 +36,7 @@ extension Rules {
     }
 
     /// Programs that drive servers from outside, as a user's would: they start processes and read files as they like.
-    private static let programs: Set<String> = ["Benchmarks"]
+    private static let programs: Set<String> = ["Benchmarks", "leibrix-bench"]
 
     private static func declaredFunctions(_ lines: [String]) -> Set<String> {
         let words = lines.flatMap { $0.split(separator: " ").map(String.init) }

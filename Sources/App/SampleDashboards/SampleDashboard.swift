@@ -122,15 +122,4 @@ package struct SampleDashboard: Sendable {
             tile("latest visits", "user_id, country, page, revenue", "ORDER BY visited_at DESC LIMIT 20"),
         ]
     }
-
-    /// Waits until the automatic rollups have been unchanged for longer than the server pauses between two choices.
-    package static func waitForRollups<Failure>(_ rows: (String) throws(Failure) -> [[String?]]) throws(Failure) {
-        var (known, quietMS) = ([[String?]](), 0)
-        while quietMS < 3_000 {
-            Pause.milliseconds(200)
-            let now = try rows("SELECT name, state FROM leibrix.rollups ORDER BY name")
-            quietMS = now == known && !now.contains { $0[1] == "BUILDING" } ? quietMS + 200 : 0
-            known = now
-        }
-    }
 }
