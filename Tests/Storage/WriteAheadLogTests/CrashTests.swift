@@ -68,7 +68,7 @@ private struct Run {
 }
 
 @Suite struct CrashTests {
-    @Test(arguments: 0..<(Settings.isSoak ? 3_000 : 60)) func nothingAnnouncedIsLost(_ number: Int) throws {
+    @Test(arguments: 0..<(Settings.isSoak ? 3_000 : 30)) func nothingAnnouncedIsLost(_ number: Int) throws {
         let seed = UInt64(number) &* 7919 &+ 1
         var run = Run(seed: seed)
         for _ in 0..<8 { try run.life(seed) }

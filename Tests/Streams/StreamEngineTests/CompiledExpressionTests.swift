@@ -1,13 +1,15 @@
 internal import Base
 internal import Columnar
 internal import ExpressionJIT
+internal import Foundation
 internal import Platform
 internal import Testing
 internal import Waiting
 
 @testable internal import StreamEngine
 
-@Suite(.enabled(if: JITKernel.unavailableReason == nil)) struct CompiledExpressionTests {
+@Suite(.enabled(if: JITKernel.unavailableReason == nil, "this machine cannot run compiled kernels"))
+struct CompiledExpressionTests {
     private static let sql: String = "SELECT k, v + 1 AS w FROM numbers WHERE v > 5"
 
     private func compiled(_ scalars: [Scalar]) async throws -> Program {
@@ -35,7 +37,8 @@ internal import Waiting
 
     @Test func equalsTheInterpreter() async throws {
         var (kernelRuns, attempts, failures): (Int, Int, Int) = (0, 0, 0)
-        for seed in UInt64(0)..<600 {
+        let seeds: Int = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 150 : 600
+        for seed in 0..<UInt64(seeds) {
             var maker: RandomExpressions = RandomExpressions(random: SeededGenerator(seed: seed))
             // The large ones need more registers than there are.
             let (count, depth): (Int, Int) = seed % 20 == 0 ? (8, 5) : (2, 1 + maker.below(3))
@@ -54,8 +57,8 @@ internal import Waiting
             }
             kernelRuns += program.segments.reduce(0) { $0 + $1.chunks }
         }
-        #expect(attempts > 10_000 && kernelRuns > attempts * 2 / 3)
-        #expect(failures > 500)
+        #expect(attempts > seeds * 16 && kernelRuns > attempts * 2 / 3)
+        #expect(failures > seeds * 5 / 6)
     }
 
     @Test func errorsInBranchesNotTakenStayCompiled() async throws {

@@ -14,7 +14,8 @@ internal import Testing
         #expect(seen == [1, processor])
     }
 
-    @Test(.enabled(if: Files.exists("/sys/devices/system/node/node0"))) func readsTheTopology() throws {
+    @Test(.enabled(if: Files.exists("/sys/devices/system/node/node0"), "this machine shows no NUMA nodes"))
+    func readsTheTopology() throws {
         let processor: Int32 = Int32(try #require(Cores.current))
         #expect(NUMAPlacement.system.count { $0.contains(processor) } == 1)
     }

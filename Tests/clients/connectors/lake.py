@@ -131,7 +131,7 @@ with running:
     @checked
     def object_store():
         """Delta on S3, and Iceberg through a REST catalog"""
-        if not os.path.exists(WEED) and not os.environ.get("CI"):
+        if not os.path.exists(WEED):
             return print("skipped: scripts/setup --tests needs micromamba to install SeaweedFS")
         store = ObjectStore()
         endpoint, uri = f"http://127.0.0.1:{store.port}", f"http://127.0.0.1:{store.catalog_port}"

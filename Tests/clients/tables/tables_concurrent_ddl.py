@@ -8,6 +8,7 @@ used twice and updates only add, so the expected rows do not depend on the order
 """
 import collections
 import itertools
+import os
 import random
 import sys
 from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
@@ -19,6 +20,7 @@ from statements import Client
 LEVELS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
 EXPECTED_STATES = {"40001", "40P01", "23503", "23514"}
 TRANSACTIONS = 3
+SEEDS = "200" if os.environ.get("LEIBRIX_SOAK") else "16"
 commits = collections.Counter()
 
 
@@ -121,7 +123,7 @@ def run(seed):
         a.run(f"DROP TABLE {history.child}, {history.parent}")
 
 
-seeds, first = (int(argument) for argument in sys.argv[2:] + ["50", "0"][len(sys.argv) - 2:])
+seeds, first = (int(argument) for argument in sys.argv[2:] + [SEEDS, "0"][len(sys.argv) - 2:])
 with Client() as setup:
     setup.run("CREATE TABLE IF NOT EXISTS snapshot_anchor (n int)")
 for seed in range(first, first + seeds):

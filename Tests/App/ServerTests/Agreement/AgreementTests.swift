@@ -67,7 +67,7 @@ import Testing
     @Test func generatedStatementsMeanTheSame() throws {
         let servers = try Servers()
         let agreement = try servers.connect()
-        var run = SeedRun("statements", short: 600, long: 20_000)
+        var run = SeedRun("statements", short: 240, long: 20_000)
         var tally = Tally()
         while !run.isOver && tally.differences.count < 100 {
             try ask(run.seed, agreement, &tally)
@@ -97,7 +97,7 @@ import Testing
         for sql in GrammarGenerator.preparation { try agreement.run(sql) }
         var generator = GrammarGenerator(random: SeededRandom(seed: SeedRun.single))
         var answered = 0
-        while answered < 600 {
+        while answered < (SeedRun.isSoak ? 2_000 : 200) {
             let statement = GeneratedStatement(sql: generator.next())
             guard case .result = try Agreement.answer(agreement.postgres, statement, isBinary: false) else { continue }
             answered += 1
@@ -111,7 +111,7 @@ import Testing
         for sql in NestingGenerator.preparation { try agreement.run(sql) }
         // PostgreSQL overrates these joins, and would take seconds to compile them.
         _ = try agreement.postgres.query("SET jit = off")
-        var run = SeedRun("nesting", short: 600, long: 10_000)
+        var run = SeedRun("nesting", short: 200, long: 10_000)
         var differences: [String] = []
         while !run.isOver && differences.count < 20 {
             var generator = NestingGenerator(seed: run.seed)

@@ -9,7 +9,6 @@ import Testing
             BuiltExecutable.python("venv-lake"),
             ["\(ClientTests.folder)/sources/\(name).py", BuiltExecutable.leibrix, folder.path],
             environment: ["PYTHONDONTWRITEBYTECODE": "1"], seconds: 1_800)
-        if result.output.contains("skipped: ") { print(result.output) }
         #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)")
     }
 }

@@ -2,7 +2,7 @@
 import Foundation
 import Testing
 
-@Suite(.enabled(if: ProcessInfo.processInfo.environment["LEIBRIX_ONLY"] == nil))
+@Suite(.enabled(if: ProcessInfo.processInfo.environment["LEIBRIX_ONLY"] == nil, "LEIBRIX_ONLY builds no library"))
 struct SharedLibraryTests {
     private let library = URL(filePath: BuiltExecutable.leibrix).deletingLastPathComponent().path + "/libleibrix-c.so"
 

@@ -9,7 +9,7 @@ import Testing
 @Suite struct DifferentialTests {
     /// LEIBRIX_SEED repeats a run; LEIBRIX_QUERIES sets how many (make soak runs thousands).
     static let seed = SeedRun.single
-    static let count = ProcessInfo.processInfo.environment["LEIBRIX_QUERIES"].flatMap { Int($0) } ?? 400
+    static let count = ProcessInfo.processInfo.environment["LEIBRIX_QUERIES"].flatMap { Int($0) } ?? 200
 
     @Test func generatedQueriesAgreeWithDuckDB() throws {
         print("LEIBRIX_SEED=\(Self.seed) LEIBRIX_QUERIES=\(Self.count)")

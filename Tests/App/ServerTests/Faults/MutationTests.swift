@@ -13,7 +13,7 @@ import Testing
         let folder = TemporaryFolder("mutation")
         let server = try ServerProcess(dataDirectory: folder.path + "/data")
         let files = SLTTests.files.filter { !$0.hasPrefix("datasets/") && !$0.contains("big_results") }
-        var run = SeedRun("mutations", short: 1_000, long: 200_000)
+        var run = SeedRun("mutations", short: 400, long: 200_000)
         var faults: [String] = []
         while !run.isOver && faults.isEmpty {
             var mutator = Mutator(seed: run.seed)

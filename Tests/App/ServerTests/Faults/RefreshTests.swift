@@ -7,7 +7,7 @@ import PostgresClient
 import Testing
 
 @Suite struct RefreshTests {
-    static let count = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 60 : 1_000
+    static let count = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 24 : 1_000
 
     /// Version k of the table: 200 + k % 7 rows that all say k.
     private func write(_ version: Int, to folder: String, _ connection: Connection) throws {

@@ -146,6 +146,8 @@ struct CommandResult {
         if timedOut { _ = Foundation.kill(process.processIdentifier, SIGKILL) }
         process.waitUntilExit()
         let text = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
+        // scripts/test lists what a client script has skipped.
+        for line in text.split(separator: "\n") where line.contains("skipped: ") { print(line) }
         return CommandResult(status: timedOut ? 124 : process.terminationStatus, output: text)
     }
 }

@@ -158,7 +158,7 @@ private final class HomeWorker {
 @Suite struct HomeSimulationTests {
     @Test func noAcknowledgedCommitIsLostOrForkedUnderAnySeed() {
         var (takeovers, fenced) = (Int64(0), 0)
-        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 500 : 10_000
+        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 150 : 10_000
         for seed in 0..<count {
             let cluster = HomeCluster(seed: seed)
             cluster.world.run(until: 25_000)

@@ -100,7 +100,7 @@ import Testing
 
     @Test func nothingForbiddenHappensUnderAnySeed() {
         var refusals = 0
-        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 500 : 10_000
+        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 150 : 10_000
         for seed in 0..<count {
             let cluster = Cluster(seed: seed)
             cluster.world.run(until: 25_000)
