@@ -38,6 +38,14 @@ import Testing
         }
     }
 
+    @Test func theFunctionReferenceIsCurrent() throws {
+        let root = BuiltExecutable.root
+        let written = try CommandResult.run(root + "/scripts/function-reference", [BuiltExecutable.leibrix])
+        let page = try String(contentsOfFile: root + "/docs/sql/function-reference.md", encoding: .utf8)
+        let changed = Set(written.output.split(separator: "\n")).symmetricDifference(page.split(separator: "\n"))
+        #expect(written.status == 0 && changed.isEmpty, "run make docs: \(changed.prefix(5))")
+    }
+
     private static func blocks(_ page: String) throws -> [Block] {
         var blocks: [Block] = []
         var open: Block?
