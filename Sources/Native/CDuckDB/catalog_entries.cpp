@@ -290,6 +290,10 @@ TableFunction RelationEntry::GetScanFunction(ClientContext &context, unique_ptr<
 		function.late_materialization = false;
 		function.set_scan_order = nullptr;
 	}
+	if (relation.rows) {
+		// Each scan makes the rows anew, so a row's number in one scan means nothing in a second.
+		function.late_materialization = false;
+	}
 	return function;
 }
 

@@ -73,6 +73,7 @@ struct RealSum : public SumBase {
 	}
 };
 
+// Of at most 64 bits: no count of them overflows 128.
 struct Average : public SumBase {
 	template <class STATE, class OP>
 	static void Combine(const STATE &source, STATE &target, AggregateInputData &) {
@@ -90,19 +91,61 @@ struct Average : public SumBase {
 	}
 };
 
-// Decimals of 128 bits.
-struct WideAverage : public Average {
+// The sum of 128-bit numbers is `value` + `carries` * 2^128.
+struct __attribute__((packed, aligned(8))) CarriedSum {
+	uint64_t count;
+	int64_t carries;
+	Wide value;
+
+	void Add(Wide addend) {
+		Wide sum;
+		if (__builtin_add_overflow(+value, addend, &sum)) {
+			carries += addend < 0 ? -1 : 1;
+		}
+		value = sum;
+	}
+};
+
+struct WideAverage {
+	static bool IgnoreNull() { return true; }
+	template <class STATE>
+	static void Initialize(STATE &state) {
+		state = {0, 0, 0};
+	}
 	template <class INPUT, class STATE, class OP>
 	static void Operation(STATE &state, const INPUT &input, AggregateUnaryInput &) {
 		state.count++;
-		state.value += ToWide(input);
+		state.Add(ToWide(input));
 	}
 	template <class INPUT, class STATE, class OP>
-	static void ConstantOperation(STATE &state, const INPUT &input, AggregateUnaryInput &, idx_t count) {
-		state.count += count;
-		state.value += ToWide(input) * static_cast<Wide>(count);
+	static void ConstantOperation(STATE &state, const INPUT &input, AggregateUnaryInput &data, idx_t count) {
+		for (idx_t i = 0; i < count; i++) {
+			Operation<INPUT, STATE, OP>(state, input, data);
+		}
+	}
+	template <class STATE, class OP>
+	static void Combine(const STATE &source, STATE &target, AggregateInputData &) {
+		target.count += source.count;
+		target.carries += source.carries;
+		target.Add(source.value);
+	}
+	template <class T, class STATE>
+	static void Finalize(STATE &state, T &target, AggregateFinalizeData &data) {
+		if (state.count == 0) {
+			return data.ReturnNull();
+		}
+		int scale = data.input.bind_data ? data.input.bind_data->template Cast<HeldScale>().scale : 0;
+		auto sum = OpenOf(state.value, scale);
+		if (state.carries != 0) {
+			sum = sum + OpenOf(Wide(1) << 126, scale) * OpenNumeric::Whole(4 * state.carries);
+		}
+		target = Keep(data.result, sum / OpenNumeric::Whole(static_cast<int64_t>(state.count)));
 	}
 };
+
+AggregateFunction WideAverageOf(const LogicalType &type) {
+	return AggregateFunction::UnaryAggregate<CarriedSum, hugeint_t, string_t, WideAverage>(type, OpenType());
+}
 
 template <class T>
 AggregateFunction AverageOf(const LogicalType &type) {
@@ -123,7 +166,7 @@ unique_ptr<FunctionData> BindDecimalAverage(ClientContext &, AggregateFunction &
 		Become(function, AverageOf<int64_t>(type));
 		break;
 	default:
-		Become(function, AggregateFunction::UnaryAggregate<SumState<Wide>, hugeint_t, string_t, WideAverage>(type, OpenType()));
+		Become(function, WideAverageOf(type));
 	}
 	function.SetOrderDependent(AggregateOrderDependent::NOT_ORDER_DEPENDENT);
 	return make_uniq<HeldScale>(ScaleOf(type));
@@ -158,7 +201,7 @@ void AddAggregates(Functions &functions) {
 	AddAverage<int16_t>(functions, LogicalType::SMALLINT);
 	AddAverage<int32_t>(functions, LogicalType::INTEGER);
 	AddAverage<int64_t>(functions, LogicalType::BIGINT);
-	auto wide = AggregateFunction::UnaryAggregate<SumState<Wide>, hugeint_t, string_t, WideAverage>(LogicalType::HUGEINT, OpenType());
+	auto wide = WideAverageOf(LogicalType::HUGEINT);
 	wide.name = "avg";
 	functions.Replace(wide);
 	AggregateFunction decimal({LogicalTypeId::DECIMAL}, LogicalTypeId::DECIMAL, nullptr, nullptr, nullptr, nullptr,

@@ -118,9 +118,16 @@ private:
 		    DiffersFromEngine(side.Cast<BoundFunctionExpression>())) {
 			return true;
 		}
+		if (!is_moment || !(is_cast || IsCallOf(side, "date_trunc")) || side.IsVolatile() || side.HasSubquery() ||
+		    !other.IsFoldable()) {
+			return false;
+		}
 		Value constant;
-		if (!is_moment || !(is_cast || IsCallOf(side, "date_trunc")) || side.IsVolatile() || side.HasSubquery() || !other.IsFoldable() ||
-		    !ExpressionExecutor::TryEvaluateScalar(context, other, constant) || constant.IsNull()) {
+		if (!ExpressionExecutor::TryEvaluateScalar(context, other, constant)) {
+			// A later pass may read it, and it need not be the beginning of a day.
+			return !is_cast && is_equality;
+		}
+		if (constant.IsNull()) {
 			return false;
 		}
 		if (!(type == LogicalTypeId::DATE ? Date::IsFinite(constant.GetValueUnsafe<date_t>()) : Timestamp::IsFinite(constant.GetValueUnsafe<timestamp_t>()))) {
