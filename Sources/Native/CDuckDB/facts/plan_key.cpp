@@ -1,7 +1,7 @@
 // A bound plan as bytes that are equal for queries which differ in comments, spacing and labels. Time functions are
 // replaced by their values first: `day >= current_date - 7` has one key for a whole day.
-#include "../acceleration/expressions.hpp"
 #include "../stages/stages.hpp"
+#include "fixed_errors.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -40,7 +40,8 @@ private:
 		}
 		if (expression->GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
 			auto &function = expression->Cast<BoundFunctionExpression>().function;
-			is_complete &= ShowsArguments(function) && function.GetStability() == FunctionStability::CONSISTENT;
+			is_complete &= ShowsArguments(function) &&
+			               (function.GetStability() == FunctionStability::CONSISTENT || RaisesFixedError(*expression));
 		} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE) {
 			is_complete &= ShowsArguments(expression->Cast<BoundAggregateExpression>().function);
 		} else if (expression->GetExpressionType() == ExpressionType::WINDOW_AGGREGATE) {

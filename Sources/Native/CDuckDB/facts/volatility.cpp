@@ -1,5 +1,5 @@
 // Whether a bound plan answers the same again. Views and macros are expanded by now, so nothing hides behind a name.
-#include "../acceleration/expressions.hpp"
+#include "fixed_errors.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/function/lambda_functions.hpp"
@@ -35,6 +35,9 @@ static bool ChangesByMinute(const Expression &expression) {
 }
 
 static lbx_volatility VolatilityOf(const Expression &expression) {
+	if (RaisesFixedError(expression)) {
+		return LBX_IMMUTABLE;
+	}
 	if (ChangesByMinute(expression)) {
 		return LBX_PER_MINUTE;
 	}
