@@ -71,6 +71,7 @@ let rooms: [Room] = [
     Room(1, "Core/Base"),
     Room(1, "Core/Platform", uses: ["CLinux", "Base"]),
     Room(1, "Core/Columnar", uses: ["Base"]),
+    Room(1, "Core/Caching", uses: ["Base", "Platform", "Columnar"]),
     Room(1, "Core/ProcessLink", uses: ["Base", "Platform"]),
     Room(1, "Core/ResourceControl", uses: ["CAffinity", "Base", "Platform"]),
     Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
@@ -101,7 +102,7 @@ let rooms: [Room] = [
     Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
     Room(3, "Datasets/DatasetEngine", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
-        "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency",
+        "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
     ]),
     Room(3, "Tables/TableEngine", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "LearnedIndex", "ColumnStore", "Catalog", "WriteAheadLog",
@@ -141,11 +142,11 @@ let rooms: [Room] = [
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
-    Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Doorway", "DuckDBKit", "Acceleration"]),
-    Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
+    Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration"]),
+    Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
     Room(4, "SQL/Session", uses: [
         "Tracing",
-        "Acceleration", "QueryRouter", "QueryExecution", "Audit",
+        "Acceleration", "QueryRouter", "QueryExecution", "Audit", "Caching",
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
@@ -207,6 +208,7 @@ let rooms: [Room] = [
 let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
+    ("Core/CachingTests", ["Caching", "Columnar", "Platform"]),
     ("Datasets/ResidencyTests", ["Residency"]),
     ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),
     ("Core/ResourceControlTests", ["ResourceControl", "Base", "Platform"]),
@@ -290,7 +292,7 @@ let swiftSettings: [SwiftSetting] = [
 /// Targets whose generic or small functions are compiled again for their users elsewhere: a door for its one service, say. It doubles what the
 /// compiler does for every user, so only what statements pass through a million times a second is here.
 let specialized: Set = [
-    "Base", "Platform", "Columnar", "Reactor", "Doorway", "ValueFormats", "PostgresDoor", "LearnedIndex",
+    "Base", "Platform", "Columnar", "Reactor", "Doorway", "ValueFormats", "PostgresDoor", "LearnedIndex", "Caching",
 ]
 let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
 /// Small targets that simulations run for hours of their own time. Assertions stay.

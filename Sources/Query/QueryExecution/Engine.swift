@@ -1,6 +1,7 @@
 // The way of a statement through the engine: one hop to a thread, where an executor is taken, brought to the session's
 // settings, the plan found or made, the parameters bound, the query started and its first batches fetched. A result that
-// ends there costs nothing more; a larger one keeps its executor and is fetched in further hops.
+// ends there costs nothing more; a larger one keeps its executor and is fetched in further hops. A query that
+// fails before its first rows runs again within that first hop, as `QueryRetries` says.
 package import Base
 package import Columnar
 package import DuckDBKit
@@ -54,34 +55,50 @@ package final class Engine: Sendable {
     private func startNow(
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> Started {
-        do throws(LeibrixError) {
-            try control.check()
-            do throws(LeibrixError) { return try begun(request, held, number, control) } catch {
-                var request = request
-                if let routed = request.routed, routed.isRewritten,
-                    ["22", "XX"].contains(where: error.sqlState.hasPrefix) || error.code == .corruptSegment
-                {
-                    // Only the query as it was written can tell whether the error is its own.
-                    request.profile.accelerates = false
-                    routed.abandonAcceleration(after: error.sqlState)
-                } else {
-                    // Kept plans and results give up their memory before a statement fails for want of it.
-                    guard error.code == .memoryBudget, held == nil,
-                        [results.giveUpMemory(), executors.giveUpMemory()].contains(true)
-                    else { throw error }
-                }
-                return try begun(request, held, number, control)
+        var (request, policy) = (request, QueryRetries())
+        while true {
+            do throws(LeibrixError) {
+                try control.check()
+                return try attempt(request, held, number, control)
+            } catch {
+                let isRewritten = request.routed?.isRewritten ?? false
+                guard request.calls?.awaitAnswers != true,
+                    let retry = policy.retry(after: error, of: request.text.sql, isRewritten: isRewritten),
+                    prepare(&request, for: retry, after: error, holdsExecutor: held != nil)
+                else { throw request.text.located(policy.reported(error)) }
+                // Side effects happen once: the next run gets the values that this one drew.
+                _ = request.replay?.rewind()
+                request.calls?.restart()
             }
-        } catch {
-            throw request.text.located(error)
         }
     }
 
-    private func begun(
+    /// False if running again cannot help.
+    private func prepare(
+        _ request: inout EngineRequest, for retry: QueryRetries.Retry, after error: LeibrixError, holdsExecutor: Bool
+    ) -> Bool {
+        switch retry {
+        case .replan:
+            replans.add()
+            request.plansAnew = true
+        case .withoutAcceleration:
+            request.profile.accelerates = false
+            request.routed?.abandonAcceleration(after: error.sqlState)
+        case .afterFreeingMemory:
+            return !holdsExecutor && [results.giveUpMemory(), executors.giveUpMemory()].contains(true)
+        case .cautiously(let caution): request.caution = caution
+        }
+        return true
+    }
+
+    private func attempt(
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> Started {
         let stream = try open(request, held: held, preferring: number, control)
-        let group = try stream.fetchGroup(control, wholeBytesMax: request.routed?.cachedBytesMax ?? 0)
+        var group = try stream.fetchGroup(control, wholeBytesMax: request.routed?.cachedBytesMax ?? 0)
+        if !group.isFinished, let calls = request.calls, stream.callsSession || calls.wereMade {
+            group = (try group.batches + stream.fetchRest(control, bytesMax: calls.resultBytesMax), true)
+        }
         return Started(
             stream: stream, batches: request.routed?.cached?.batches ?? group.batches, isFinished: group.isFinished)
     }
@@ -112,7 +129,7 @@ package final class Engine: Sendable {
         }
     }
 
-    package func execute(
+    private func execute(
         _ request: EngineRequest, _ executor: Executor, _ giveBack: @escaping @Sendable (Executor) -> Void
     ) throws(LeibrixError) -> EngineStream {
         let damageBefore = MappedFile.damageCount
@@ -121,12 +138,13 @@ package final class Engine: Sendable {
         executor.connection.setMoment(request.momentMicros)
         executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
-        let (plan, isHit) = try executor.plan(request.text.sql, request.caution)
+        let (plan, isHit) = try executor.plan(request.text.sql, request.caution, isAnew: request.plansAnew)
         (isHit ? planHits : planMisses).add()
         var result = try run(plan, request, executor)
+        // Made before a relation of that name was another one.
         if isHit, let expected = request.expected, !Self.describes(expected, result?.columns ?? expected) {
-            // Made before a relation of that name was another one.
-            result = try run(try executor.plan(request.text.sql, request.caution, isAnew: true).plan, request, executor)
+            result = nil
+            throw .stalePlan
         }
         if let expected = request.expected {
             try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
@@ -136,24 +154,8 @@ package final class Engine: Sendable {
         return EngineStream(result, isPlanHit: isHit, callsSession: plan.callsSession, on: executor, damageBefore: damageBefore, giveBack: giveBack)
     }
 
-    /// Plans again where relations were published anew between planning and binding, or have grown beyond what the plan was told: others may do so
-    /// several times before this statement has its snapshot.
-    private func run(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
-        -> QueryResult?
-    {
-        var plan = plan
-        for _ in 0..<Self.replansMax {
-            do throws(LeibrixError) { return try runOnce(plan, request, executor) } catch  where error.message.contains(Engine.replanMark) {
-                executor.forgetPlans()
-                replans.add()
-                plan = try executor.plan(request.text.sql, request.caution).plan
-            }
-        }
-        return try runOnce(plan, request, executor)
-    }
-
     /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.
-    private func runOnce(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
+    private func run(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
         -> QueryResult?
     {
         guard let requireReadable = request.requireReadable else { return try route(plan, request, executor) }
@@ -172,23 +174,24 @@ package final class Engine: Sendable {
         }
     }
 
-    /// nil if the router needs no execution.
+    /// nil for a dry run, and if the router has a cached result.
     private func route(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
         -> QueryResult?
     {
         let facts = try plan.bind(request.parameters, on: executor.connection)
         guard let routed = request.routed else { return try plan.execute() }
-        guard facts.map(routed.bound) ?? !routed.isDryRun else {
-            if let refusal = routed.refusal, !routed.isDryRun { throw refusal }
-            return nil
+        if let facts { routed.bound(facts) }
+        guard !routed.inputs.isDryRun else { return nil }
+        switch routed.nextStep {
+        case .execute: break
+        case .serve: return nil
+        case .findFallback(let refusal), .fail(let refusal): throw refusal.error
+        case .askSources: throw LeibrixError(.internal, "a query for the sources was started on an executor")
         }
         var late: QueryFacts?
         defer { if facts == nil || late != nil { routed.boundLate(late) } }
         return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.execute() }
     }
-
-    /// Times that a statement is planned again before its client hears of it.
-    private static let replansMax = 100
 
     package static func check(_ expected: [DataType.Field], _ columns: [DataType.Field]) throws(LeibrixError) {
         guard !describes(expected, columns) else { return }
@@ -200,9 +203,6 @@ package final class Engine: Sendable {
     private static func describes(_ expected: [DataType.Field], _ columns: [DataType.Field]) -> Bool {
         expected.count == columns.count && zip(expected, columns).allSatisfy { $0.type == $1.type || ($0.type.isDecimal && $1.type.isDecimal) }
     }
-
-    /// What the scan says when a plan outlived the snapshot it was made for.
-    package static let replanMark = "lbx:replan"
 
     /// Runs something on an executor of nobody's, for the server's own questions.
     package func withExecutor<T: Sendable>(

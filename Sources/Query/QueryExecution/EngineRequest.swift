@@ -23,7 +23,7 @@ package struct ExecutionProfile: Hashable, Sendable {
     /// Those of the session's user. They are part of `key`.
     package var rowPolicies: [RowPolicy] = []
     /// One spelling of everything that changes answers.
-    package var key: String
+    @Bytewise package var key: String
 
     package static let usualLikeness = SIMD3(0.3, 0.6, 0.5)
 
@@ -35,14 +35,14 @@ package struct ExecutionProfile: Hashable, Sendable {
         self.timeZone = timeZone
         self.dialect = dialect
         self.dayOrder = dayOrder
+        self.likeness = likeness ?? Self.usualLikeness
         key =
             "\(searchPath)\u{1}\(timeZone)\u{1}\(dialect.rawValue)\(dayOrder.rawValue)"
             + (likeness.map { "\($0)" } ?? "")
-        self.likeness = likeness ?? Self.usualLikeness
     }
 
     package static func == (a: Self, b: Self) -> Bool {
-        a.key == b.key && a.scanRowsMax == b.scanRowsMax && a.drafts === b.drafts && a.accelerates == b.accelerates
+        a._key == b._key && a.scanRowsMax == b.scanRowsMax && a.drafts === b.drafts && a.accelerates == b.accelerates
     }
     package func hash(into hasher: inout Hasher) { hasher.combine(key) }
 }
@@ -75,6 +75,18 @@ package struct EngineText: Sendable {
     }
 }
 
+/// A query's calls of functions whose statements its session runs. They are answered between runs of the query.
+package protocol SessionCalls: Sendable {
+    /// The query has made some.
+    var wereMade: Bool { get }
+    /// Some have no answer yet, so the session will run the query again itself.
+    var awaitAnswers: Bool { get }
+    /// Any row may make a call, so the result is fetched whole, up to this size.
+    var resultBytesMax: Int { get }
+    /// The next run starts with the first answer again.
+    func restart()
+}
+
 /// One statement for an executor.
 package struct EngineRequest: Sendable {
     package var text: EngineText
@@ -92,7 +104,10 @@ package struct EngineRequest: Sendable {
     /// The session's number, for the functions that it calls.
     package var session: Int32 = 0
     package var replay: Replay?
-    package var caution = Caution()
+    package var calls: (any SessionCalls)?
+    var caution = Caution()
+    /// A cached plan must not be used.
+    var plansAnew: Bool = false
     /// Throws where the user may not read what the plan turns out to; nil for an administrator.
     package var requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)?
     /// Of a query that reads datasets.

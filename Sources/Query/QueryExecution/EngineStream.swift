@@ -51,6 +51,22 @@ package final class EngineStream: @unchecked Sendable {
         }
     }
 
+    /// All remaining batches, of a query whose rows may call its session.
+    func fetchRest(_ control: StatementControl, bytesMax: Int) throws(LeibrixError) -> [Batch] {
+        var batches: [Batch] = []
+        var bytes = 0
+        while bytes <= bytesMax {
+            let group = try fetchGroup(control)
+            batches += group.batches
+            if group.isFinished { return batches }
+            bytes += group.batches.reduce(0) { $0 + $1.compactBytes }
+        }
+        release()
+        throw LeibrixError(
+            .limitExceeded, "a query that calls functions gives more than \(bytesMax) bytes",
+            hint: "Ask for fewer rows.")
+    }
+
     private static let lostPage = LeibrixError(
         .corruptSegment, "a file of rows could not be read to its end while the statement ran",
         hint: "Run it again: what the file held is no longer served. Check the disk.")

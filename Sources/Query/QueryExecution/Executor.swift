@@ -1,4 +1,5 @@
 package import Base
+internal import Caching
 internal import Columnar
 package import DuckDBKit
 
@@ -32,7 +33,7 @@ package final class Executor: @unchecked Sendable {
     /// Brings the connection to a session's settings.
     package func apply(_ profile: ExecutionProfile) throws(LeibrixError) {
         guard applied != profile else { return }
-        if !profile.searchPath.isEmpty, applied?.searchPath != profile.searchPath {
+        if !profile.searchPath.isEmpty, applied?.searchPath.hasSameBytes(as: profile.searchPath) != true {
             try connection.execute("SET search_path = \(Value.string(profile.searchPath).duckDBLiteral)")
         }
         if applied?.timeZone != profile.timeZone {

@@ -92,6 +92,8 @@ package final class StatementControl: Sendable {
     /// Whether its client has asked to end it.
     package var isCancelled: Bool { state.withLock { $0.stop == .cancelled } }
 
+    package var hasExceededCPULimit: Bool { state.withLock { if case .cpuLimit = $0.stop { true } else { false } } }
+
     /// From here to `leave`, stopping interrupts this connection.
     package func enter(_ connection: Connection) throws(LeibrixError) {
         let (stop, startsWatch) = state.withLock { state -> (Stop?, Bool) in

@@ -2,6 +2,7 @@
 // text has those of tables, and is valid while its `dependencies` hold. Nothing is invalidated: what is stale is not
 // found, and the least recently used go first. One lock, held for a few pointer moves.
 package import Base
+package import Caching
 package import Columnar
 package import Doorway
 package import DuckDBKit
@@ -10,9 +11,9 @@ internal import Platform
 /// Everything an answer depends on.
 package struct ResultKey: Hashable, Sendable {
     @Bytewise package var sql: String
-    package var parameters: [Value]
+    @ExactValues package var parameters: [Value]
     /// Settings that change answers (TimeZone, search_path ..), spelled in one fixed order.
-    package var settings: String
+    @Bytewise package var settings: String
     package var version: UInt64
     /// The bound plan, in the place of a text.
     package var plan: [UInt8] = []
@@ -82,7 +83,9 @@ package final class ResultCache: Sendable {
     /// Memory is reserved in steps of this size.
     private static let granuleBytes = 1 << 20
 
-    package let running = RunningQueries()
+    /// Equal concurrent queries run once. Those that wait look into the cache afterwards, and run by themselves if the
+    /// first failed, was cancelled or was too large.
+    package let running = SingleFlight<ResultKey, Void>()
     private let reserve: @Sendable (_ bytes: Int) -> Bool
     private let state: Lock<State>
     private let reservedBytes = Lock(0)
@@ -95,31 +98,25 @@ package final class ResultCache: Sendable {
 
     deinit { _ = reserve(-reservedBytes.withLock { $0 }) }
 
-    package var counts: Counts { state.withLock { $0.counts } }
+    package var counts: Counts {
+        state.withLock { Counts(entries: $0.results.count, bytes: $0.results.cost, hits: $0.hits, misses: $0.misses) }
+    }
+
     /// A larger answer is not cached.
     package var entryBytesMax: Int { state.withLock { min($0.entryBytesMax, $0.bytesMax) } }
 
     /// The answer for exactly this key. Constant time.
-    package func lookup(_ key: ResultKey) -> CachedResult? {
-        state.withLock { state in
-            guard let slot = state.slots[key] else { return nil }
-            state.moveToFront(slot)
-            return state.entries[slot].result
-        }
-    }
+    package func lookup(_ key: ResultKey) -> CachedResult? { state.withLock { $0.results.value(for: key) } }
 
     /// Once for each query that could be cached, however many keys it tried.
     package func count(isHit: Bool) {
-        state.withLock { if isHit { $0.counts.hits += 1 } else { $0.counts.misses += 1 } }
+        state.withLock { if isHit { $0.hits += 1 } else { $0.misses += 1 } }
     }
 
     /// Keeps an answer, if it is small enough, and lets the least recently used go for it.
     package func insert(_ key: ResultKey, _ result: CachedResult) {
-        guard result.bytes + key.bytes <= entryBytesMax else { return }
-        change { state in
-            if let slot = state.slots[key] { state.remove(slot) }
-            state.add(key, result)
-        }
+        let bytes = result.bytes + key.bytes
+        if bytes <= entryBytesMax { change { $0.results.insert(result, for: key, cost: bytes) } }
     }
 
     package func resize(to bytesMax: Int) { change { $0.bytesMax = bytesMax } }
@@ -127,7 +124,7 @@ package final class ResultCache: Sendable {
     /// Empties the cache for a query that needs the memory. Returns whether any was reserved.
     package func giveUpMemory() -> Bool {
         guard reservedBytes.withLock({ $0 > 0 }) else { return false }
-        change { $0.shrink(to: 0) }
+        change { $0.results.evict(toCost: 0) }
         return true
     }
 
@@ -135,76 +132,23 @@ package final class ResultCache: Sendable {
         reservedBytes.withLock { reserved in
             let bytes = state.withLock { state in
                 body(&state)
-                state.shrink(to: state.bytesMax)
-                return state.counts.bytes
+                state.results.evict(toCost: state.bytesMax)
+                return state.results.cost
             }
             let wanted = bytes - bytes % Self.granuleBytes
             if wanted == reserved || reserve(wanted - reserved) {
                 reserved = wanted
             } else {
-                state.withLock { [reserved] in $0.shrink(to: reserved) }
+                state.withLock { [reserved] in $0.results.evict(toCost: reserved) }
             }
         }
     }
 }
 
-/// Entries in an array, linked by use; -1 ends the list. Freed slots are used again.
 private struct State {
-    struct Entry {
-        var key: ResultKey
-        var result: CachedResult?
-        var bytes: Int
-        var newer = -1
-        var older = -1
-    }
-
     var bytesMax: Int
     let entryBytesMax: Int
-    var counts = ResultCache.Counts()
-    var slots: [ResultKey: Int] = [:]
-    var entries: [Entry] = []
-    var free: [Int] = []
-    var newest = -1
-    var oldest = -1
-
-    mutating func add(_ key: ResultKey, _ result: CachedResult) {
-        let entry = Entry(key: key, result: result, bytes: result.bytes + key.bytes)
-        let slot = free.popLast() ?? entries.count
-        if slot == entries.count { entries.append(entry) } else { entries[slot] = entry }
-        slots[key] = slot
-        counts.entries += 1
-        counts.bytes += entry.bytes
-        link(slot)
-    }
-
-    mutating func remove(_ slot: Int) {
-        unlink(slot)
-        slots[entries[slot].key] = nil
-        counts.entries -= 1
-        counts.bytes -= entries[slot].bytes
-        entries[slot] = Entry(key: ResultKey(sql: "", parameters: [], settings: "", version: 0), bytes: 0)
-        free.append(slot)
-    }
-
-    mutating func shrink(to bytes: Int) { while counts.bytes > bytes { remove(oldest) } }
-
-    mutating func moveToFront(_ slot: Int) {
-        guard slot != newest else { return }
-        unlink(slot)
-        link(slot)
-    }
-
-    private mutating func link(_ slot: Int) {
-        entries[slot].newer = -1
-        entries[slot].older = newest
-        if newest >= 0 { entries[newest].newer = slot }
-        newest = slot
-        if oldest < 0 { oldest = slot }
-    }
-
-    private mutating func unlink(_ slot: Int) {
-        let (newer, older) = (entries[slot].newer, entries[slot].older)
-        if newer >= 0 { entries[newer].older = older } else { newest = older }
-        if older >= 0 { entries[older].newer = newer } else { oldest = newer }
-    }
+    var results = LRUCache<ResultKey, CachedResult>()
+    var hits: UInt64 = 0
+    var misses: UInt64 = 0
 }

@@ -1,4 +1,5 @@
-// Who answers a query. `decide` is pure, and both execution and EXPLAIN ROUTE call it, so the two cannot disagree.
+// Who answers a query. `decide` is pure. Execution switches on its result (`RoutedQuery.nextStep`) whenever the facts
+// have changed, and EXPLAIN ROUTE prints it, so the two cannot disagree.
 package import Acceleration
 
 /// The fastest first.
@@ -29,9 +30,10 @@ package struct RouteFacts: Sendable {
     package var accelerates = true
     package var readsRelations = true
     package var isSharded = false
-    /// Why the datasets cannot answer, if their sources may.
-    package var sourceReason: String?
-    package var isSplit = false
+    /// Why memory does not answer.
+    package var refusal: Refusal?
+    /// Set once the sources are known to be allowed to answer a refused query.
+    package var fallback: Fallback?
     package var cache = Cache.miss
     /// nil if no aggregate is computed per epoch; `declined` may say why.
     package var providers: ProviderSummary?
@@ -40,53 +42,24 @@ package struct RouteFacts: Sendable {
     package init() {}
 }
 
+/// A route with the facts that led to it. Its reasons are worded only when they are read.
 package struct RouteDecision: Sendable {
     package let route: Route
-    package let reason: String
-    /// Each faster route, and why it is not taken.
-    package var skipped: [(route: Route, reason: String)] = []
+    let facts: RouteFacts
 }
 
-package func decide(_ facts: RouteFacts) -> RouteDecision {
-    func skipping(_ routes: [Route], _ reason: String) -> [(route: Route, reason: String)] {
-        routes.map { ($0, reason) }
-    }
-    if facts.isPoint { return RouteDecision(route: .point, reason: "an index or a few rows answer it") }
-    if let reason = facts.sourceReason {
-        let skipped = skipping([.cache, .rollup, .partials, .local], "it needs rows from the source")
-        return RouteDecision(route: facts.isSplit ? .split : .source, reason: reason, skipped: skipped)
-    }
-    guard facts.accelerates else { return scan(facts, skipping([.cache, .rollup, .partials], "acceleration is off")) }
-    var skipped: [(route: Route, reason: String)]
-    switch facts.cache {
-    case .hit:
-        return RouteDecision(
-            route: .cache, reason: "an equal query was answered over the same versions of its relations")
-    case .miss: skipped = [(.cache, "no result is cached for these versions of its relations")]
-    case .unusable(let reason): skipped = [(.cache, reason)]
-    }
-    guard let providers = facts.providers, !facts.isSharded else {
-        let reason = facts.isSharded ? "each shard decides for its own epochs" : "it has no aggregate over a dataset"
-        return scan(facts, skipped + skipping([.rollup, .partials], facts.declined ?? reason))
-    }
-    if !providers.rollups.isEmpty {
-        return RouteDecision(
-            route: .rollup, reason: "it is covered by " + providers.rollups.joined(separator: ", "), skipped: skipped)
-    }
-    skipped.append((.rollup, providers.withoutRollup ?? "no rollup covers it"))
-    guard providers.cachedSlices > 0 else {
-        return scan(facts, skipped + [(.partials, "none is cached for its filters")])
-    }
-    return RouteDecision(route: .partials, reason: "an earlier query computed some of its epochs", skipped: skipped)
-}
+/// The fastest route that the facts allow. A refused query without a fallback keeps the route on which it was refused.
+package func decide(_ facts: RouteFacts) -> RouteDecision { RouteDecision(route: route(facts), facts: facts) }
 
-private func scan(_ facts: RouteFacts, _ skipped: [(route: Route, reason: String)]) -> RouteDecision {
-    guard !facts.isSharded else {
-        let reason = "a dataset it names is sharded: the workers of its shards run the stages below, this one the rest"
-        return RouteDecision(route: .stages, reason: reason, skipped: skipped)
+private func route(_ facts: RouteFacts) -> Route {
+    if facts.isPoint { return .point }
+    if let refusal = facts.refusal, let fallback = facts.fallback {
+        // The resident epochs of a query over a limit would count against that limit again.
+        return fallback.canSplit && refusal.cause != .limit ? .split : .source
     }
-    let reason =
-        facts.readsRelations
-        ? "every relation it names is resident here" : "it names no relation: the engine computes it"
-    return RouteDecision(route: .local, reason: reason, skipped: skipped)
+    if facts.accelerates, facts.cache == .hit { return .cache }
+    if facts.isSharded { return .stages }
+    guard facts.accelerates, let providers = facts.providers else { return .local }
+    if !providers.rollups.isEmpty { return .rollup }
+    return providers.cachedSlices > 0 ? .partials : .local
 }

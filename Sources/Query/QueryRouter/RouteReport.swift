@@ -3,23 +3,20 @@ package import DuckDBKit
 
 /// How a query was or would be answered, for leibrix.queries and EXPLAIN ROUTE. Its texts are made when they are read.
 package struct RouteReport: Sendable {
-    private let facts: RouteFacts
+    package let decision: RouteDecision
     package let relations: [QueryFacts.Relation]
     package let estimatedRows: Int?
     package let scannedRows: Int?
 
     package init(_ routed: RoutedQuery) {
-        (facts, estimatedRows, scannedRows) = (routed.facts, routed.estimatedRows, routed.scannedRows)
-        relations =
-            facts.sourceReason == nil || facts.isSplit ? routed.query?.relations ?? routed.cached?.relations ?? [] : []
+        let decision = routed.decision
+        (self.decision, estimatedRows, scannedRows) = (decision, routed.estimatedRows, routed.scannedRows)
+        relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []
     }
-
-    package var decision: RouteDecision { decide(facts) }
 
     /// The route's reason, and why each faster route was not taken.
     package var reasons: String {
-        let decision = decision
-        return ([decision.reason] + decision.skipped.map { "not \($0.route): \($0.reason)" }).joined(separator: "; ")
+        ([decision.reason] + decision.skipped.map { "not \($0.route): \($0.reason)" }).joined(separator: "; ")
     }
 
     /// The source's snapshot of each dataset.
@@ -35,7 +32,7 @@ package struct RouteReport: Sendable {
 
     /// The rows of EXPLAIN ROUTE that follow the route and its relations.
     package func details(atMicros now: Int64) -> [(String, String)] {
-        let providers = facts.providers.map {
+        let providers = decision.facts.providers.map {
             "\($0.rollupEpochs) epochs from rollups; slices: \($0.cachedSlices) cached, "
                 + "\($0.statisticsSlices) from statistics, \($0.scannedSlices) scanned"
         }

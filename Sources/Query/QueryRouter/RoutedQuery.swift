@@ -1,10 +1,12 @@
-// One execution of a query on its way through the router:
+// One execution of a query on its way through the router. Session and Engine report what happens, and do what `nextStep`
+// says; only this class changes the facts.
 //
 // 1. `findByText`, on the reactor: a repeated query needs no thread of the engine.
 // 2. `bound`, on an executor, once DuckDB has bound it with its parameters and the time: the result cache by plan, then a
-//    provider for each epoch.
+//    provider for each epoch, or a refusal.
 // 3. `ended`, before the executor is given back: computed partials go to their cache.
-// 4. `store`: the result is cached under the versions that were read, which need not be the current ones any more.
+// 4. `failed` and `found(fallback:)`, if memory cannot answer after all.
+// 5. `store`: the result is cached under the versions that were read, which need not be the current ones any more.
 package import Acceleration
 package import Base
 package import Columnar
@@ -27,15 +29,44 @@ package final class RoutedQuery: @unchecked Sendable {
         package init(base: ResultKey, described: QueryFacts?) { (self.base, self.described) = (base, described) }
     }
 
-    package var facts = RouteFacts()
-    /// For EXPLAIN ROUTE: nothing runs, and nothing is counted.
-    package let isDryRun: Bool
-    package var caching: Caching?
-    package var waitsForWholeResult = true
-    /// The tenant's max_scan_rows.
-    package var scanRowsMax = Int.max
-    /// Why the query is not even started here.
-    package private(set) var refusal: LeibrixError?
+    /// What the session knows before the query is bound.
+    package struct Inputs: Sendable {
+        /// For EXPLAIN ROUTE: nothing runs, and nothing is counted.
+        package var isDryRun: Bool = false
+        package var isPoint: Bool = false
+        package var accelerates: Bool = true
+        package var readsRelations: Bool = true
+        package var isSharded: Bool = false
+        /// False for a cursor, whose first row must not wait for its last.
+        package var waitsForWholeResult: Bool = true
+        /// The tenant's max_scan_rows.
+        package var scanRowsMax: Int = .max
+        /// The error of a dataset that it names and that is not READY.
+        package var notReady: LeibrixError?
+        package var cache: CacheUse = .unusable("it is part of another statement")
+
+        package init() {}
+    }
+
+    package enum CacheUse: Sendable {
+        case keyed(Caching)
+        /// With the reason.
+        case unusable(String)
+    }
+
+    package enum Step: Sendable {
+        case serve(CachedResult)
+        /// On an executor of this process.
+        case execute
+        /// Find out whether the sources may answer, and tell `found(fallback:)`.
+        case findFallback(Refusal)
+        case askSources(splits: Bool)
+        case fail(Refusal)
+    }
+
+    package let inputs: Inputs
+    package private(set) var facts = RouteFacts()
+    package private(set) var caching: Caching?
     /// For the client.
     package private(set) var notice: LeibrixError?
     /// Those of the bind for this execution.
@@ -46,68 +77,106 @@ package final class RoutedQuery: @unchecked Sendable {
     private let cache: ResultCache
     private let accelerator: Accelerator?
     private var abandoned: String?
+    private var hasSoughtFallback: Bool = false
     private var byPlan: ResultKey?
     private var running: [AggregatePlan] = []
 
-    package init(cache: ResultCache, accelerator: Accelerator?, isDryRun: Bool = false) {
-        (self.cache, self.accelerator, self.isDryRun) = (cache, accelerator, isDryRun)
+    package init(_ inputs: Inputs, cache: ResultCache, accelerator: Accelerator?) {
+        (self.inputs, self.cache, self.accelerator) = (inputs, cache, accelerator)
+        (facts.isPoint, facts.accelerates) = (inputs.isPoint, inputs.accelerates)
+        (facts.readsRelations, facts.isSharded) = (inputs.readsRelations, inputs.isSharded)
+        facts.refusal = inputs.notReady.map { Refusal(.notReady, $0) }
+        switch inputs.cache {
+        case .keyed(let caching): self.caching = caching
+        case .unusable(let reason): facts.cache = .unusable(reason)
+        }
+    }
+
+    package var decision: RouteDecision { decide(facts) }
+
+    /// What execution does now.
+    package var nextStep: Step {
+        switch decision.route {
+        case .cache: return cached.map(Step.serve) ?? .execute
+        case .split: return .askSources(splits: true)
+        case .source: return .askSources(splits: false)
+        case .point, .rollup, .partials, .local, .stages:
+            guard let refusal = facts.refusal else { return .execute }
+            return hasSoughtFallback ? .fail(refusal) : .findFallback(refusal)
+        }
     }
 
     /// Bytes of a result that are worth waiting for before the first row is sent.
-    package var cachedBytesMax: Int { caching == nil || !waitsForWholeResult ? 0 : cache.entryBytesMax }
+    package var cachedBytesMax: Int { caching == nil || !inputs.waitsForWholeResult ? 0 : cache.entryBytesMax }
     /// Whether expressions may be computed for rows that the query as written would have dropped first.
     package var isRewritten: Bool {
         facts.accelerates
             && query.map { $0.volatility != .volatile && ($0.isSharded || !$0.aggregates.isEmpty) } == true
     }
 
-    package func disableCache(_ reason: String) { (caching, facts.cache) = (nil, .unusable(reason)) }
+    private func disableCache(_ reason: String) { (caching, facts.cache) = (nil, .unusable(reason)) }
 
-    package func findByText() -> Bool { caching?.byText.map(find) ?? false }
+    package func findByText() { if let key = caching?.byText { find(key) } }
 
-    private func find(_ key: ResultKey) -> Bool {
+    private func find(_ key: ResultKey) {
         // A plan's key has the versions that it reads. A text's names may have come to stand for something else.
         guard let result = cache.lookup(key), result.rows <= caching?.rowsMax ?? 0,
             !key.plan.isEmpty || result.dependencies?.hold ?? true
-        else { return false }
+        else { return }
         (cached, facts.cache, estimatedRows, scannedRows) = (result, .hit, 0, 0)
-        return true
     }
 
-    /// Returns whether the plan is to be executed.
-    package func bound(_ query: QueryFacts) -> Bool {
+    /// Each time DuckDB has bound the query.
+    package func bound(_ query: QueryFacts) {
         finishAggregates()
-        (self.query, refusal) = (query, nil)
+        (self.query, facts.refusal) = (query, nil)
         (facts.isSharded, facts.declined) = (query.isSharded, abandoned ?? query.declined)
         byPlan = planKey(query)
-        if cached != nil || byPlan.map(find) == true { return false }
+        if cached == nil, let byPlan { find(byPlan) }
+        guard cached == nil else { return }
         let plans = accelerator.map { query.aggregates.map($0.plan) } ?? []
         facts.providers = plans.isEmpty ? nil : plans.reduce(into: ProviderSummary()) { $0.add($1.summary) }
         estimatedRows = query.relations.reduce(facts.providers?.rows ?? 0) { $0 + $1.scanRows.upperBound }
-        refusal = refusal(of: query)
-        guard !isDryRun, refusal == nil else { return false }
+        facts.refusal = refusal(of: query)
+        guard !inputs.isDryRun, facts.refusal == nil else { return }
         running = plans
         for plan in plans { accelerator?.start(plan) }
-        return true
     }
 
     /// Only for what is certain. A query that may stop early is started, and checked while it runs.
-    private func refusal(of query: QueryFacts) -> LeibrixError? {
+    private func refusal(of query: QueryFacts) -> Refusal? {
         let needsEvicted = facts.providers?.readsEvicted == true
         if let partial = query.relations.first(where: { $0.readsEvicted.certainly || $0.isPartial && needsEvicted }) {
-            return .evicted(dataset: partial.shownName)
+            return Refusal(.unavailable, .evicted(dataset: partial.shownName))
         }
         let rows = query.relations.reduce(facts.providers?.certainRows ?? 0) { $0 + $1.scanRows.lowerBound }
-        guard waitsForWholeResult, rows > scanRowsMax else { return nil }
-        return LeibrixError(
-            .limitExceeded, "the statement reads more than \(scanRowsMax) rows, the tenant's max_scan_rows",
+        guard inputs.waitsForWholeResult, rows > inputs.scanRowsMax else { return nil }
+        let error = LeibrixError(
+            .limitExceeded, "the statement reads more than \(inputs.scanRowsMax) rows, the tenant's max_scan_rows",
             detail: "It would read at least \(rows) rows, and was not started.")
+        return Refusal(.limit, error)
     }
 
-    /// The error that the query may still meet after its first rows, when it is too late to ask the source.
-    package var lateRefusal: LeibrixError? {
-        query?.relations.first(where: \.readsEvicted.possibly).map { .evicted(dataset: $0.shownName) }
+    /// The first rows are there and more follow. If those may need an evicted epoch, now is the last time to ask the
+    /// sources.
+    package func startedStreaming() {
+        guard let partial = query?.relations.first(where: \.readsEvicted.possibly) else { return }
+        facts.refusal = Refusal(.unavailable, .evicted(dataset: partial.shownName))
     }
+
+    /// Execution failed before its first rows. Rethrows the error unless another route could avoid it.
+    package func failed(_ error: LeibrixError, exceededCPULimit: Bool) throws(LeibrixError) {
+        let exceededScanLimit = facts.refusal?.cause == .limit || (scannedRows ?? 0) > inputs.scanRowsMax
+        switch error.code {
+        case .outOfReach: facts.refusal = Refusal(.unavailable, error)
+        case .memoryBudget: facts.refusal = Refusal(.limit, error)
+        case .limitExceeded where exceededCPULimit || exceededScanLimit: facts.refusal = Refusal(.limit, error)
+        default: throw error
+        }
+    }
+
+    /// nil if the sources may not answer.
+    package func found(fallback: Fallback?) { (facts.fallback, hasSoughtFallback) = (fallback, true) }
 
     private func planKey(_ query: QueryFacts) -> ResultKey? {
         guard let described = caching?.described, var key = caching?.base else { return nil }
@@ -136,11 +205,11 @@ package final class RoutedQuery: @unchecked Sendable {
     }
 
     package func noteNewerSnapshot(ofDataset name: String) {
-        let reason = "the source of dataset \"\(name)\" no longer has the snapshot of its epochs"
-        (facts.isSplit, facts.sourceReason) = (false, reason)
+        facts.fallback?.canSplit = false
+        facts.fallback?.outdatedDataset = name
         notice = LeibrixError(
-            .notReady, reason, hint: "The whole answer is from its current snapshot. REFRESH DATASET catches up.",
-            sqlState: "01000")
+            .notReady, Fallback.reason(outdated: name),
+            hint: "The whole answer is from its current snapshot. REFRESH DATASET catches up.", sqlState: "01000")
     }
 
     package func ended(scannedRows: Int) {

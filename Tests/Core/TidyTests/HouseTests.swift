@@ -28,6 +28,10 @@ import Testing
     @Test func functionLength() { expectNone(tree.code.flatMap(Rules.functions)) }
     @Test func typeSize() { expectNone(Rules.types(tree.swift)) }
     @Test func oneWayToQuote() { expectNone(tree.swift.flatMap(Rules.ownQuoting)) }
+    @Test func routesReadNoErrorText() {
+        #expect(Rules.routingPaths.allSatisfy { path in tree.files.contains { $0.path.hasPrefix(path) } })
+        expectNone(tree.swift.flatMap(Rules.readErrorTexts))
+    }
     @Test func medianFile() { #expect(Rules.median(tree.files) <= Rules.medianFileLines) }
     @Test func bannedCalls() { expectNone(tree.swift.flatMap(Rules.bannedCalls)) }
     @Test func nothingLeftOpen() { expectNone(tree.files.flatMap(Rules.unfinishedWords)) }

@@ -45,6 +45,19 @@ import Testing
         #expect(bad.violations().first?.path == "Package.swift")
     }
 
+    @Test func errorTextsAreShownButNotRead() {
+        let text = """
+            do { try run() } catch where isStale(error.message) { retry() }
+            let isLimit = names.contains { message.contains($0) }
+            rows.append(("refused", error.message))  // not error.message.contains
+            if error.hint?.hasPrefix("Raise") == true { retry() }
+            """
+        let lines = ["Sources/Query/QueryExecution/A.swift", "Sources/Query/DuckDBKit/A.swift"].map {
+            Rules.readErrorTexts(SourceFile(path: $0, text: text)).map(\.line)
+        }
+        #expect(lines == [[1, 2, 4], []])
+    }
+
     @Test func importsAreHeld() {
         let rule = ImportRule(house: house)
         let file = swift("import Base\ninternal import Foundation\npublic import tool\n@preconcurrency internal import Glibc\n// import X\n", room: "Engine")

@@ -45,6 +45,8 @@ import Testing
             "v AS now": .immutable, "current_date": .perMinute, "date_trunc('month', now())": .perMinute,
             "localtimestamp": .perTransaction, "date_trunc('second', now())": .perTransaction,
             "list_transform([v], lambda x: random())": .volatile,
+            "(SELECT v FROM lbx.sales)": .immutable, "(SELECT random() FROM lbx.sales)": .volatile,
+            "error(random()::text)": .volatile,
         ]
         for (item, level) in levels {
             #expect(try executor.plan("SELECT \(item) FROM lbx.recent").plan.facts?.volatility == level, "\(item)")

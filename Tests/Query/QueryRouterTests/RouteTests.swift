@@ -1,4 +1,6 @@
 import Acceleration
+import Base
+import Columnar
 import Platform
 import QueryRouter
 import Testing
@@ -33,21 +35,63 @@ import Testing
 
     @Test func nothingDerivedAnswersForADatasetThatIsNotReady() {
         var facts = open
-        facts.sourceReason = "it is loading"
-        #expect(decide(facts).route == .source && decide(facts).reason == "it is loading")
+        (facts.refusal, facts.fallback) = (Refusal(.notReady, LeibrixError(.notReady, "it is loading")), Fallback())
+        #expect(decide(facts).route == .source && decide(facts).reason.contains("not READY"))
     }
 
-    @Test func equalQueriesWaitForTheFirst() {
-        let running = RunningQueries()
-        let woken = Lock(0)
-        let key = ResultKey(sql: "q", parameters: [], settings: "", version: 0)
-        #expect(running.begin(key) && !running.begin(key))
-        running.wait(for: key) { woken.withLock { $0 += 1 } }
-        #expect(woken.withLock { $0 } == 0)
-        running.end(key)
-        running.wait(for: key) { woken.withLock { $0 += 1 } }
-        #expect(woken.withLock { $0 } == 2)
-        #expect(running.begin(key))
+    private func routed(scanRowsMax: Int = .max) -> RoutedQuery {
+        var inputs = RoutedQuery.Inputs()
+        inputs.scanRowsMax = scanRowsMax
+        return RoutedQuery(inputs, cache: ResultCache(bytesMax: 0, entryBytesMax: 0), accelerator: nil)
+    }
+
+    private func step(_ routed: RoutedQuery) -> String {
+        switch routed.nextStep {
+        case .serve: "serve"
+        case .execute: "execute"
+        case .findFallback(let refusal): "find fallback: \(refusal.cause)"
+        case .askSources(let splits): splits ? "split" : "source"
+        case .fail(let refusal): "fail: \(refusal.error.message)"
+        }
+    }
+
+    @Test func aLimitIsToldByWhatWasExceededAndNotByItsWording() throws {
+        let (scanning, computing) = (routed(scanRowsMax: 10), routed())
+        let reworded = LeibrixError(.limitExceeded, "too much")
+        scanning.ended(scannedRows: 10)
+        #expect(throws: LeibrixError.self) {
+            try scanning.failed(LeibrixError(.limitExceeded, "max_scan_rows max_cpu_time"), exceededCPULimit: false)
+        }
+        #expect(step(scanning) == "execute")
+        scanning.ended(scannedRows: 11)
+        try scanning.failed(reworded, exceededCPULimit: false)
+        try computing.failed(reworded, exceededCPULimit: true)
+        #expect([step(scanning), step(computing)] == ["find fallback: limit", "find fallback: limit"])
+        // A missing privilege is never a reason to ask the source.
+        #expect(throws: LeibrixError.self) {
+            try scanning.failed(LeibrixError(.permissionDenied, "denied"), exceededCPULimit: true)
+        }
+        computing.found(fallback: nil)
+        #expect(step(computing) == "fail: too much")
+    }
+
+    @Test(arguments: [(ErrorCode.outOfReach, "split"), (.memoryBudget, "source")])
+    func onlyAQueryWithinItsLimitsIsSplit(code: ErrorCode, wanted: String) throws {
+        let routed = routed()
+        var fallback = Fallback()
+        (fallback.epochs, fallback.canSplit) = ((2, 3), true)
+        try routed.failed(LeibrixError(code, "no"), exceededCPULimit: false)
+        routed.found(fallback: fallback)
+        #expect(step(routed) == wanted)
+        routed.noteNewerSnapshot(ofDataset: "visits")
+        #expect(routed.decision.route == .source && routed.decision.reason.contains("no longer has the snapshot"))
+    }
+
+    @Test func keysCompareBytesAndBits() {
+        let keys = ["Caf\u{E9}", "Cafe\u{301}"].flatMap { settings in
+            [0, -0.0, Double.nan].map { ResultKey(sql: "q", parameters: [.double($0)], settings: settings, version: 0) }
+        }
+        #expect(Set(keys + keys).count == 6)
     }
 
     @Test func aMillionEmptyAnswersStayWithinWhatTheTenantGrants() {

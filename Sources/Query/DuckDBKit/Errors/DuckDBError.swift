@@ -8,6 +8,11 @@ extension LeibrixError {
         if message.contains("errhint NOT IMPLEMENTED") { return unhinted(sql) }
         var error = read(message, sql)
         error.message = withoutAddress(error.message)
+        // A scan refuses a plan that outlived its snapshot. A statement's own error() is an invalid value.
+        if error.message.hasPrefix("lbx:replan "), error.code != .invalidValue {
+            return LeibrixError(
+                .serializationFailure, error.message, hint: "Run the statement again.", sqlState: "40000")
+        }
         // What DuckDB advises there are settings that clients may not change.
         if error.hint?.contains("SET threads") == true {
             error.hint = "Ask for less at a time (a filter, fewer columns or groups), or have the tenant's or the server's memory raised."

@@ -1,4 +1,5 @@
 internal import Base
+internal import Caching
 internal import Columnar
 internal import DuckDBKit
 internal import Platform

@@ -110,8 +110,8 @@ struct StatementContext: Sendable {
     func plan(_ parsed: ParsedQuery, _ text: StatementText) async throws(LeibrixError) -> PreparedStatement { try await session.plan(parsed, text, []) }
     func run(_ plan: StatementPlan, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution { try await session.run(plan, parameters) }
 
-    func dryRun(_ plan: EnginePlan, _ parameters: [Value]) async throws(LeibrixError) -> RoutedQuery {
-        try await session.dryRun(plan, parameters)
+    func dryRun(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool) async throws(LeibrixError) -> RoutedQuery {
+        try await session.dryRun(plan, parameters, isPoint: isPoint)
     }
 
     func query(_ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool) async throws(LeibrixError) -> SQLExecution {

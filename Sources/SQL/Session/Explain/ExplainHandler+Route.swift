@@ -12,8 +12,7 @@ extension ExplainHandler {
     func routeReport(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool) async throws(LeibrixError)
         -> SQLExecution
     {
-        let routed = try await context.dryRun(plan, parameters)
-        routed.facts.isPoint = isPoint
+        let routed = try await context.dryRun(plan, parameters, isPoint: isPoint)
         let report = RouteReport(routed)
         let decision = report.decision
         let isSource = decision.route == .source
@@ -33,7 +32,7 @@ extension ExplainHandler {
             ("epochs", epochs.isEmpty ? "none" : epochs.joined(separator: "; ")),
             ("snapshot", isSource ? "the sources' current ones" : local), ("result kept", kept),
         ]
-        if let refusal = routed.refusal, routed.facts.sourceReason == nil { rows.append(("refused", refusal.message)) }
+        if case .fail(let refusal) = routed.nextStep { rows.append(("refused", refusal.error.message)) }
         rows += stages.enumerated().map { ("stage \($0 + 1)", $1) }
         rows += report.details(atMicros: context.server.clock.wallMicros())
         let batch = Batch.rows(rows.map { [.string($0.0), .string($0.1)] }, Self.routeFields)

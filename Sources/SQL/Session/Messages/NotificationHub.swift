@@ -46,14 +46,16 @@ final class NotificationInbox: Sendable {
 }
 
 final class NotificationHub: Sendable {
-    private let channels = Lock<[String: [Int32: NotificationInbox]]>([:])
+    private let channels = Lock<[Bytewise: [Int32: NotificationInbox]]>([:])
 
-    func listen(_ channel: String, _ session: Int32, _ inbox: NotificationInbox) { channels.withLock { $0[channel, default: [:]][session] = inbox } }
+    func listen(_ channel: String, _ session: Int32, _ inbox: NotificationInbox) {
+        channels.withLock { $0[Bytewise(wrappedValue: channel), default: [:]][session] = inbox }
+    }
 
     /// nil is every channel.
     func unlisten(_ channel: String?, _ session: Int32) {
         channels.withLock { channels in
-            for name in channel.map({ [$0] }) ?? Array(channels.keys) {
+            for name in channel.map({ [Bytewise(wrappedValue: $0)] }) ?? Array(channels.keys) {
                 channels[name]?[session] = nil
                 if channels[name]?.isEmpty == true { channels[name] = nil }
             }
@@ -63,7 +65,9 @@ final class NotificationHub: Sendable {
     /// Throws when somebody who would hear of one has no room left.
     func requireRoom(_ notifications: [Notification]) throws(LeibrixError) {
         let isFull = channels.withLock { channels in
-            notifications.contains { notification in channels[notification.channel]?.values.contains { $0.isFull } ?? false }
+            notifications.contains {
+                channels[Bytewise(wrappedValue: $0.channel)]?.values.contains { $0.isFull } ?? false
+            }
         }
         guard isFull else { return }
         throw LeibrixError(
@@ -76,7 +80,7 @@ final class NotificationHub: Sendable {
         channels.withLock { channels in
             var heard: [Int32: (inbox: NotificationInbox, notifications: [Notification])] = [:]
             for notification in notifications {
-                for (session, inbox) in channels[notification.channel] ?? [:] {
+                for (session, inbox) in channels[Bytewise(wrappedValue: notification.channel)] ?? [:] {
                     heard[session, default: (inbox, [])].notifications.append(notification)
                 }
             }

@@ -196,7 +196,9 @@ final class MessageCalls: Sendable {
             try session.notify(channel, payload)
             return ""
         }
-        try register("pg_listening_channels", [], .list(.varchar), connection) { session, _ in .list(session.listensTo.sorted().map { .string($0) }) }
+        try register("pg_listening_channels", [], .list(.varchar), connection) { session, _ in
+            .list(session.listensTo.map(\.wrappedValue).sorted().map { .string($0) })
+        }
     }
 
     private func register(

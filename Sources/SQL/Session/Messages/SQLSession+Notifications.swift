@@ -46,7 +46,10 @@ extension SQLSession {
             throw LeibrixError(.invalidValue, "payload string too long", hint: "Send a key, and let listeners read the row.", sqlState: "22023")
         }
         let notification = Notification(processID: cancelKey.processID, channel: channel, payload: payload)
-        guard !work.notifications.sent.contains(where: { $0 == notification && $0.payload.hasSameBytes(as: notification.payload) }) else { return }
+        let isRepeated = work.notifications.sent.contains {
+            $0.channel.hasSameBytes(as: channel) && $0.payload.hasSameBytes(as: payload)
+        }
+        guard !isRepeated else { return }
         guard work.notifications.sent.count < SessionLimits.notificationsMax else {
             throw LeibrixError(.limitExceeded, "a transaction notifies of more than \(SessionLimits.notificationsMax) things", hint: "Notify once, of all of them.")
         }
@@ -62,10 +65,10 @@ extension SQLSession {
             switch change {
             case .begin(let channel):
                 server.notifications.listen(channel, cancelKey.processID, inbox)
-                listensTo.insert(channel)
+                listensTo.insert(Bytewise(wrappedValue: channel))
             case .end(let channel):
                 server.notifications.unlisten(channel, cancelKey.processID)
-                if let channel { listensTo.remove(channel) } else { listensTo = [] }
+                if let channel { listensTo.remove(Bytewise(wrappedValue: channel)) } else { listensTo = [] }
             }
         }
         if !done.sent.isEmpty { server.notifications.deliver(done.sent) }

@@ -59,6 +59,16 @@ struct CalledFunctions {
     mutating func add(_ rows: [[Value]], of call: Call) { answers[call, default: []].append(rows) }
 }
 
+/// The calls of a session's running query, as the engine's retry loop sees them.
+struct RunningCalls: SessionCalls {
+    let session: SQLSession
+
+    var wereMade: Bool { session.calls.withLock { $0.isUsed } }
+    var awaitAnswers: Bool { session.calls.withLock { $0.isWaiting } }
+    var resultBytesMax: Int { SessionLimits.changeBytesMax }
+    func restart() { session.calls.withLock { $0.begin() } }
+}
+
 extension SQLSession {
     /// Functions may call each other so deep.
     private static let depthMax = 32
@@ -111,27 +121,6 @@ extension SQLSession {
                 }
             }
         }
-    }
-
-    /// All rows of a query whose functions are answered here alone.
-    func whole(_ started: Engine.Started, _ control: StatementControl) async throws(LeibrixError) -> Engine.Started {
-        guard !started.isFinished else { return started }
-        let stream = started.stream
-        let batches = try await server.engine.pool.run { () throws(LeibrixError) -> [Batch] in
-            var batches = started.batches
-            var bytes = 0
-            while true {
-                let group = try stream.fetchGroup(control)
-                batches += group.batches
-                bytes += group.batches.reduce(0) { $0 + $1.compactBytes }
-                if group.isFinished { return batches }
-                guard bytes <= SessionLimits.changeBytesMax else {
-                    stream.release()
-                    throw LeibrixError(.limitExceeded, "a query that calls functions gives more than \(SessionLimits.changeBytesMax) bytes", hint: "Ask for fewer rows.")
-                }
-            }
-        }
-        return Engine.Started(stream: stream, batches: batches, isFinished: true)
     }
 
     private func answer(_ call: CalledFunctions.Call, _ control: StatementControl) async throws(LeibrixError) -> [[Value]] {

@@ -1,6 +1,7 @@
 // What a session contributes to routing: its settings, its transaction, and the versions of tables at its snapshot.
 internal import Acceleration
 internal import Base
+internal import Caching
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
@@ -12,24 +13,34 @@ internal import TableEngine
 
 extension SQLSession {
     /// After the statement has its snapshot of the tables.
-    func routed(_ plan: EnginePlan, _ text: EngineText, _ parameters: [Value], isDryRun: Bool = false) -> RoutedQuery {
-        let routed = RoutedQuery(cache: server.results, accelerator: server.datasets?.accelerator, isDryRun: isDryRun)
+    func routed(
+        _ plan: EnginePlan, _ text: EngineText, _ parameters: [Value], adjust: (inout RoutedQuery.Inputs) -> Void
+    ) -> RoutedQuery {
         let profile = profile
-        routed.facts.accelerates = profile.accelerates
-        routed.scanRowsMax = profile.scanRowsMax.map { Int($0) } ?? .max
-        routed.facts.readsRelations = !plan.description.relations.isEmpty
-        if let obstacle = cacheObstacle(plan, profile) {
-            routed.disableCache(obstacle)
-            return routed
-        }
+        var inputs = RoutedQuery.Inputs()
+        inputs.accelerates = profile.accelerates
+        inputs.scanRowsMax = profile.scanRowsMax.map { Int($0) } ?? .max
+        inputs.readsRelations = !plan.description.relations.isEmpty
+        inputs.isSharded =
+            plan.description.datasetFacts?.isSharded
+            ?? plan.sourceNames.contains { server.datasets?.isSharded($0) == true }
+        inputs.notReady = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
+        inputs.cache = cacheUse(plan, text, parameters, profile)
+        adjust(&inputs)
+        return RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
+    }
+
+    private func cacheUse(_ plan: EnginePlan, _ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile)
+        -> RoutedQuery.CacheUse
+    {
+        if let obstacle = cacheObstacle(plan, profile) { return .unusable(obstacle) }
         var key = ResultKey(sql: "", parameters: parameters, settings: profile.key, version: 0)
         let facts = plan.description.datasetFacts
         if let facts {
             key.version = server.datasets?.accelerator?.generation ?? 0
             for relation in facts.relations where !relation.isDataset {
                 guard let version = tables?.contentVersion(schema: relation.schema, engineName: relation.name) else {
-                    routed.disableCache("\(relation.shownName) is a stream's view, or is changing")
-                    return routed
+                    return .unusable("\(relation.shownName) is a stream's view, or is changing")
                 }
                 key.inputs += version
             }
@@ -46,8 +57,7 @@ extension SQLSession {
             }
             caching.byText = key
         }
-        routed.caching = caching
-        return routed
+        return .keyed(caching)
     }
 
     private func cacheObstacle(_ plan: EnginePlan, _ profile: ExecutionProfile) -> String? {
@@ -65,27 +75,26 @@ extension SQLSession {
         guard routed.caching?.described != nil, let key = routed.caching?.byText else { return nil }
         if server.results.running.begin(key) { return key }
         expose(control)
-        try await control.suspend { wake in server.results.running.wait(for: key, wake: wake) }
-        _ = routed.findByText()
+        try await control.suspend { wake in server.results.running.wait(for: key) { _ in wake() } }
+        routed.findByText()
         return nil
     }
 
     /// All that `query` does up to the decision, and nothing after it.
-    func dryRun(_ plan: EnginePlan, _ parameters: [Value]) async throws(LeibrixError) -> RoutedQuery {
+    func dryRun(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool) async throws(LeibrixError) -> RoutedQuery {
         let token = try beginReading(plan)
         let resolved = (try? context.resolveWithoutEffect(plan.rewritten.references, parameters)) ?? [:]
         let text = plan.text { resolved[$0] ?? "NULL" }
-        let routed = routed(plan, text, parameters, isDryRun: true)
-        _ = routed.findByText()
-        if SourceRoute(context).asksSource(plan) {
-            routed.facts.sourceReason = SourceRoute.notReadyReason
-        } else if plan.description.datasetFacts != nil {
-            let request = request(plan, text, parameters, token, routed)
+        let routed = routed(plan, text, parameters) { ($0.isDryRun, $0.isPoint) = (true, isPoint) }
+        routed.findByText()
+        let request = request(plan, text, parameters, token, routed)
+        // Also a cached result is bound, for what the report says of its relations.
+        if request.routed != nil {
             _ = try await tracked { (control) async throws(LeibrixError) in try await start(request, control) }
-            if let refusal = routed.refusal {
-                _ = try await tracked { (control) async throws(LeibrixError) in
-                    try await divert(request, after: refusal, routed, control)
-                }
+        }
+        if case .findFallback(let refusal) = routed.nextStep {
+            _ = try await tracked { (control) async throws(LeibrixError) in
+                try await findFallback(request, after: refusal, routed, control)
             }
         }
         return routed
@@ -104,11 +113,6 @@ extension SQLSession {
         }
         return request
     }
-}
-
-extension SourceRoute {
-    static let notReadyReason =
-        "a dataset it names is not READY and has fallback = true: all it names are read from their sources"
 }
 
 extension EnginePlan {

@@ -60,14 +60,6 @@ struct SourceRoute: StatementWork {
         }
     }
 
-    /// Whether the sources answer this plan now.
-    func asksSource(_ plan: EnginePlan) -> Bool {
-        guard !plan.sourceNames.isEmpty, let datasets = context.server.datasets else { return false }
-        return plan.sourceNames.contains { datasets.notReady($0) != nil }
-    }
-
-    func hasStages(_ plan: EnginePlan) -> Bool { plan.description.relations.contains { context.server.datasets?.isSharded(Describer.lastName($0)) == true } }
-
     /// Waits, without a thread, while a catalog is at its limits.
     func openSource(_ reads: SourceReads, _ datasets: any DatasetAdministration, _ control: StatementControl)
         async throws(LeibrixError) -> SourceLease

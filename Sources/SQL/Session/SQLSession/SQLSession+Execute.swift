@@ -1,4 +1,5 @@
 public import Base
+internal import Caching
 internal import Catalog
 public import Columnar
 internal import ControlStore
@@ -157,11 +158,10 @@ extension SQLSession {
         let resolved = try resolve(plan.rewritten.references, parameters)
         let text = plan.text { resolved[$0] ?? "NULL" }
         let record = isInner ? nil : begin(plan.parsed)
-        let routed = routed(plan, text, parameters)
-        // A cursor's first row must not wait for its last.
-        if isCursor { routed.waitsForWholeResult = false }
+        let routed = routed(plan, text, parameters) { $0.waitsForWholeResult = !isCursor }
         defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
-        if routed.findByText(), let result = routed.cached {
+        routed.findByText()
+        if case .serve(let result) = routed.nextStep {
             record?.note(routed)
             return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
         }
@@ -175,8 +175,8 @@ extension SQLSession {
         do throws(LeibrixError) {
             defer { record?.note(routed) }
             let first = try await joinEqualQuery(routed, control)
-            defer { first.map(server.results.running.end) }
-            if let result = routed.cached {
+            defer { if let first { server.results.running.end(first, with: ()) } }
+            if case .serve(let result) = routed.nextStep {
                 return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: finish)
             }
             let isCounted = try await enterTenant(control)
@@ -233,21 +233,9 @@ extension SQLSession {
         var request = request
         request.momentMicros = transaction.moment(server.clock.wallMicros())
         (request.session, request.replay) = (cancelKey.processID, calls.withLock { $0.replay })
-        do throws(LeibrixError) { return try await begun(request, control) } catch let first {
-            guard let caution = Caution(against: first, in: request.text.sql) else { throw first }
-            request.caution = caution
-            _ = request.replay?.rewind()
-            calls.withLock { $0.begin() }
-            do throws(LeibrixError) { return try await begun(request, control) } catch {
-                // The other reading may have no plan, as where a condition has an aggregate.
-                throw ["0A", "42"].contains(where: error.sqlState.hasPrefix) ? first : error
-            }
-        }
-    }
-
-    private func begun(_ request: EngineRequest, _ control: StatementControl) async throws(LeibrixError) -> Engine.Started {
-        let started = try await server.engine.start(request, held: transaction.holdsSnapshot ? held : nil, preferring: lastExecutor, control)
-        return started.stream.callsSession || calls.withLock({ $0.isUsed }) ? try await whole(started, control) : started
+        request.calls = RunningCalls(session: self)
+        return try await server.engine.start(
+            request, held: transaction.holdsSnapshot ? held : nil, preferring: lastExecutor, control)
     }
 
     /// By the engine's numbers.

@@ -114,7 +114,7 @@ extension SQLSession {
             text: plan.text { resolved[$0] ?? "NULL" }, profile: profile, parameters: bound(plan, parameters),
             expected: plan.description.columns, scanToken: try tableTransaction().scanToken, requireReadable: context.privileges.lateCheck(plan, except: exempt))
         if plan.description.datasetFacts != nil {
-            request.routed = RoutedQuery(cache: server.results, accelerator: server.datasets?.accelerator)
+            request.routed = RoutedQuery(.init(), cache: server.results, accelerator: server.datasets?.accelerator)
         }
         let started: Engine.Started
         do throws(LeibrixError) {

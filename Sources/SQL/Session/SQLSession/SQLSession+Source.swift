@@ -1,4 +1,4 @@
-// Queries that memory cannot answer: a dataset is not READY, epochs are evicted or out of reach, or a limit is exceeded.
+// Takes the steps that the router chooses for a query: execution here, or at the sources where memory cannot answer.
 internal import Base
 internal import Catalog
 internal import DatasetEngine
@@ -12,48 +12,81 @@ extension SQLSession {
         _ plan: EnginePlan, _ request: EngineRequest, _ control: StatementControl, _ routed: RoutedQuery,
         rerouted: () -> Void
     ) async throws(LeibrixError) -> Engine.Started {
-        defer { if routed.facts.sourceReason != nil || routed.scannedRows != 0 { _ = places(routed, heats: true) } }
-        var refusal = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
-        var local: Engine.Started?
-        if refusal == nil {
-            routed.facts.isSharded = SourceRoute(context).hasStages(plan)
-            if routed.facts.isSharded { rerouted() }
-            do throws(LeibrixError) {
-                let started = try await start(request, control)
-                guard !started.isFinished, let late = routed.lateRefusal else { return started }
-                (local, refusal) = (started, late)
-            } catch  where error.code == .outOfReach || error.isQueryLimit { refusal = error }
+        defer { if routed.facts.fallback != nil || routed.scannedRows != 0 { _ = places(routed, heats: true) } }
+        // A run with first rows, which is given up if the sources answer.
+        var streaming: Engine.Started?
+        defer { if let stream = streaming?.stream { server.engine.admission.start { stream.release() } } }
+        var reads: SourceReads?
+        while true {
+            switch routed.nextStep {
+            // The engine serves a result that it finds by the bound plan.
+            case .execute, .serve:
+                if routed.decision.route == .stages { rerouted() }
+                do throws(LeibrixError) {
+                    let started = try await start(request, control)
+                    if !started.isFinished { routed.startedStreaming() }
+                    guard case .findFallback = routed.nextStep else { return started }
+                    streaming = started
+                } catch {
+                    try routed.failed(error, exceededCPULimit: control.hasExceededCPULimit)
+                }
+            case .findFallback(let refusal):
+                reads = try await findFallback(request, after: refusal, routed, control)
+            case .askSources(let splits):
+                guard let reads, let datasets = server.datasets else {
+                    throw LeibrixError(.internal, "a query was routed to sources that it does not read")
+                }
+                rerouted()
+                var request = request
+                request.isRepeatable = plan.description.isCacheable
+                return try await start(request, over: reads, datasets, splits: splits, routed, control)
+            case .fail(let refusal):
+                // It may end without meeting an evicted epoch.
+                guard let started = streaming.take() else { throw advised(refusal.error, routed) }
+                return started
+            }
         }
-        let reason = refusal ?? LeibrixError(.notReady, "a dataset is not READY", hint: "Run the statement again.")
-        defer { if let stream = local?.stream { server.engine.admission.start { stream.release() } } }
-        guard let datasets = server.datasets, let reads = try await divert(request, after: reason, routed, control)
-        else {
-            guard let started = local.take() else { throw advised(reason, routed) }
-            return started
-        }
-        rerouted()
+    }
+
+    private func start(
+        _ request: EngineRequest, over reads: SourceReads, _ datasets: any DatasetAdministration, splits: Bool,
+        _ routed: RoutedQuery, _ control: StatementControl
+    ) async throws(LeibrixError) -> Engine.Started {
         let span = tracer?.sourceSpan(datasets: reads.datasets.sorted())
         defer { span?.end() }
         transaction.hasRead = true
-        var request = request
-        request.isRepeatable = plan.description.isCacheable
         do throws(LeibrixError) {
             let lease = try await SourceRoute(context).openSource(reads, datasets, control)
-            lease.scope.splits = routed.facts.isSplit
+            lease.scope.splits = splits
             defer { lease.newerDatasets.first.map(routed.noteNewerSnapshot) }
             return try await server.engine.start(request, on: lease, control)
         } catch  where error.code == .sourceUnavailable { throw reads.explained(error) }
     }
 
-    /// Routes a refused query to the sources. nil where they may not answer: it reads more than datasets with fallback,
-    /// needs a transaction's snapshot, or has exceeded a limit without on_limit = 'source'.
-    func divert(
-        _ request: EngineRequest, after refusal: LeibrixError, _ routed: RoutedQuery, _ control: StatementControl
-    )
-        async throws(LeibrixError) -> SourceReads?
-    {
+    /// Tells the router whether the sources may answer a refused query, and returns what they would read.
+    func findFallback(
+        _ request: EngineRequest, after refusal: Refusal, _ routed: RoutedQuery, _ control: StatementControl
+    ) async throws(LeibrixError) -> SourceReads? {
+        guard let reads = try await sourceReads(request, after: refusal, routed, control) else {
+            routed.found(fallback: nil)
+            return nil
+        }
+        var fallback = Fallback()
+        if case let places = places(routed, heats: false), !places.isEmpty {
+            fallback.epochs = (places.reduce(0) { $0 + $1.resident }, places.reduce(0) { $0 + $1.evicted })
+            fallback.canSplit = places.contains { $0.canSplit && $0.resident > 0 }
+        }
+        routed.found(fallback: fallback)
+        return reads
+    }
+
+    /// nil if the query reads more than datasets with fallback, needs a transaction's snapshot, or has exceeded a limit
+    /// without on_limit = 'source'.
+    private func sourceReads(
+        _ request: EngineRequest, after refusal: Refusal, _ routed: RoutedQuery, _ control: StatementControl
+    ) async throws(LeibrixError) -> SourceReads? {
         guard let datasets = server.datasets, !transaction.holdsSnapshot else { return nil }
-        if refusal.isQueryLimit {
+        if refusal.cause == .limit {
             let actions = routed.query?.relations.map { datasets.limitAction($0.key) ?? tenant?.onLimit }
             guard actions?.contains(.source) == true, actions?.contains(.error) == false else { return nil }
             control.limitCPU(milliseconds: nil)
@@ -62,17 +95,6 @@ extension SQLSession {
         guard let reads = try await SourceRoute(context).reads(of: request.text.assembled.sql, control),
             reads.others.isEmpty, reads.datasets.allSatisfy(datasets.hasFallback)
         else { return nil }
-        let places = places(routed, heats: false)
-        if refusal.isQueryLimit {
-            routed.facts.sourceReason = "on_limit = 'source', and " + refusal.message
-        } else if places.isEmpty {
-            routed.facts.sourceReason = SourceRoute.notReadyReason
-        } else {
-            let (resident, evicted) = (places.reduce(0) { $0 + $1.resident }, places.reduce(0) { $0 + $1.evicted })
-            routed.facts.isSplit = places.contains { $0.canSplit && $0.resident > 0 }
-            routed.facts.sourceReason =
-                "of the epochs in its range \(resident) are resident and \(evicted) at the source"
-        }
         return reads
     }
 
@@ -89,7 +111,7 @@ extension SQLSession {
             $0.scanRows.upperBound < $1.scanRows.upperBound
         }
         guard error.code == .limitExceeded, let largest,
-            let predicate = server.datasets?.recentRows(largest.key, rowsMax: routed.scanRowsMax)
+            let predicate = server.datasets?.recentRows(largest.key, rowsMax: routed.inputs.scanRowsMax)
         else { return error }
         var error = error
         error.hint = "Filter on the time column, such as \(predicate), or ask an administrator to raise the limit."
@@ -99,11 +121,4 @@ extension SQLSession {
 
 extension QueryFacts.Relation {
     fileprivate var key: String { DatasetName(schema: schema, name: name).key }
-}
-
-extension LeibrixError {
-    fileprivate var isQueryLimit: Bool {
-        code == .memoryBudget
-            || code == .limitExceeded && ["max_scan_rows", "max_cpu_time"].contains { message.contains($0) }
-    }
 }

@@ -43,7 +43,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     let calls = Lock(CalledFunctions())
     var nesting = RoutineNesting()
     /// The channels it hears, and what its client has not taken yet.
-    var listensTo: Set<String> = []
+    var listensTo: Set<Bytewise> = []
     let inbox = NotificationInbox()
     var lastSequence: TableID?
     var statements = NamedStatements()

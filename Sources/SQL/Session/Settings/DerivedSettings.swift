@@ -32,7 +32,7 @@ final class DerivedSettings: Sendable {
         profile.accelerates = settings.isOn("acceleration")
         self.profile = profile
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
-        basis = PlanBasis(version: version, path: (searchSchemas + [access.profile.key]).hashValue)
+        basis = PlanBasis(version: version, names: searchSchemas + [access.profile.key])
         application = settings.value("application_name") ?? ""
         statementTimeoutMS = settings.integer("statement_timeout")
         idleTimeoutMS = settings.integer("idle_session_timeout")

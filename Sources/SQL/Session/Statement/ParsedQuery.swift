@@ -1,5 +1,6 @@
 internal import Analyzer
 internal import Base
+internal import Caching
 internal import SQLSyntax
 internal import Platform
 

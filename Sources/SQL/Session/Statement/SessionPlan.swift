@@ -9,6 +9,12 @@ struct PlanBasis: Sendable, Equatable {
     var version: PlanVersion
     /// A hash of the schemas in search_path, and of the user's row policies.
     var path: Int
+
+    init(version: PlanVersion, names: [String]) {
+        self.version = version
+        // A String's own hash is the same for Unicode-equivalent texts.
+        path = names.map { Array($0.utf8) }.hashValue
+    }
 }
 
 /// What a plan was made of, so that it can be made again.

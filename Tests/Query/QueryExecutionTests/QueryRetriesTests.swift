@@ -1,0 +1,43 @@
+import Base
+import DuckDBKit
+import QueryExecution
+import Testing
+
+@Suite struct QueryRetriesTests {
+    /// What is tried if every run fails with the same error.
+    private func retries(_ error: LeibrixError, isRewritten: Bool = false) -> [QueryRetries.Retry] {
+        var (policy, retries) = (QueryRetries(), [QueryRetries.Retry]())
+        while let retry = policy.retry(after: error, of: "SELECT 1", isRewritten: isRewritten) { retries.append(retry) }
+        return retries
+    }
+
+    private func engineError(_ type: String, _ text: String) -> LeibrixError {
+        .duckDB(#"{"exception_type":"\#(type)","exception_message":"\#(text)"}"#)
+    }
+
+    @Test func onlyAScanCanAskForANewPlan() {
+        let text = "lbx:replan relation t was replaced after the statement was planned"
+        #expect(retries(engineError("Binder", text)) == Array(repeating: .replan, count: QueryRetries.replansMax))
+        #expect(retries(engineError("Invalid Input", text)).isEmpty)
+        #expect(retries(engineError("Conversion", "Could not convert string '\(text)' to INT32")).isEmpty)
+        #expect(retries(LeibrixError(.serializationFailure, text)).isEmpty)
+    }
+
+    @Test func everyOtherRemedyIsTriedOnce() throws {
+        let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
+        let caution = try #require(Caution(against: overflow, in: "SELECT 1"))
+        #expect(retries(overflow) == [.cautiously(caution)])
+        #expect(retries(overflow, isRewritten: true) == [.withoutAcceleration, .cautiously(caution)])
+        #expect(retries(LeibrixError(.memoryBudget, ""), isRewritten: true) == [.afterFreeingMemory])
+        #expect(retries(LeibrixError(.cancelled, ""), isRewritten: true).isEmpty)
+    }
+
+    @Test func aCautiousReadingWithoutAPlanLeavesTheFirstError() {
+        var policy = QueryRetries()
+        let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
+        let (unplanned, cancelled) = (LeibrixError(.notSupported, ""), LeibrixError(.cancelled, ""))
+        #expect(policy.reported(unplanned) == unplanned)
+        _ = policy.retry(after: overflow, of: "SELECT 1", isRewritten: false)
+        #expect(policy.reported(unplanned) == overflow && policy.reported(cancelled) == cancelled)
+    }
+}
