@@ -4,6 +4,7 @@ cache_stories.py LEIBRIX FOLDER
 """
 
 import datetime as dt
+import math
 import re
 import sys
 import threading
@@ -78,6 +79,110 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
             for divisor in 2, 2.0, 3, None:
                 judge(admin, "SELECT sum(qty / %s) FROM other", parameters=[divisor], prepare=prepare)
         judge(admin, "select /* tile 7 */ COUNT(*)  AS n FROM visits WHERE country IN ('a','bc')", "cache")
+
+    @checked
+    def exact_keys():
+        """zeros of either sign, NaN and Unicode-equivalent texts are keys of their own"""
+        sql = "SELECT atan2(%b, -1), count(*) FROM other"
+        for _ in range(2):
+            angles = [repr(admin.execute(sql, [number]).fetchone()[0]) for number in (0.0, -0.0, math.nan)]
+            equal(angles, [repr(math.pi), repr(-math.pi), "nan"])
+        equal(explain(admin, sql, [math.nan])["route"], "cache")
+        composed, decomposed = "Caf\u00e9", "Cafe\u0301"
+        visits.write(f"{lake}/orgs.parquet", f"SELECT if(i < 7, '{composed}', '{decomposed}') org FROM range(9) r(i)")
+        visits.create(admin, "orgs", "orgs", "dialect = 'postgres'")
+        admin.execute("CREATE USER web PASSWORD 'p'")
+        admin.execute("CREATE POLICY own ON orgs TO web USING (org = current_setting('app.org'))")
+        with server.connect("web") as web:
+            for mode, prepare in ("on", False), ("off", False), ("on", True):
+                web.execute(f"SET acceleration = {mode}")
+                for org, count in (composed, 7), (decomposed, 2):
+                    web.execute(f"SET app.org = '{org}'")
+                    equal(web.execute("SELECT count(*) FROM orgs", prepare=prepare).fetchone()[0], count)
+            heard = []
+            web.add_notify_handler(lambda notice: heard.append(notice.payload))
+            web.execute(f'LISTEN "{composed}"')
+            web.execute(f"""NOTIFY "{decomposed}", 'other'; NOTIFY "{composed}", 'own'""")
+            wait_until(lambda: web.execute("SELECT 1") and heard, "a notification")
+            equal(heard, ["own"])
+
+    @checked
+    def scalar_subqueries():
+        """a scalar subquery, also in a policy, is cached for the versions that it read, and still fails on two rows"""
+        share = "SELECT device, sum(qty)::float8 / (SELECT sum(qty) FROM other) FROM other GROUP BY 1"
+        for sql in share, "SELECT count(*) FROM visits WHERE ts >= (SELECT max(ts) FROM visits) - interval '1 day'":
+            judge(admin, sql)
+            judge(admin, sql, "cache")
+        judge(admin, share + " LIMIT 9", "partials")
+        admin.execute("CREATE TABLE chosen (device text); INSERT INTO chosen VALUES ('phone')")
+        admin.execute("CREATE USER reader PASSWORD 'p'; GRANT SELECT ON chosen TO reader")
+        visits.create(admin, "guarded", options="dialect = 'postgres'")
+        admin.execute("CREATE POLICY one ON guarded TO reader USING (device = (SELECT device FROM chosen))")
+        sql = "SELECT min(device), max(device) FROM guarded"
+        with server.connect("reader") as reader:
+            for device in "desk", "tablet":
+                admin.execute("UPDATE chosen SET device = %s", [device])
+                equal(reader.execute(sql).fetchone(), (device, device))
+                judge(reader, sql, "cache")
+            admin.execute("INSERT INTO chosen VALUES ('desk')")
+            equal(refusal(reader, sql).sqlstate, "21000")
+        admin.execute("DROP DATASET guarded")
+
+    @checked
+    def wide_averages():
+        """an average is right where its sum needs more than 128 bits"""
+        rows = f"SELECT '9{'0' * 37}'::DECIMAL(38, 0) - i % 2 * 2 AS x FROM range(60000) r(i)"
+        visits.write(f"{lake}/wide.parquet", rows)
+        visits.create(admin, "wide", "wide", "dialect = 'postgres'")
+        judge(admin, "SELECT avg(x) FROM wide")
+        equal(value(admin, "SELECT avg(x) FROM wide"), 9 * 10**37 - 1)
+
+    @checked
+    def changing_system_tables():
+        """a system table is read once for ORDER BY … LIMIT, since a second scan would see other rows"""
+        sql = "SELECT query, route, scanned_rows FROM leibrix.queries WHERE session = 1 ORDER BY query_id DESC LIMIT 1"
+        plan = [line for (line,) in admin.execute("EXPLAIN " + sql)]
+        equal(sum("Scan" in line for line in plan), 1)
+
+    @checked
+    def small_operators():
+        """few rows are grouped and sorted by the small operators, in DuckDB's order, and only with acceleration"""
+
+        def operators(sql):
+            plan = " ".join(line for (line,) in admin.execute("EXPLAIN " + sql))
+            return [name for name in ("Small Sort", "Small Hash Aggregate") if name in plan]
+
+        def rows(sql):
+            return repr(admin.execute(sql).fetchall())
+
+        queries = []
+        for number, (keys, order) in enumerate(
+            (
+                ("country, paid", "1 DESC NULLS LAST, 2 NULLS FIRST"),
+                ("device, qty", "max(amount) DESC NULLS FIRST, 1, 2"),
+                ("page, d", "count(*) DESC, 2, 1"),
+                ("ARRAY[qty, NULL], nullif(qty, 1) * interval '20 days'", "2 DESC, 1"),
+                ("CASE qty WHEN 1 THEN 'NaN'::float8 WHEN 2 THEN '-inf'::float8 ELSE qty END, device", "1, 2"),
+            )
+        ):
+            for relation, items, rest in (
+                ("visits", ", count(*), sum(amount)", ""),
+                ("other", ", avg(qty), min(ts)", "LIMIT 7 OFFSET 3"),
+                ("other", "", "LIMIT 2500 OFFSET 20"),
+            ):
+                having = "HAVING count(*) > 1" if number % 2 else ""
+                queries.append(f"SELECT {keys}{items} FROM {relation} GROUP BY 1, 2 {having} ORDER BY {order} {rest}")
+        queries.append("SELECT device, count(*) FROM other WHERE page LIKE '%none%' GROUP BY 1 ORDER BY 1")
+        queries.append("SELECT device, max(qty) FROM other GROUP BY 1 ORDER BY 1 LIMIT 5 OFFSET 4")
+        for sql in queries:
+            assert "Small Hash Aggregate" in operators(sql), sql
+            found = rows(sql)
+            admin.execute("SET acceleration = off")
+            wanted = operators(sql), rows(sql)
+            admin.execute("RESET acceleration")
+            assert wanted == ([], found), sql
+        assert sum("Small Sort" in operators(sql) for sql in queries) > 10
+        equal(operators("SELECT device, count(DISTINCT visitor) FROM visits GROUP BY 1 ORDER BY 1"), [])
 
     @checked
     def settings():

@@ -1,5 +1,6 @@
 #include "../acceleration/aggregate.hpp"
 #include "../postgres/dialect.hpp"
+#include "../small_results/small_results.hpp"
 
 #include "duckdb/planner/filter/conjunction_filter.hpp"
 #include "duckdb/planner/filter/constant_filter.hpp"
@@ -216,6 +217,12 @@ static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOpe
 			bool is_own = aggregate->time_column == snapshot->dataset.time_column;
 			AddTimeRange(*relation, *snapshot, is_own ? aggregate->range : ALL_TIMES);
 		}
+	}
+	// Stages are cut from DuckDB's own operators.
+	auto &relations = state->facts->relations;
+	auto is_sharded = [](auto &relation) { return relation.numbers.kind == LBX_SHARDED_DATASET; };
+	if (!state->facts->aggregates.empty() && std::none_of(relations.begin(), relations.end(), is_sharded)) {
+		small::UseSmallOperators(input.context, plan);
 	}
 }
 
