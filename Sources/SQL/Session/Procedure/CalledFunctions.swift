@@ -25,6 +25,8 @@ struct CalledFunctions {
 
     /// In the order of the calls: a function may answer otherwise each time.
     private var answers: [Call: [[[Value]]]] = [:]
+    /// A function that is not VOLATILE runs once for each list of arguments.
+    private var stableAnswers: [Call: [[Value]]] = [:]
     private var used: [Call: Int] = [:]
     private var wanted: [Call] = []
     private(set) var isUsed = false
@@ -39,6 +41,10 @@ struct CalledFunctions {
     /// The rows of a call; nil where it is to be made first.
     mutating func rows(_ call: Call) -> [[Value]]? {
         isUsed = true
+        if let known = stableAnswers[call] {
+            taken += 1
+            return known
+        }
         let place = used[call, default: 0]
         used[call] = place + 1
         if let known = answers[call], place < known.count {
@@ -56,7 +62,11 @@ struct CalledFunctions {
         return wanted
     }
 
-    mutating func add(_ rows: [[Value]], of call: Call) { answers[call, default: []].append(rows) }
+    func isAnswered(_ call: Call) -> Bool { stableAnswers[call] != nil }
+
+    mutating func add(_ rows: [[Value]], of call: Call, isStable: Bool) {
+        if isStable { stableAnswers[call] = rows } else { answers[call, default: []].append(rows) }
+    }
 }
 
 extension SQLSession {
@@ -104,10 +114,11 @@ extension SQLSession {
                         hint: "They come from what the function itself changes, such as pg_catalog: compute them in a statement of their own.")
                 }
                 sight = sight ?? tables?.keepSight()
-                for call in wanted {
+                for call in wanted where !calls.withLock({ $0.isAnswered(call) }) {
                     try control.check()
                     let rows = try await answer(call, control)
-                    calls.withLock { $0.add(rows, of: call) }
+                    let isStable = tableCatalog.function(call.function).map { $0.volatility != "VOLATILE" } ?? false
+                    calls.withLock { $0.add(rows, of: call, isStable: isStable) }
                 }
             }
         }
