@@ -54,7 +54,9 @@ struct MaintenanceHandler: StatementWork {
     }
 
     func lockTables(_ lock: LockTables, _ control: StatementControl) async throws(LeibrixError) -> Defined {
-        let all = try lock.names.map(context.names.wholeTable)
+        // pg_dump locks all that pg_class calls a table. Nobody writes to a dataset, so a weak lock has nothing to do.
+        let names = lock.names.filter { !lock.isWeak || (try? AccessHandler(context).dataset($0)) == nil }
+        let all = try names.map(context.names.wholeTable)
         try context.requireBlock("LOCK TABLE")
         // Readers and writers of rows do not stand in each other's way; the stronger modes keep writers out.
         guard !lock.isWeak else { return Defined() }
