@@ -60,6 +60,14 @@ extension Privileges {
             guard view.partition == nil, context.users.user(view.owner)?.isAdministrator == false else { continue }
             try requireOwnersDatasets(behind: view, named)
             let roles = context.users.roles(of: view.owner)
+            for stream in context.server.streams?.namedObjects ?? []
+            where stream.kind != .sink && !roles.contains(stream.owner) && !stream.privileges.allows(.select, to: roles)
+                && view.reads(stream: stream.name)
+            {
+                throw LeibrixError(
+                    .permissionDenied, "permission denied for \(stream.kind.rawValue.lowercased()) \(stream.name)",
+                    hint: "View \(view.name) reads it as its owner: GRANT SELECT ON \(stream.name) TO \(view.owner).")
+            }
             for read in view.reads.compactMap(catalog.asTable) where !roles.contains(read.owner) && !read.privileges.allows(.select, to: roles) {
                 throw LeibrixError(
                     .permissionDenied, "permission denied for table \(read.name)",

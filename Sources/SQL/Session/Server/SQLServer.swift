@@ -120,6 +120,8 @@ public final class SQLServer: DoorService {
             metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
         }
         streams?.runStatementsOfSinks(by: self)
+        let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables)
+        streams?.checkOwners { authority.missingPrivilege(of: $0, inputs: $1) }
     }
 
     /// Number of the next transaction block.

@@ -39,7 +39,8 @@ extension SQLSession {
                 .notSupported, "cached plan must not change result type", hint: "The stream has changed its columns: prepare the statement again.")
         }
         let control = StatementControl()
-        let feed = SubscriptionFeed(subscription, rowsMax: plan.rowsMax, polls: isCursor, control)
+        let feed = SubscriptionFeed(
+            subscription, rowsMax: plan.rowsMax, polls: isCursor, control, check: readerCheck(name, host))
         if isCursor { return SQLExecution(columns: plan.columns, feed: feed, tag: .rows("FETCH"), control: control) { _ in } }
         let record = begin(plan.parsed)
         record.update { $0.route = "stream" }
@@ -48,6 +49,20 @@ extension SQLSession {
         return SQLExecution(
             columns: plan.columns, feed: feed, tag: .rows(plan.tag), control: control, onEnd: ending(record, deadline, control))
     }
+
+    /// Throws once the user who subscribes now may no longer read the stream.
+    private func readerCheck(_ name: String, _ host: StreamHost) -> @Sendable () throws(LeibrixError) -> Void {
+        let authority = StreamAuthority(principals: server.principals, datasets: server.datasets, tables: server.tables)
+        let (user, users) = (user.name, SessionUsers(server: server, work: TransactionWork(), token: token))
+        return { () throws(LeibrixError) in
+            guard let stream = host.object(name),
+                !authority.allowsReading(stream, user: user, roles: users.roles(of: user))
+            else { return }
+            throw LeibrixError(
+                .permissionDenied, "permission denied for the subscription: its privilege was revoked",
+                hint: "Ask the stream's owner for GRANT SELECT, and subscribe again.")
+        }
+    }
 }
 
 /// A subscription as an execution reads it.
@@ -55,10 +70,15 @@ final class SubscriptionFeed: Sendable {
     private let subscription: StreamSubscription
     private let control: StatementControl
     private let rowsLeft: Lock<Int>
+    private let check: @Sendable () throws(LeibrixError) -> Void
     /// Rows at hand only: of a cursor.
     let polls: Bool
 
-    init(_ subscription: StreamSubscription, rowsMax: Int?, polls: Bool, _ control: StatementControl) {
+    init(
+        _ subscription: StreamSubscription, rowsMax: Int?, polls: Bool, _ control: StatementControl,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) {
+        self.check = check
         self.subscription = subscription
         self.control = control
         self.polls = polls
@@ -84,6 +104,7 @@ final class SubscriptionFeed: Sendable {
             try control.check()
         }
         guard let batch else { return nil }
+        try check()
         let taken = batch.rowCount > left ? batch.slice(0..<left) : batch
         rowsLeft.withLock { $0 -= taken.rowCount }
         return taken

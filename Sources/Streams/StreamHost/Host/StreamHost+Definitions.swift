@@ -151,6 +151,7 @@ extension StreamHost {
         case .late: break
         case .lookup: try buildLookup(object)
         }
+        noteInputs(of: object)
         state.withLock { $0.objects[object.name] = object }
     }
 
@@ -177,7 +178,8 @@ extension StreamHost {
         }
         for input in object.lookups {
             let name = input.source(of: object.name)
-            try engine.createLookup(name, input.columns, RecordedLookup(name, input.columns, RelationLookup(database, input), lookups))
+            let source = CheckedLookup(RelationLookup(database, input), rightsCheck(of: object.name))
+            try engine.createLookup(name, input.columns, RecordedLookup(name, input.columns, source, lookups))
         }
     }
 
@@ -311,7 +313,8 @@ extension StreamHost {
     private func publish(_ object: StreamObject) throws(LeibrixError) {
         // Of what is no view nothing is published, but plans and pg_catalog notice that there is something new.
         let view = object.kind == .view ? state.withLock { $0.views[object.name] } : nil
-        try relations.withLock { $0 }?.publish(view.map { [Self.relation(object.name, $0)] } ?? lookupRelation(object).map { [$0] } ?? [])
+        try relations.withLock { $0 }?.publish(
+            view.map { [relation(object.name, $0)] } ?? lookupRelation(object).map { [$0] } ?? [])
     }
 
     // MARK: DROP
@@ -407,6 +410,7 @@ extension StreamHost {
         if object.kind == .lookup { dropLookup(object) }
         dropSources(object)
         dropLibrary(object)
+        forgetInputs(of: object)
         handlesVersion += 1
         state.withLock { state in
             state.handles[object.name] = nil

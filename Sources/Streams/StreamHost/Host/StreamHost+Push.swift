@@ -254,6 +254,7 @@ extension StreamHost {
     private func readable(_ name: String) throws(LeibrixError) -> OutputBuffer {
         let object = try required(name)
         if object.failure != nil { throw Self.failed(object) }
+        if let denial = denial(of: name) { throw denial }
         if object.kind == .source {
             throw LeibrixError(
                 .streamNotSupported, "\"\(name)\" is a source: its rows cannot be subscribed to",
@@ -271,7 +272,9 @@ extension StreamHost {
             throw LeibrixError(.streamUndefined, "stream \"\(name)\" does not exist", hint: "SHOW STREAMS lists what there is.")
         }
         let filter = try text.map { (text) throws(LeibrixError) in try RowFilter(text, name, columns, parser) }
-        guard let epoch else { return StreamSubscription(name, columns, buffer, buffer.end, filter) }
+        guard let epoch else {
+            return StreamSubscription(name, columns, buffer, buffer.end, filter, rightsCheck(of: name))
+        }
         let last = state.withLock { $0.durable }
         try checkEpoch(epoch)
         guard epoch <= last else {
@@ -282,7 +285,7 @@ extension StreamHost {
                 .streamRejected, "rows of \"\(name)\" behind epoch \(epoch) are gone",
                 detail: "\(StreamHostLimits.retainedRowsMax) rows of a stream are kept.", hint: "The first epoch to ask for is \(buffer.lostThrough).")
         }
-        return StreamSubscription(name, columns, buffer, cursor, filter)
+        return StreamSubscription(name, columns, buffer, cursor, filter, rightsCheck(of: name))
     }
 }
 

@@ -154,7 +154,7 @@ extension StreamHost {
         guard let catalog = relations.withLock({ $0 }) else { return }
         let views = state.withLock { $0.namedViews }
         try catalog.publish(views.keys.map { .drop(schema: "public", name: $0) })
-        try catalog.publish(views.map { name, view in Self.relation(name, view) })
+        try catalog.publish(views.map { name, view in relation(name, view) })
     }
 
     func removeCheckpoint(_ number: Int, _ directory: String) {

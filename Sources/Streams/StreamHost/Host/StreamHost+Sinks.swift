@@ -21,6 +21,7 @@ extension StreamHost {
             let writer = try writer(object, columns, changes)
             let runner = SinkRunner(object.name, writer, buffer, createdAt: object.createdAt, clock: configuration.clock)
             runner.setPaused(object.isPaused)
+            runner.setCheck(rightsCheck(of: object.name))
             state.withLock { $0.sinks[object.name] = runner }
         } catch {
             if object.query != nil { try dropHidden(object) }

@@ -98,6 +98,7 @@ extension StreamHost {
         if let error = StreamMemory(self).stopReason(object) {
             return ["STOPPED", .string(error.message), .null, .null]
         }
+        if let denial = denial(of: object.name) { return ["STOPPED", .string(denial.message), .null, .null] }
         if isLoading { return ["LOADING", .null, .null, .null] }
         guard let tables, !roots.isEmpty else { return ["RUNNING", .optional(rows), .null, .null] }
         if let error = stopReason(roots) { return ["STOPPED", .string(error.message), .null, .null] }

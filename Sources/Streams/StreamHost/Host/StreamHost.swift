@@ -138,6 +138,7 @@ public final class StreamHost: @unchecked Sendable {
     let lookups = LookupRecorder()
     let connectorMemory = ConnectorMemory()
     let suspensions = ViewSuspensions()
+    let rights = StreamRights()
     /// By the number of the source.
     let rejected = Lock<[Int64: RejectedRows]>([:])
     /// Of streams that know no session's settings.
@@ -198,7 +199,9 @@ public final class StreamHost: @unchecked Sendable {
     public func attach(_ catalog: RelationCatalog) throws(LeibrixError) {
         relations.withLock { $0 = catalog }
         let views = state.withLock { $0.namedViews }
-        let all = views.map { name, view in Self.relation(name, view) } + objects.filter { $0.kind == .lookup }.compactMap(lookupRelation)
+        let all =
+            views.map { name, view in relation(name, view) }
+            + objects.filter { $0.kind == .lookup }.compactMap(lookupRelation)
         do throws(LeibrixError) { try catalog.publish(all) } catch {
             // One that is in the way of another relation hides no others.
             for relation in all {
@@ -207,8 +210,8 @@ public final class StreamHost: @unchecked Sendable {
         }
     }
 
-    static func relation(_ name: String, _ view: StreamView) -> RelationChange {
-        .live(schema: "public", name: name, columns: view.relationColumns, view)
+    func relation(_ name: String, _ view: StreamView) -> RelationChange {
+        .live(schema: "public", name: name, columns: view.relationColumns, CheckedView(view, rightsCheck(of: name)))
     }
 
     /// Starts what runs by the clock, ticks and checkpoints, and the sources that read by themselves.

@@ -17,9 +17,14 @@ public final class StreamSubscription: Sendable {
     private let buffer: OutputBuffer
     private let cursor: Lock<Int>
     private let filter: RowFilter?
+    private let check: StreamRights.Check
     private let isCancelled = Atomic<Bool>(false)
 
-    init(_ name: String, _ columns: [DataType.Field], _ buffer: OutputBuffer, _ cursor: Int, _ filter: RowFilter? = nil) {
+    init(
+        _ name: String, _ columns: [DataType.Field], _ buffer: OutputBuffer, _ cursor: Int, _ filter: RowFilter?,
+        _ check: @escaping StreamRights.Check
+    ) {
+        self.check = check
         self.name = name
         self.columns = columns + Self.addedColumns
         self.buffer = buffer
@@ -34,7 +39,7 @@ public final class StreamSubscription: Sendable {
             switch buffer.read(now) {
             case .entry(let entry, let next):
                 cursor.withLock { $0 = next }
-                if let rows = rows(entry) { return rows }
+                if let rows = try rows(entry) { return rows }
             case .lost: throw behind
             case .nothing, .closed: return nil
             }
@@ -48,7 +53,7 @@ public final class StreamSubscription: Sendable {
             switch buffer.read(now) {
             case .entry(let entry, let next):
                 cursor.withLock { $0 = next }
-                if let rows = rows(entry) { return rows }
+                if let rows = try rows(entry) { return rows }
             case .lost: throw behind
             case .closed: return nil
             case .nothing: await buffer.wait(for: now) { self.isCancelled.load(ordering: .acquiring) }
@@ -71,7 +76,8 @@ public final class StreamSubscription: Sendable {
     }
 
     /// nil when the condition leaves none.
-    private func rows(_ entry: OutputEntry) -> Batch? {
+    private func rows(_ entry: OutputEntry) throws(LeibrixError) -> Batch? {
+        if let denial = check() { throw denial }
         let all = entry.page.batch(entry.rows, added: true)
         guard let filter else { return all }
         let kept = filter.kept(entry.batch)

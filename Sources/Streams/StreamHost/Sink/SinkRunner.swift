@@ -13,6 +13,9 @@ final class SinkRunner: Sendable {
         var isScheduled = false
         var isStopped = false
         var isPaused = false
+        var check: StreamRights.Check?
+        /// What `check` said last. A sink that is denied waits as a paused one does.
+        var denial: LeibrixError?
         var failedNanos: UInt64 = 0
         /// Rows before this cursor are written however few they are.
         var flushEnd = 0
@@ -51,14 +54,24 @@ final class SinkRunner: Sendable {
     var status: SinkStatus {
         var status = state.withLock { $0.status }
         if isPaused { status.state = "PAUSED" }
+        if let denial = state.withLock({ $0.denial }) { (status.state, status.error) = ("STOPPED", denial.message) }
         return status
     }
 
     /// A paused sink keeps its hold on the buffer, so checkpoints save its backlog and need not wait for it.
-    var isPaused: Bool { state.withLock { $0.isPaused } }
+    var isPaused: Bool { state.withLock { $0.isPaused || $0.denial != nil } }
     var backlogRows: Int { buffer.end - state.withLock { $0.cursor } }
 
     func setPaused(_ isPaused: Bool) { state.withLock { $0.isPaused = isPaused } }
+
+    func setCheck(_ check: @escaping StreamRights.Check) { state.withLock { $0.check = check } }
+
+    /// On the sink's own thread.
+    private func isAllowed() -> Bool {
+        let denial = state.withLock { $0.check }?()
+        state.withLock { $0.denial = denial }
+        return denial == nil
+    }
 
     func waitForCurrentWrite() {
         let bell = Doorbell()
@@ -99,6 +112,7 @@ final class SinkRunner: Sendable {
     private func work() {
         do throws(LeibrixError) {
             try open()
+            _ = isAllowed()
             while hasRowsDue, !state.withLock({ $0.isStopped }), try step() {}
             state.withLock { state in
                 state.isScheduled = false
@@ -147,6 +161,7 @@ final class SinkRunner: Sendable {
             buffer.move(hold, to: next)
             return true
         }
+        guard isAllowed() else { return false }
         try writer.write(entries, through: last.position)
         let rows = entries.reduce(0) { $0 + $1.batch.rowCount }
         state.withLock { state in
