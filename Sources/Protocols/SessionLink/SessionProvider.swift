@@ -33,7 +33,9 @@ extension SessionProvider {
             (named.user, named.token) = (identity.user, identity)
             return named
         } catch {
-            loginFailed(opening)
+            var refused = opening
+            refused.user = await tokens.user(ofRefused: token) ?? opening.user
+            loginFailed(refused)
             throw error
         }
     }

@@ -49,6 +49,13 @@ public final class JWTVerifier: TokenVerifier {
         return TokenIdentity(user: user.name, roles: roles.map(\.name), claims: token.claims)
     }
 
+    public func user(ofRefused text: String) async -> String? {
+        guard let token = try? UnverifiedToken(text), (try? await keys.checkSignature(text, token)) != nil else {
+            return nil
+        }
+        return token.claim(settings.userClaim)?.string
+    }
+
     private func user(of token: UnverifiedToken) throws(LeibrixError) -> UserRecord {
         guard let name = token.claim(settings.userClaim)?.string else {
             throw .invalidToken(

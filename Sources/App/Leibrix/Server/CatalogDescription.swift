@@ -62,7 +62,31 @@ final class CatalogDescription: Sendable {
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
         let local = localTables.map { $0.name == "tenants" ? quotas.extending(tenants: $0, principals) : $0 }
-        return clusterTables?.extending(local) ?? local
+        let all = (clusterTables?.extending(local) ?? local).map { $0.name == "policies" ? withCurrentNames($0) : $0 }
+        return redacted(all + [SQLServer.visibilityTable(of: all)])
+    }
+
+    private func redacted(_ tables: [SystemTable]) -> [SystemTable] {
+        sql.withLock { $0 }.map { tables.map($0.redacting) } ?? tables
+    }
+
+    /// leibrix.policies, with the names that tables, columns and functions have now.
+    private func withCurrentNames(_ table: SystemTable) -> SystemTable {
+        guard let engine, let column = table.position(of: "condition") else { return table }
+        var renamed = table
+        renamed.rows = { [tables, tenant] () throws(LeibrixError) in
+            let specs = engine.datasets(tenant: tenant).map(\.spec)
+            return try table.rows().map { row in
+                guard table.text("tenant", in: row) == tenant,
+                    let spec = specs.first(where: { $0.qualifiedName.description == table.text("dataset", in: row) }),
+                    let policy = spec.access.policies[table.text("policy", in: row)]
+                else { return row }
+                var row = row
+                row[column] = .string(PolicyText(policy, on: spec.qualifiedName, tables.catalog).shown)
+                return row
+            }
+        }
+        return renamed
     }
 
     private var localTables: [SystemTable] {
@@ -71,7 +95,7 @@ final class CatalogDescription: Sendable {
     }
 
     private var ofMirrors: [SystemTable] { mirrors.withLock { $0.map { [$0] } ?? [] } }
-    private var ofSQL: [SystemTable] { sql.withLock { $0 }.map { $0.systemTables.map(whole).map($0.redacting) } ?? [] }
+    private var ofSQL: [SystemTable] { sql.withLock { $0 }.map { $0.systemTables.map(whole) } ?? [] }
 
     private var audit: [SystemTable] {
         sql.withLock { $0 }?.auditTables(of: tenant == TenantRecord.defaultName ? nil : tenant) ?? []
@@ -111,7 +135,8 @@ final class CatalogDescription: Sendable {
         let described = TableDescription(catalog)
         var snapshot = CatalogSnapshot(
             database: database, owner: UserRecord.adminName, schemas: ["leibrix"] + catalog.schemas.map(\.name),
-            relations: datasets + system + described.relations + streamRelations.filter { !hidden.contains($0.name) },
+            relations: datasets(catalog) + system + described.relations
+                + streamRelations.filter { !hidden.contains($0.name) },
             roles: roles)
         snapshot.databases = [SQLServerConfiguration.firstDatabase: UserRecord.adminName]
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
@@ -143,7 +168,7 @@ final class CatalogDescription: Sendable {
         }
     }
 
-    private var datasets: [CatalogSnapshot.Relation] {
+    private func datasets(_ catalog: TableCatalog) -> [CatalogSnapshot.Relation] {
         guard let engine else { return [] }
         let described = engine.datasets(tenant: tenant).filter {
             $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil || $0.spec.sourceSchema != nil
@@ -158,13 +183,15 @@ final class CatalogDescription: Sendable {
             relation.comment(columns: dataset.spec.comments)
             return relation
         }
-        return zip(relations, described).map(DatasetDescription(described, principals).complete)
+        return zip(relations, described).map(DatasetDescription(described, principals, catalog).complete)
     }
 
     var live: LiveState { LiveState(settings: { [self] in settings }, activity: { [self] in activity }, locks: { [self] in locks }) }
 
     private func rows(of name: String) -> [[String: Value]] {
-        guard let table = ofSQL.first(where: { $0.name == name }), let rows = try? table.rows() else { return [] }
+        guard let table = redacted(ofSQL).first(where: { $0.name == name }), let rows = try? table.rows() else {
+            return []
+        }
         let names = table.columns.map(\.name)
         return rows.map { Dictionary(zip(names, $0)) { $1 } }
     }

@@ -3,12 +3,15 @@ internal import Base
 internal import Catalog
 internal import ControlStore
 internal import PostgresCatalog
+internal import Session
 
 struct DatasetDescription {
     private let bySource: [[String]: DatasetRecord]
     private let principals: PrincipalDirectory
+    private let catalog: TableCatalog
 
-    init(_ datasets: [DatasetRecord], _ principals: PrincipalDirectory) {
+    init(_ datasets: [DatasetRecord], _ principals: PrincipalDirectory, _ catalog: TableCatalog) {
+        self.catalog = catalog
         let keyed = datasets.filter { $0.spec.sourceSchema?.primaryKey != nil }.sorted {
             $0.createdMicros < $1.createdMicros
         }
@@ -28,14 +31,24 @@ struct DatasetDescription {
             }
         }
         let access = dataset.spec.access
-        guard !access.revoked.isEmpty else { return relation }
-        let readers = principals.users.filter { user in
-            let isListed = user.mayLogIn || access.grants[user.name] != nil
-            return user.tenant == dataset.spec.tenant && isListed
-                && access.columns(for: principals.roles(of: user.name, after: [])) == .all
+        relation.rules.hasRowSecurity = access.filtersRows
+        relation.rules.policies = access.policies.mapValues { policy in
+            let condition = PolicyText(policy, on: dataset.spec.qualifiedName, catalog).shown
+            return .init(roles: policy.roles, isRestrictive: policy.isRestrictive, condition: condition)
         }
-        relation.privileges = readers.map {
-            PrivilegeGrant(grantee: $0.name, privileges: [.select], grantor: UserRecord.adminName)
+        guard !access.revoked.isEmpty else { return relation }
+        relation.privileges = []
+        for user in principals.users
+        where user.tenant == dataset.spec.tenant && (user.mayLogIn || access.grants[user.name] != nil) {
+            let columns = access.columns(for: principals.roles(of: user.name, after: []))
+            if columns == .all {
+                relation.privileges?.append(
+                    .init(grantee: user.name, privileges: [.select], grantor: UserRecord.adminName))
+                continue
+            }
+            for column in relation.columns where columns.allows(column.name) {
+                relation.rules.columnReaders[column.name, default: []].append(user.name)
+            }
         }
         return relation
     }

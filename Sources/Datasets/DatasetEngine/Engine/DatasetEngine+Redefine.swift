@@ -80,7 +80,7 @@ extension DatasetEngine {
             spec.sourceSchema = try loader.check(spec, requireCatalog(spec.catalog)).schema
             try committing { () throws(LeibrixError) in
                 guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
-                spec.access = try requireDataset(key).spec.access
+                spec.access = try requireDataset(key).spec.replaced(by: definition, revision: spec.revision).access
                 state.withLock { $0.datasets[key]?.replacement = spec }
             }
         }

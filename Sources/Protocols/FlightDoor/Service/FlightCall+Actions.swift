@@ -31,7 +31,7 @@ extension FlightCall {
         switch type {
         case "health_check": result = Array((try await query("SELECT 'OK'")[0][0] ?? "").utf8)
         case "cancel_query":
-            result = Array((service.cancelReadings(of: body, by: session.user) ? "cancelled" : "not running").utf8)
+            result = Array((service.cancelReadings(of: body, by: session.viewer) ? "cancelled" : "not running").utf8)
         case "CancelFlightInfo": result = ProtoMessage.encode([1: try cancel(request())])
         case "CancelQuery": result = FlightCommand.pack("ActionCancelQueryResult", [1: try cancel(request())])
         case "CreatePreparedStatement": result = try await prepare(request())
@@ -55,7 +55,7 @@ extension FlightCall {
     private func cancel(_ request: ProtoMessage) throws(LeibrixError) -> ProtoMessage.Value {
         let (cancelled, notCancellable) = (1, 3)
         let ticket = try request.message(1).message(3).message(1).bytes(1)
-        return .number(service.cancelReadings(of: ticket, by: session.user) ? cancelled : notCancellable)
+        return .number(service.cancelReadings(of: ticket, by: session.viewer) ? cancelled : notCancellable)
     }
 
     private func prepare(_ request: ProtoMessage) async throws(LeibrixError) -> [UInt8] {

@@ -142,7 +142,7 @@ struct FlightCall {
         .notSupported, "the statement returns no rows", hint: "Run it with Flight SQL.")
 
     private func read(ticket: ArraySlice<UInt8>) async throws(LeibrixError) {
-        service.beginReading(ticket, by: session.user, stream)
+        service.beginReading(ticket, by: session.viewer, stream)
         defer { service.endReading(stream) }
         switch try FlightCommand(ticket) {
         case .catalog(let request): try await send(request)

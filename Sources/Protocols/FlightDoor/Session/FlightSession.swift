@@ -38,6 +38,8 @@ final class FlightSession: @unchecked Sendable {
 
     var loop: EventLoop { client.loop }
     var user: String { login.opening.user }
+    /// Differs between the people who share a user through tokens.
+    var viewer: String { user + (login.opening.token.map { "\0" + $0.subject } ?? "") }
     var transactions: [String] { links.filter(\.sql.isOpen).compactMap(\.transaction) }
 
     /// The transaction whose tables catalog calls should see. They cannot name one themselves.

@@ -81,7 +81,7 @@ final class HTTPLogin {
             named.token = identity
             return named
         } catch {
-            failed(opening(user ?? ""))
+            failed(opening(await tokens.user(ofRefused: token) ?? user ?? ""))
             throw error
         }
     }

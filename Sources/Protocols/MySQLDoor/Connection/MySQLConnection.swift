@@ -29,9 +29,9 @@ final class MySQLConnection {
         (self.channel, self.clients, self.session) = (channel, clients, session)
     }
 
-    func run(_ login: HandshakeResponse) async throws(LeibrixError) {
+    func run(_ login: HandshakeResponse, subject: String?) async throws(LeibrixError) {
         let (id, socket) = (session.state.connectionID, channel.socket)
-        clients.opened(id, user: session.state.user, key: session.engine.key)
+        clients.opened(id, user: session.state.user, subject: subject, key: session.engine.key)
         socket.whenPeerCloses { [clients] in clients.disconnect(id) }
         session.engine.whenTerminated { socket.interrupt() }
         allowsMultipleStatements = login.capabilities.contains(.multiStatements)
@@ -175,7 +175,9 @@ final class MySQLConnection {
     }
 
     private func kill(_ id: UInt32, queryOnly: Bool) async throws(LeibrixError) {
-        guard let target = clients[id]?.session, target.user == session.state.user else {
+        guard let target = clients[id]?.session, target.user == session.state.user,
+            target.subject == clients[session.state.connectionID]?.session?.subject
+        else {
             throw LeibrixError(
                 .undefinedObject, "Unknown thread id: \(id)", hint: "Users can kill their own connections.")
         }

@@ -27,7 +27,7 @@ package final class MySQLServer: Sendable {
                         channel: channel, tls: tls, key: key, sessions: sessions
                     ).run(id)
                     try await MySQLConnection(channel, clients, QuerySession(opening, id: id, client: socket, sessions))
-                        .run(response)
+                        .run(response, subject: opening.token?.subject)
                 } catch {
                     if error.code != .io {
                         Log.info(
@@ -59,7 +59,8 @@ final class ClientTable: Sendable {
     struct Client {
         let id: UInt32
         let socket: Socket
-        var session: (user: String, key: CancelKey)?
+        /// People who share a user through tokens differ in their subjects.
+        var session: (user: String, subject: String?, key: CancelKey)?
     }
 
     let sessions: any SessionProvider
@@ -85,7 +86,9 @@ final class ClientTable: Sendable {
         }
     }
 
-    func opened(_ id: UInt32, user: String, key: CancelKey) { clients.withLock { $0[id]?.session = (user, key) } }
+    func opened(_ id: UInt32, user: String, subject: String?, key: CancelKey) {
+        clients.withLock { $0[id]?.session = (user, subject, key) }
+    }
     func remove(_ id: UInt32) { _ = clients.withLock { $0.removeValue(forKey: id) } }
 
     /// Closes a connection, and cancels its statement until it is gone: one that has yet to begin misses a request.

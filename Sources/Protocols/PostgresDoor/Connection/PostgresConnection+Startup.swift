@@ -118,7 +118,10 @@ extension PostgresConnection {
             do throws(LeibrixError) {
                 return try await tokens.verify(passwordMessage: message, user: request.user)
             } catch {
-                service.loginFailed(request.opening(peer: socket.peer.description))
+                var refused = request.opening(peer: socket.peer.description)
+                let token = String(decoding: message.prefix { $0 != 0 }, as: UTF8.self)
+                refused.user = await tokens.user(ofRefused: token) ?? refused.user
+                service.loginFailed(refused)
                 throw error
             }
         }

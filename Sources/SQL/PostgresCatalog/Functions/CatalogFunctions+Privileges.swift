@@ -93,6 +93,10 @@ extension CatalogFunctions {
                 }
                 if let role, name == "pg_has_role" {
                     if let other = try Self.role(object, model), role.isSuperuser || role.roles.contains(other.name) { return true }
+                } else if let role, kind.hasSuffix("column"), word == "SELECT", !mayGrant,
+                    try Self.readsColumn(objects == 2 ? values[2] : .null, of: object, role, model)
+                {
+                    return true
                 } else if let role, let answer = try Self.allows(kind, object, word, mayGrant, role, model) {
                     if answer { return true }
                 } else if Self.granted.contains(word), !mayGrant {
@@ -101,6 +105,16 @@ extension CatalogFunctions {
             }
             return false
         }
+    }
+
+    private static func readsColumn(_ column: Value, of object: Value, _ role: DescribedRole, _ model: PostgresModel)
+        throws(LeibrixError) -> Bool
+    {
+        let relation =
+            if case .string(let name) = object { try model.requiredRelation(name) as DescribedRelation? } else {
+                model.relation(oid: object.number)
+            }
+        return relation.map { model.allowsReading(column: column, of: $0, to: role) } ?? false
     }
 
     /// nil is everybody.

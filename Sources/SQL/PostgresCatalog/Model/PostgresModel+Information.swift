@@ -106,16 +106,6 @@ extension PostgresModel {
         ])
     }
 
-    private func columnPrivilegeRows(_ shape: TableShape, _ relation: DescribedRelation) -> [[Value]] {
-        relation.columns.map { column in
-            shape.row([
-                "grantor": .string(snapshot.owner), "grantee": "PUBLIC", "table_catalog": catalog, "table_schema": .string(relation.schema),
-                "table_name": .string(relation.name), "column_name": .string(column.name), "privilege_type": "SELECT",
-                "is_grantable": "NO",
-            ])
-        }
-    }
-
     private func characterSetRow(_ shape: TableShape) -> [Value] {
         shape.row([
             "character_set_name": "UTF8", "character_repertoire": "UCS", "form_of_use": "UTF8", "default_collate_catalog": catalog,

@@ -12,6 +12,7 @@ extension PostgresModel {
         case "pg_default_acl": schemas.flatMap { defaultAccessRows(shape, $0.oid, $0.name) }
         case "pg_description": descriptionRows(shape) + routineCommentRows(shape) + triggerCommentRows(shape) + schemaCommentRows(shape)
         case "pg_trigger": triggers.map { triggerRow(shape, $0) }
+        case "pg_policy", "pg_policies": policyRows(shape)
         case "pg_tables": tableRows(shape)
         case "pg_views": viewRows(shape)
         case "pg_matviews": materializedViewRows(shape)
@@ -45,6 +46,7 @@ extension PostgresModel {
             "relacl": accessList(relation.owner, relation.privileges, relation.kind == "S" ? TablePrivilege.ofSequences : TablePrivilege.ofTables),
             "relispartition": .boolean(relation.partition != nil), "relpartbound": .optional(relation.partition?.bound), "relhassubclass": .boolean(!parents.isEmpty),
             "reloptions": relation.checkOption.map { .list([.string("check_option=" + $0)]) } ?? .null,
+            "relrowsecurity": .boolean(relation.rules.hasRowSecurity),
             "relchecks": .integer(Int64(relation.constraints.count { $0.kind == .check })),
         ])
     }
@@ -69,6 +71,7 @@ extension PostgresModel {
                 "attstorage": .string(String(type?.storage ?? (isEnumeration ? "p" : "x"))), "attnotnull": .boolean(column.isNotNull),
                 "attislocal": .boolean(relation.partition == nil), "attinhcount": relation.partition == nil ? 0 : 1,
                 "atthasdef": .boolean(column.defaultSQL != nil), "attidentity": .string(column.identity),
+                "attacl": accessList(ofColumn: column.name, in: relation),
                 "attgenerated": .string(column.isGenerated ? "s" : ""),
                 "attcollation": oid(column.collation.map { $0 == "C" ? SystemOID.cCollation : 951 } ?? collation(of: column.typeOID)),
             ])
@@ -111,7 +114,7 @@ extension PostgresModel {
                 "schemaname": .string(relation.schema), "tablename": .string(relation.name), "tableowner": .string(relation.owner ?? snapshot.owner),
                 "tablespace": relation.isShared ? "pg_global" : .null, "hasindexes": .boolean(!relation.indexes.isEmpty), "hasrules": false,
                 "hastriggers": .boolean(!relation.triggers.isEmpty),
-                "rowsecurity": false,
+                "rowsecurity": .boolean(relation.rules.hasRowSecurity),
             ])
         }
     }

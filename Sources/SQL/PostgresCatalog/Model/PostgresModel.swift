@@ -175,6 +175,7 @@ struct DescribedRelation: Sendable {
     var isWritable = false
     var assignable: [String]?
     var privileges: [PrivilegeGrant]?
+    var rules = CatalogSnapshot.DatasetRules()
     var constraints: [CatalogSnapshot.Constraint] = []
     var indexes: [CatalogSnapshot.Index] = []
     var sequence: CatalogSnapshot.Sequence?
@@ -234,6 +235,7 @@ struct DescribedRelation: Sendable {
         owner = relation.owner
         (isWritable, assignable) = (relation.isWritable, relation.assignable)
         privileges = relation.privileges
+        rules = relation.rules
         constraints = relation.constraints
         indexes = relation.indexes
         sequence = relation.sequence

@@ -76,6 +76,7 @@ public struct CatalogSnapshot: Sendable {
         public var assignable: [String]?
         /// Beside the owner's; nil where everybody may read.
         public var privileges: [PrivilegeGrant]?
+        package var rules = DatasetRules()
         public var constraints: [Constraint] = []
         public var indexes: [Index] = []
         public var sequence: Sequence?

@@ -113,6 +113,15 @@ extension Parser {
             while accept(.comma) { names.append(try functionName(word)) }
             return .functions(name, word: word, names, schemas: [])
         }
+        if name == "SET" || name == "ALL", isAt("parameter"), token(after: 1).isName,
+            !["to", "from"].contains(where: { text.isWord(token(after: 1), $0) })
+        {
+            advance()
+            let start = position
+            var parts = [try identifier("a parameter").name]
+            while accept(.dot) { parts.append(try identifier("a parameter").name) }
+            return .parameter(Identifier(parts.joined(separator: ".").lowercased(), position: start))
+        }
         for kind in ["language", "type", "domain", "tablespace", "foreign", "parameter", "large"] where isAt(kind) {
             guard token(after: 1).isName else { break }
             throw refusal(of: "GRANT on a \(kind)", "Privileges are those of tables, views, sequences, functions and schemas.", at: position)

@@ -317,6 +317,8 @@ public struct GrantStatement: Sendable, Hashable {
         case schema(String, [Identifier])
         case sequence(String, [ObjectName])
         case database(String, [Identifier])
+        /// GRANT SET ON PARAMETER name
+        case parameter(Identifier)
         /// `word` is FUNCTION, PROCEDURE or ROUTINE. Without names, all in the schemas.
         case functions(String, word: String, [FunctionName], schemas: [Identifier])
         /// ALTER DEFAULT PRIVILEGES. `kind` is tables, sequences, functions or routines.

@@ -16,7 +16,7 @@ extension AccessHandler {
         }
         try requireAdministrator(statement.tag, on: dataset)
         let roles = Set(try roles(statement.roles))
-        let condition: String? =
+        let condition: PolicyBinder.Bound? =
             if let written = statement.condition { try await checked(written, on: dataset.spec) } else { nil }
         return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
             if case .drop(let name, ifExists: true) = statement.action, try access(of: dataset).policies[name] == nil {
@@ -29,15 +29,18 @@ extension AccessHandler {
         }
     }
 
-    /// The condition as it is stored: with the schemas of its relations, so that no reader's search_path changes it.
-    private func checked(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> String {
+    /// The condition as it is stored, once the engine has planned it.
+    private func checked(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> PolicyBinder.Bound {
         guard written.utf8.count <= DatasetAccess.conditionBytesMax else {
             throw LeibrixError(
                 .limitExceeded, "a policy's condition has at most \(DatasetAccess.conditionBytesMax) bytes",
                 hint: "Keep long lists in a table or dataset, and read it in a subquery.")
         }
-        let resolver = RelationResolver(context)
-        let condition = try SQLText(written).qualifying { resolver.resolve(nil, $0)?.schema }
+        let bound = try await PolicyBinder(context).bind(written, on: spec)
+        var policy = DatasetAccess.Policy(roles: [], isRestrictive: false, condition: bound.condition)
+        policy.dependencies = bound.dependencies
+        let condition = PolicyText(policy, on: spec.qualifiedName, context.tableCatalog)
+            .enforced(named: "", context.datasetDirectory)
         var trial = AccessProfile(context)
         try trial.add(condition, on: spec, context)
         let (profile, query) = (context.profile.restricted(by: trial), "SELECT 1 FROM \(spec.sqlName)")
@@ -51,8 +54,12 @@ extension AccessHandler {
             }
         } catch  where error.code == .undefinedRelation {
             // A dataset that is not READY here is described by its source.
+            let portable = try await context.tracked { (control) async throws(LeibrixError) in
+                try await PortablePolicies(context: context, control: control, readsRows: false).portable(
+                    SQLText(condition))
+            }
             _ = try await context.planner.enginePlan(
-                context.server.parsed.parse("\(query) WHERE (\(condition))"), [], tag: "SELECT")
+                context.server.parsed.parse("\(query) WHERE (\(portable))"), [], tag: "SELECT")
         } catch  where error.message.contains("lbx_policy") {
             throw LeibrixError(
                 .typeMismatch, "argument of POLICY must be type boolean", hint: "Write a condition, as in WHERE.",
@@ -62,24 +69,27 @@ extension AccessHandler {
             error.position = nil
             throw error
         }
-        return condition
+        return bound
     }
 }
 
 extension DatasetAccess {
-    fileprivate mutating func apply(_ action: PolicyStatement.Action, _ roles: Set<String>, _ condition: String?)
+    fileprivate mutating func apply(
+        _ action: PolicyStatement.Action, _ roles: Set<String>, _ bound: PolicyBinder.Bound?
+    )
         throws(LeibrixError)
     {
         switch action {
         case .create(let name, let isRestrictive):
-            try add(
-                Policy(
-                    roles: roles.isEmpty ? [PrivilegeGrant.everybody] : roles, isRestrictive: isRestrictive,
-                    condition: condition ?? "false"), name)
+            var policy = Policy(
+                roles: roles.isEmpty ? [PrivilegeGrant.everybody] : roles, isRestrictive: isRestrictive,
+                condition: bound?.condition ?? "false")
+            policy.dependencies = bound?.dependencies
+            try add(policy, name)
         case .alter(let name):
             var policy = try remove(name)
             if !roles.isEmpty { policy.roles = roles }
-            policy.condition = condition ?? policy.condition
+            if let bound { (policy.condition, policy.dependencies) = (bound.condition, bound.dependencies) }
             try add(policy, name)
         case .rename(let name, let new): try add(remove(name), new)
         case .drop(let name, _): _ = try remove(name)

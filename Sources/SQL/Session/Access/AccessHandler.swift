@@ -69,6 +69,9 @@ struct AccessHandler: StatementWork {
     private func perform(_ grant: GrantStatement, revokes: Bool, _ parsed: ParsedQuery) async throws(LeibrixError)
         -> SQLExecution?
     {
+        if case .parameter(let name) = grant.privilege {
+            return try await perform(grant, on: name, revokes: revokes, parsed)
+        }
         let (datasets, others) = try split(grant, revokes: revokes)
         guard grant.columns.isEmpty || others == nil else {
             throw LeibrixError(

@@ -13,6 +13,8 @@ struct AccessProfile: Sendable {
     /// A condition calls now() or the like.
     var isVolatile = false
 
+    init() {}
+
     init(_ context: StatementContext) {
         let restricted = context.user.isAdministrator ? [] : context.datasetDirectory.restricted
         guard !restricted.isEmpty else { return }
@@ -21,11 +23,19 @@ struct AccessProfile: Sendable {
             if let names = spec.access.columns(for: roles, loginRoles: loginRoles).names {
                 key += JSON(names: ["columns", spec.name] + names).text()
             }
-            guard let condition = spec.access.condition(for: roles) else { continue }
+            guard let condition = Self.condition(on: spec, context) else { continue }
             // It was read when it was stored. Should it be unreadable now, no row is shown.
             do throws(LeibrixError) { try add(condition, on: spec, context) } catch {
                 try? add("false", on: spec, context)
             }
+        }
+    }
+
+    /// What the user's rows of a dataset must meet; nil for all rows.
+    static func condition(on spec: DatasetSpec, _ context: StatementContext) -> String? {
+        spec.access.condition(for: context.privileges.roles) { name, policy in
+            PolicyText(policy, on: spec.qualifiedName, context.tableCatalog).enforced(
+                named: name, context.datasetDirectory)
         }
     }
 

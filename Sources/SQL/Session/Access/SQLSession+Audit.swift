@@ -14,7 +14,11 @@ extension SQLSession {
         log.record(event)
     }
 
-    func auditIfDenied(_ error: LeibrixError) { if error.code == .permissionDenied { audit(.denied, error: error) } }
+    func auditIfDenied(_ error: LeibrixError, _ sql: String) {
+        guard error.code == .permissionDenied else { return }
+        // The shown text has no secrets.
+        audit(.denied, statement: (try? server.parsed.parse(sql))?.shownText, error: error)
+    }
 
     /// `perform`, with a record of what defines or administers something.
     func performAudited(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {

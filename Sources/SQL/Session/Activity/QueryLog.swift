@@ -27,13 +27,18 @@ final class QueryRecord: Sendable {
     let user: String
     let tenant: String
     let door: String
+    let subject: String?
     let text: String
     let fingerprint: String
     let startedMicros: Int64
     let startedNanos: UInt64
     private let progress = Lock(Progress())
 
-    init(id: UInt64, session: Int32, user: String, tenant: String, door: String, text: String, fingerprint: String, micros: Int64, nanos: UInt64) {
+    init(
+        id: UInt64, session: Int32, user: String, tenant: String, door: String, subject: String?, text: String,
+        fingerprint: String, micros: Int64, nanos: UInt64
+    ) {
+        self.subject = subject
         self.id = id
         self.session = session
         self.user = user
@@ -61,8 +66,11 @@ final class SessionIdentity: Sendable {
     let user: String
     let tenant: String
     let door: String
+    /// `TokenIdentity.subject`; nil without a token.
+    let subject: String?
 
-    init(number: Int32, user: String, tenant: String, door: String) {
+    init(number: Int32, user: String, tenant: String, door: String, subject: String? = nil) {
+        self.subject = subject
         self.number = number
         self.user = user
         self.tenant = tenant
@@ -231,7 +239,7 @@ extension QueryRecord {
     convenience init(id: UInt64, _ note: PointNote) {
         self.init(
             id: id, session: note.session.number, user: note.session.user, tenant: note.session.tenant, door: note.session.door,
-            text: note.text, fingerprint: note.parsed.shape,
+            subject: note.session.subject, text: note.text, fingerprint: note.parsed.shape,
             micros: note.startedMicros, nanos: 0)
         update { progress in
             progress.outcome = note.error == nil ? .finished : .failed
@@ -254,6 +262,7 @@ extension QueryRecord {
         .init("progress", .double), .init("tenant", .varchar), .init("peak_memory", .bigInt),
         .init("route_reason", .varchar), .init("snapshot", .varchar), .init("snapshot_age_ms", .bigInt),
         .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt), .init("cpu_ms", .double),
+        .init("subject", .varchar),
     ]
 
     /// `progress` is how far a running statement is, 0 to 1.
@@ -268,7 +277,7 @@ extension QueryRecord {
             .string(now.route),
             now.isPlanCached.map { .boolean($0) } ?? .null, .optional(now.error), progress.map { .double($0) } ?? .null, .string(tenant),
             .optional(now.peakMemoryBytes.map { Int64($0) }),
-        ] + routeValues(now.report) + [cpu]
+        ] + routeValues(now.report) + [cpu, .optional(subject)]
     }
 
     private func routeValues(_ report: RouteReport?) -> [Value] {

@@ -70,6 +70,7 @@ struct AdministrationHandler: StatementWork {
         case .dropDataset(let name, let ifExists):
             if ifExists, try context.names.dataset(name) == nil { return missing("dataset", name.last) }
             let dataset = try context.names.requireDataset(name)
+            try PolicyGuard(context).refuse(dropOf: dataset)
             try await datasets.dropDataset(dataset.key)
             return DatasetReaders(context: context, dataset: dataset).dropWarning
         case .refreshDataset(let name):

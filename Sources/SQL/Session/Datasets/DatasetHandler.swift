@@ -111,14 +111,20 @@ struct DatasetHandler: StatementWork {
         async throws(LeibrixError)
     {
         try context.names.requireFree(new, at: position)
+        let policies = try PolicyGuard(context).changes(renaming: old, to: new)
         try await DatasetReaders(context: context, dataset: old).follow(to: new)
         try await datasets.renameDataset(old.key, to: new.key)
+        try await AccessHandler(context).store(policies)
     }
 
     /// Before DROP SCHEMA.
-    func dropDatasets(in schema: String, cascade: Bool) async throws(LeibrixError) {
-        for dataset in context.names.datasets where dataset.schema == schema && !dataset.isPublic {
-            guard cascade else { throw DropHandler.depended("schema \(schema)", "dataset \(dataset.name)") }
+    func dropDatasets(in schemas: Set<String>, cascade: Bool) async throws(LeibrixError) {
+        var left = context.names.datasets.filter { schemas.contains($0.schema) }
+        while !left.isEmpty {
+            // One that a policy reads goes after that policy's dataset.
+            let dataset = left.remove(
+                at: left.firstIndex { (try? PolicyGuard(context).refuse(dropOf: $0)) != nil } ?? 0)
+            guard cascade else { throw DropHandler.depended("schema \(dataset.schema)", "dataset \(dataset.name)") }
             try await context.run(["DROP DATASET \(dataset.sql)"])
         }
     }

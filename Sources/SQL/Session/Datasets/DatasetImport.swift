@@ -57,7 +57,11 @@ struct DatasetImport {
 
     private func create(_ name: DatasetName, from table: [String]) async throws(LeibrixError) {
         if !context.tableCatalog.hasSchema(name.schema) {
-            try await context.run(["CREATE SCHEMA IF NOT EXISTS \(sqlIdentifier(name.schema))"])
+            // The datasets' own grants decide who reads them, as in the schema public.
+            let schema = sqlIdentifier(name.schema)
+            try await context.run([
+                "CREATE SCHEMA IF NOT EXISTS \(schema)", "GRANT USAGE ON SCHEMA \(schema) TO PUBLIC",
+            ])
         }
         try context.names.requireFree(name, at: request.source.position)
         try await datasets.importDataset(name.key, source: [catalog] + table, options: options)

@@ -71,7 +71,10 @@ struct DefinitionHandler: StatementWork {
             tables.beginDefinition()
             context.work.definesAnew = .ifChanged
             do throws(LeibrixError) {
-                return try await body()
+                let before = context.tableCatalog
+                let defined = try await body()
+                try PolicyGuard(context).requireIntact(since: before)
+                return defined
             } catch {
                 // Also what failed may have failed for being made of what is no more; not a wait that was ended.
                 let isEnded = [.cancelled, .statementTimeout, .lockNotAvailable, .deadlock].contains(error.code) || error.sqlState == "55P03"

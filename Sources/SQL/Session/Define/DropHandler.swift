@@ -25,6 +25,7 @@ struct DropHandler: StatementWork {
         guard !found.isEmpty else { return Defined(notices: notices) }
         let (relations, names) = (found, drop.ifExists ? [] : found.map(\.1))
         let catalog = context.tableCatalog
+        try PolicyGuard(context).refuse(dropOf: found.map(\.0.id))
         for (relation, name) in found {
             guard case .table(let id) = relation, let table = catalog.table(id) else { continue }
             try await StreamHandler(context).dropStreams(on: [table], cascade: drop.cascade, name.position)

@@ -109,7 +109,7 @@ struct GrantHandler: StatementWork {
             let kind: DefaultPrivileges.Kind = ["tables": .relation, "sequences": .sequence][word] ?? .function
             let names = creators.isEmpty ? [context.user.name] : try creators.map { (name) throws(LeibrixError) in try context.privileges.existingUser(name) }
             return (words, names.flatMap { creator in schemas.map { .defaults(kind, creator: creator, schema: $0.name) } })
-        case .role, .database: throw LeibrixError(.internal, "roles and databases are granted elsewhere")
+        case .role, .database, .parameter: throw LeibrixError(.internal, "roles and databases are granted elsewhere")
         }
     }
 

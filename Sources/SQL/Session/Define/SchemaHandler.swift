@@ -48,7 +48,10 @@ struct SchemaHandler: StatementWork {
             }
         }
         let found = schemas
-        for schema in found { try await DatasetHandler(context).dropDatasets(in: schema.name, cascade: drop.cascade) }
+        let names = Set(found.map(\.name)).subtracting([TableCatalog.publicSchema])
+        let relations = found.flatMap { DropHandler.relations(in: $0.name, context.tableCatalog) }
+        try PolicyGuard(context).refuse(dropOf: relations.map(\.relation.id), schemas: names)
+        try await DatasetHandler(context).dropDatasets(in: names, cascade: drop.cascade)
         let catalog = context.tableCatalog
         for schema in found where drop.cascade {
             try await StreamHandler(context).dropStreams(on: catalog.tables.filter { $0.schema == schema.name }, cascade: true, nil)

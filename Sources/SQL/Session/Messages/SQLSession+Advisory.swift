@@ -181,7 +181,7 @@ final class MessageCalls: Sendable {
                     return true
                 }
                 guard let other = find(Int32(truncatingIfNeeded: number)) else { return false }
-                try session.requireMayEnd(other.identity.user)
+                try session.requireMayEnd(other.identity.user, subject: other.identity.subject)
                 if name == "pg_cancel_backend" { other.cancelRunning() } else { other.terminate() }
                 return true
             }

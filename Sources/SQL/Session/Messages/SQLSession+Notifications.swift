@@ -82,8 +82,9 @@ extension SQLSession {
         inbox.wakeUp()
     }
 
-    func requireMayEnd(_ other: String) throws(LeibrixError) {
-        guard !user.isAdministrator, other != user.name else { return }
+    /// People who share a user through tokens differ in their subjects.
+    func requireMayEnd(_ other: String, subject: String? = nil) throws(LeibrixError) {
+        guard !user.isAdministrator, other != user.name || subject != identity.subject else { return }
         throw LeibrixError(.permissionDenied, "permission denied to end what another user's session does", hint: "Ask an administrator.")
     }
 

@@ -12,15 +12,26 @@ extension Privileges {
     func requireReadableDatasets(_ named: AskedNames) throws(LeibrixError) {
         // The function runs its query on a connection of its own, where nothing is checked.
         let isUnseen = named.functions.contains("json_execute_serialized_sql") && context.server.audit != nil
-        if isUnseen || named.relations.contains(where: { $0 == ("leibrix", "audit") }) {
+        if isUnseen
+            || named.relations.contains(where: {
+                $0.schema == "leibrix" && ["audit", "cluster_audit"].contains($0.name)
+            })
+        {
             let what = isUnseen ? "function json_execute_serialized_sql" : "view audit"
             throw LeibrixError(.permissionDenied, "permission denied for \(what)", hint: "Ask an administrator.")
         }
         let directory = context.datasetDirectory
-        guard !directory.restricted.isEmpty else { return }
+        guard !directory.all.isEmpty else { return }
         if let function = named.functions.first {
-            for spec in directory.restricted { try requireWhole(spec, for: "\(function)()") }
+            for record in directory.all { try requireWhole(record.spec, for: "\(function)()") }
         }
+        for (schema, name) in named.relations.map({ ($0.schema, $0.name) })
+            + named.scans.filter({ !$0.isBehindView && $0.column.isEmpty }).map({ ($0.schema, $0.dataset) })
+        {
+            guard let spec = directory.dataset(schema: schema, name: name)?.spec else { continue }
+            try requireUsage(of: spec.relationPath.schema)
+        }
+        guard !directory.restricted.isEmpty else { return }
         let (roles, loginRoles) = (roles, loginRoles)
         let scanned = named.scans.filter { !$0.isBehindView }.map { ($0.schema, $0.dataset, $0.column) }.sorted(by: <)
         for (schema, name, column) in named.relations.map({ ($0.schema, $0.name, "") }) + scanned {
@@ -50,16 +61,17 @@ extension Privileges {
 
     /// For a reader that applies neither column grants nor policies.
     func requireWhole(_ spec: DatasetSpec, for reader: String) throws(LeibrixError) {
+        try requireUsage(of: spec.relationPath.schema)
         guard spec.access.filtersRows || spec.access.columns(for: roles, loginRoles: loginRoles) != .all else { return }
         throw LeibrixError(
-            .permissionDenied, "permission denied for dataset \(spec.name)",
+            .permissionDenied, "permission denied for dataset \(spec.qualifiedName)",
             hint: "All its rows and columns must be readable to use \(reader).")
     }
 
     private static func denied(_ spec: DatasetSpec, _ column: String, to role: String) -> LeibrixError {
         let (part, list) = column.isEmpty ? ("", "") : ("column \(column) of ", " (\(column))")
         return LeibrixError(
-            .permissionDenied, "permission denied for \(part)dataset \(spec.name)",
-            hint: "Ask an administrator: GRANT SELECT\(list) ON \(spec.name) TO \(role).")
+            .permissionDenied, "permission denied for \(part)dataset \(spec.qualifiedName)",
+            hint: "Ask an administrator: GRANT SELECT\(list) ON \(spec.qualifiedName) TO \(role).")
     }
 }

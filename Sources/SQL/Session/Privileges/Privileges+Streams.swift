@@ -18,6 +18,14 @@ extension Privileges {
         guard !context.user.isAdministrator else { return }
         let (tables, names) = try await host.pool.run { () throws(LeibrixError) in (try host.tables(in: stream), try host.relations(in: stream)) }
         for table in tables { try require(.select, on: table) }
+        let resolver = RelationResolver(context)
+        for (schema, name) in try SQLText(stream.query ?? "").relations(named: {
+            context.datasetDirectory.has(name: $0)
+        }) {
+            if case .dataset(let record)? = resolver.resolve(schema, name) {
+                try requireUsage(of: record.spec.relationPath.schema)
+            }
+        }
         for spec in context.datasetDirectory.restricted
         where names.contains(where: { $0.lowercased() == spec.relationPath.name.lowercased() }) {
             try requireWhole(spec, for: "it in a stream")

@@ -24,7 +24,7 @@ struct SourceRoute: StatementWork {
         // The very text that would run there, not the client's: nothing may stand between what is checked and what is run.
         let text = describer.rewritten.assemble(session: describer.session).sql
         let reads = try await context.tracked { (control) async throws(LeibrixError) in
-            try await self.reads(of: text, control)
+            try await self.reads(of: text, control, isDescribing: true)
         }
         guard let reads, let missing = reads.datasets.first(where: { datasets.notReady($0) != nil }) else { return nil }
         try check(reads, missing, datasets, at: error.position)
@@ -37,8 +37,26 @@ struct SourceRoute: StatementWork {
         return (description, wanted)
     }
 
-    func reads(of text: String, _ control: StatementControl) async throws(LeibrixError) -> SourceReads? {
-        let (resolver, profile) = (RelationResolver(context), context.profile)
+    func reads(of text: String, _ control: StatementControl, isDescribing: Bool = false) async throws(LeibrixError)
+        -> SourceReads?
+    {
+        var profile = context.profile
+        let found = try await reads(of: text, profile, control)
+        let portable = PortablePolicies(context: context, control: control, readsRows: !isDescribing)
+        guard let filtered = found?.scope.policies.keys, !filtered.isEmpty,
+            let policies = try await portable.policies(of: Set(filtered))
+        else { return found }
+        // Only if each dataset still has its policy: they may have changed meanwhile.
+        profile.rowPolicies = policies
+        let replaced = try await reads(of: text, profile, control)
+        return replaced?.datasets == found?.datasets && replaced?.scope.policies.count == filtered.count
+            ? replaced : found
+    }
+
+    private func reads(of text: String, _ profile: ExecutionProfile, _ control: StatementControl)
+        async throws(LeibrixError) -> SourceReads?
+    {
+        let resolver = RelationResolver(context)
         return try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in
             SourceReads(text, resolver, profile, executor.connection)
         }
@@ -95,7 +113,9 @@ struct SourceRoute: StatementWork {
     func sourceProfile(_ scope: SourceScope) -> ExecutionProfile {
         var profile = ExecutionProfile(
             searchPath: "", timeZone: context.profile.timeZone, dialect: scope.dialect, dayOrder: scope.dayOrder)
-        profile.rowPolicies = context.profile.rowPolicies
+        profile.rowPolicies = scope.policies.map { key, condition in
+            RowPolicy(schema: DatasetName(key: key).schema, name: DatasetName(key: key).name, condition: condition)
+        }
         return profile
     }
 }

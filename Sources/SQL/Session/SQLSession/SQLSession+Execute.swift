@@ -16,7 +16,9 @@ extension SQLSession {
             // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
             tables?.renewDefinitions()
             guard let plan = try validPlan(statement) else {
-                return later { [self] () async throws(LeibrixError) in try await run(try await renewedPlan(statement), parameters) }
+                return later(statement.text.sql) { [self] () async throws(LeibrixError) in
+                    try await run(try await renewedPlan(statement), parameters)
+                }
             }
             switch plan {
             case .point(let point): return try step(point, parameters, shown: nil)
@@ -27,9 +29,9 @@ extension SQLSession {
                 return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
             default: break
             }
-            return later { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
+            return later(statement.text.sql) { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
         } catch {
-            auditIfDenied(error)
+            auditIfDenied(error, statement.text.sql)
             failed()
             throw error
         }
@@ -39,15 +41,17 @@ extension SQLSession {
         try enterTransaction(point.parsed)
         let tried = try attempt(point, parameters, shown: shown)
         if case .answered(let execution) = tried { return .done(execution) }
-        return later { [self] () async throws(LeibrixError) in
+        return later(shown ?? point.parsed.sql) { [self] () async throws(LeibrixError) in
             if case .declined = tried { return try await self.point(point, parameters, shown: shown) }
             return try await goOn(from: tried, point, parameters, shown)
         }
     }
 
-    private func later(_ rest: @escaping () async throws(LeibrixError) -> SQLExecution) -> Step<SQLExecution> {
+    private func later(_ sql: String, _ rest: @escaping () async throws(LeibrixError) -> SQLExecution) -> Step<
+        SQLExecution
+    > {
         status.withLock { $0.isBusy = true }
-        return .goesOn { [self] () async throws(LeibrixError) in try await guarded(rest) }
+        return .goesOn { [self] () async throws(LeibrixError) in try await guarded(sql, rest) }
     }
 
     private func requireValues(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) {

@@ -12,6 +12,7 @@ extension SQLSession {
         if let cluster = server.configuration.cluster, !isReadOnly, Self.defines(parsed.statement) {
             try await cluster.willDefine()
         }
+        if !isReadOnly, Self.mayRebindNames(parsed.statement) { try await PolicyBinder(context).migrate() }
         switch parsed.statement {
         case .setting(let statement): return try await perform(statement)
         case .show(let show): return try ShowHandler(context).showRows(show)
@@ -27,6 +28,15 @@ extension SQLSession {
         case .administration(let statement): return try await AdministrationHandler(context).administer(statement, parsed)
         case .table(let statement): return try await DefinitionHandler(context).define(statement, parsed)
         default: throw LeibrixError(.internal, "a statement of another kind was planned as the session's own")
+        }
+    }
+
+    /// Whether a name in a stored policy may mean something else afterwards.
+    private static func mayRebindNames(_ statement: Statement) -> Bool {
+        switch statement {
+        case .table(.maintenance), .table(.lock): false
+        case .table, .stream, .administration(.dataset), .administration(.dropDataset): true
+        default: false
         }
     }
 

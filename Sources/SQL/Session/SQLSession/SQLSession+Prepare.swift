@@ -22,7 +22,9 @@ extension SQLSession {
             recent?.keep(known, settings, relations: relations)
             return known
         }
-        return try await guarded { () async throws(LeibrixError) in try await planAndKeep(statement, parameterTypes, sight) }
+        return try await guarded(statement.sql) { () async throws(LeibrixError) in
+            try await planAndKeep(statement, parameterTypes, sight)
+        }
     }
 
     /// `prepare` in the middle of another call.

@@ -13,7 +13,8 @@ extension SQLSession {
         noteState("active", text, micros: micros)
         let record = server.queries.begin { id in
             QueryRecord(
-                id: id, session: cancelKey.processID, user: user.name, tenant: user.tenant, door: door, text: text,
+                id: id, session: cancelKey.processID, user: user.name, tenant: user.tenant, door: door,
+                subject: identity.subject, text: text,
                 fingerprint: parsed.shape, micros: micros, nanos: nanos)
         }
         tracer?.began(record, parsed, settings)

@@ -81,12 +81,16 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         cancelKey = key
         peer = opening.peer
         door = opening.door
-        identity = SessionIdentity(number: key.processID, user: user.name, tenant: user.tenant, door: opening.door)
+        identity = SessionIdentity(
+            number: key.processID, user: user.name, tenant: user.tenant, door: opening.door,
+            subject: opening.token?.subject)
         token = opening.token
         tracer = StatementTracer(identity)
         openedMicros = server.clock.wallMicros()
         settings = SessionSettings(
-            server.defaults, fixed: ["session_authorization": user.name, "is_superuser": user.isAdministrator ? "on" : "off"]
+            server.defaults,
+            fixed: ["session_authorization": user.name, "is_superuser": user.isAdministrator ? "on" : "off"],
+            claims: ClaimsGuard(server, login: user.name, hasToken: token != nil)
         ) { [users = SessionUsers(server: server, work: work, token: token)] (role) throws(LeibrixError) in
             try users.checkRole(role, for: user)
         }
@@ -238,11 +242,11 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     /// Runs `body`; an error makes the block failed. Positions are within the statement: the door, which knows where the
     /// statement lies in the client's query, adds its offset.
-    func guarded<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+    func guarded<T>(_ sql: String, _ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
         do throws(LeibrixError) {
             return try await body()
         } catch {
-            auditIfDenied(error)
+            auditIfDenied(error, sql)
             failed()
             throw error
         }

@@ -5,23 +5,73 @@ internal import ControlStore
 internal import DuckDBKit
 
 extension SQLServer {
-    /// A system table whose statement texts and errors, which both hold constants, are shown only to administrators and
-    /// to members of the role that ran them. Rows are redacted before the engine has them, so no filter can probe them.
+    /// A system table whose readers see what `SystemColumns` declares. Rows are redacted before the engine has them, so
+    /// no filter can probe them. Outside a scan, as for another process or for /metrics, they are whole.
     package func redacting(_ table: SystemTable) -> SystemTable {
-        let hidden = table.columns.indices.filter { ["query", "error"].contains(table.columns[$0].name) }
-        guard !hidden.isEmpty, let user = table.columns.firstIndex(where: { $0.name == "user" }) else { return table }
         var redacted = table
         redacted.rows = { [registry] () throws(LeibrixError) in
-            var rows = try table.rows()
-            guard let number = ScanningSession.number else { return rows }
+            guard let number = ScanningSession.number else { return try table.rows() }
             let reader = registry.session(number: number)
-            if reader?.user.isAdministrator == true { return rows }
-            let roles = reader?.context.privileges.roles ?? []
-            for row in rows.indices where !roles.contains(rows[row][user].asText ?? "") {
-                for column in hidden where !rows[row][column].isNull { rows[row][column] = "<insufficient privilege>" }
-            }
-            return rows
+            return reader?.user.isAdministrator == true ? try table.rows() : try Self.rows(of: table, for: reader)
         }
         return redacted
+    }
+
+    /// leibrix.visibility: the declaration of each column of these tables, and of its own.
+    package static func visibilityTable(of tables: [SystemTable]) -> SystemTable {
+        let columns = ["relation", "column", "visible_to"].map { DataType.Field($0, .varchar) }
+        let shapes = tables.map { ($0.name, $0.columns) } + [("visibility", columns)]
+        return SystemTable(schema: "leibrix", name: "visibility", columns: columns) { () throws(LeibrixError) in
+            shapes.flatMap { name, columns -> [[Value]] in
+                let declared = SystemColumns(of: name)
+                return columns.map {
+                    [.string(name), .string($0.name), .optional(declared.audience(of: $0.name)?.rawValue)]
+                }
+            }
+        }
+    }
+
+    private static func rows(of table: SystemTable, for reader: SQLSession?) throws(LeibrixError) -> [[Value]] {
+        let declared = SystemColumns(of: table.name)
+        let audiences = table.columns.map { declared.audience(of: $0.name) ?? .administrators }
+        let restricted = audiences.indices.filter { audiences[$0] != .all }
+        var rows = try table.rows()
+        guard !restricted.isEmpty else { return rows }
+        let owns = reader?.ownership(declared.owner, in: table)
+        for row in rows.indices where restricted.contains(where: { !rows[row][$0].isNull }) {
+            let isOwn = owns?(rows[row]) == true
+            for column in restricted where !rows[row][column].isNull && !(isOwn && audiences[column] == .owner) {
+                rows[row][column] = table.columns[column].type == .varchar ? "<insufficient privilege>" : .null
+            }
+        }
+        return rows
+    }
+}
+
+extension SQLSession {
+    /// Tells whether a row of the table is this session's user's.
+    fileprivate func ownership(_ owner: SystemColumns.Owner, in table: SystemTable) -> ([Value]) -> Bool {
+        let places = Dictionary(zip(table.columns.map(\.name), table.columns.indices)) { first, _ in first }
+        func text(_ column: String, _ row: [Value]) -> String? { places[column].flatMap { row[$0].asText } }
+        let (privileges, tenant, subject) = (context.privileges, login.tenant, identity.subject)
+        let roles = privileges.roles
+        switch owner {
+        case .nobody: return { _ in false }
+        case .session: return { roles.contains(text("user", $0) ?? "") && text("subject", $0) == subject }
+        case .role: return { roles.contains(text("owner", $0) ?? "") }
+        case .tenant: return { text("name", $0) == tenant }
+        case .mirror:
+            let catalog = tableCatalog
+            return { row in
+                roles.contains(
+                    catalog.table(schema: text("schema", row) ?? "", name: text("mirror", row) ?? "")?.owner ?? "")
+            }
+        case .dataset:
+            let readable = context.datasetDirectory.all.filter {
+                (try? privileges.requireWhole($0.spec, for: "")) != nil
+            }
+            let names = Set(readable.flatMap { [$0.spec.name, $0.spec.qualifiedName.description] })
+            return { text("tenant", $0) == tenant && names.contains(text("dataset", $0) ?? "") }
+        }
     }
 }

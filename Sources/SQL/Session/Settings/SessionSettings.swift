@@ -19,7 +19,8 @@ struct SessionSettings: Sendable {
     private var atBegin: Layers?
     /// Names of reported settings whose value may have changed.
     private var touched: Set<String> = []
-    private var hasToken = false
+    private let claims: ClaimsGuard
+    private var tokenClaims: String?
     /// Throws for a role that the session's user may not take.
     private let checkRole: @Sendable (String) throws(LeibrixError) -> Void
 
@@ -28,8 +29,12 @@ struct SessionSettings: Sendable {
         var local: [String: String] = [:]
     }
 
-    init(_ defaults: SettingsDefaults, fixed: [String: String], checkRole: @escaping @Sendable (String) throws(LeibrixError) -> Void) {
+    init(
+        _ defaults: SettingsDefaults, fixed: [String: String], claims: ClaimsGuard,
+        checkRole: @escaping @Sendable (String) throws(LeibrixError) -> Void
+    ) {
         self.defaults = defaults
+        self.claims = claims
         self.checkRole = checkRole
         started = fixed
         touched = Set(SettingDefinition.all.filter(\.isReported).map(\.name))
@@ -37,7 +42,11 @@ struct SessionSettings: Sendable {
 
     /// The value of a known or made-up setting; nil if there is none of this name.
     func value(_ name: String) -> String? {
-        if let value = layers.local[name] ?? layers.session[name] ?? started[name] { return value }
+        if let value = layers.local[name] ?? layers.session[name] ?? started[name] {
+            let isForged =
+                name == TokenIdentity.settingName && value != tokenClaims && !value.isEmpty && !claims.allowsSetting
+            return isForged ? tokenClaims : value
+        }
         // What a transaction has not said for itself is what transactions begin with.
         return name.hasPrefix("transaction_") && name != "transaction_timeout" ? value("default_" + name) ?? defaults.values[name] : defaults.values[name]
     }
@@ -102,16 +111,17 @@ struct SessionSettings: Sendable {
 
     /// The claims of the token that the client logged in with.
     mutating func setClaims(_ claims: JSON) {
-        started[TokenIdentity.settingName] = claims.text()
-        hasToken = true
+        tokenClaims = claims.text()
+        started[TokenIdentity.settingName] = tokenClaims
     }
 
     private func checked(_ name: String, _ values: [String], _ position: Int?) throws(LeibrixError) -> String {
-        // Row policies rely on it. Administrators without a token may set it to try them out.
-        if name.lowercased() == TokenIdentity.settingName, hasToken || value("is_superuser") != "on" {
+        if name.lowercased() == TokenIdentity.settingName, !claims.allowsSetting {
             throw LeibrixError(
                 .permissionDenied, "permission denied to set parameter \"\(name)\"",
-                hint: "It holds the claims of the token that the client logged in with.", position: position)
+                detail: "The session logged in with a token, or a policy, view or function reads the parameter.",
+                hint: "Ask an administrator: GRANT SET ON PARAMETER \(TokenIdentity.settingName) TO a role of yours.",
+                position: position)
         }
         guard let definition = SettingDefinition.table[name] else {
             guard name.contains("."), !name.hasPrefix("leibrix.") else { throw unknown(name, position) }

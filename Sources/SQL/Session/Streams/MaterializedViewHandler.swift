@@ -75,6 +75,7 @@ struct MaterializedViewHandler: StatementWork {
         let (readers, views) = try await maintaining { (views, catalog) throws(LeibrixError) in
             views.dependents(of: object, in: catalog)
         }
+        try PolicyGuard(context).refuse(dropOfStreams: ([object] + readers).map(\.name))
         if !cascade { try views.map { Dependent($0) }.refuse(dropOf: object.title) }
         try await context.run(views.map { Dependent($0).drop })
         guard isDeferred else {

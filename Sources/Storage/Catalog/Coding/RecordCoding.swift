@@ -109,7 +109,7 @@ extension UserRecord: ControlRecordCoding {
         return [
             "name": .string(name), "tenant": .string(tenant), "password": verifier, "administrator": .bool(isAdministrator),
             "member_of": .array(memberOf.sorted().map { .string($0) }), "may_log_in": .bool(mayLogIn),
-            "may_create_databases": .bool(mayCreateDatabases),
+            "may_create_databases": .bool(mayCreateDatabases), "may_set_claims": .bool(maySetClaims),
             "settings": .object(settings.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
         ]
     }
@@ -120,6 +120,7 @@ extension UserRecord: ControlRecordCoding {
         memberOf = Set((json["member_of"]?.array ?? []).compactMap(\.string))
         mayLogIn = json["may_log_in"]?.bool ?? true
         mayCreateDatabases = json["may_create_databases"]?.bool ?? false
+        maySetClaims = json["may_set_claims"]?.bool ?? false
         for member in json["settings"]?.members ?? [] { settings[member.name] = member.value.string }
         guard let stored = json["password"], !stored.isNull else { return }
         guard let iterations = stored["iterations"]?.integer, let salt = Self.bytes(stored["salt"]),

@@ -30,6 +30,8 @@ public struct DatasetAccess: Sendable, Hashable {
         package var isRestrictive: Bool
         /// In PostgreSQL's dialect, its relations with their schemas.
         package var condition: String
+        /// nil in a policy of an earlier release, until it is migrated.
+        package var dependencies: [PolicyDependency]?
 
         package init(roles: Set<String>, isRestrictive: Bool, condition: String) {
             (self.roles, self.isRestrictive, self.condition) = (roles, isRestrictive, condition)
@@ -61,13 +63,14 @@ public struct DatasetAccess: Sendable, Hashable {
     }
 
     /// What a row must meet: one of the roles' permissive policies, and all their restrictive ones. nil for all rows.
-    package func condition(for roles: Set<String>) -> String? {
+    /// `text` gives a policy's condition with the current names of its dependencies.
+    package func condition(for roles: Set<String>, text: (_ name: String, Policy) -> String) -> String? {
         guard filtersRows else { return nil }
         let roles = roles.union([PrivilegeGrant.everybody])
-        let own = policies.sorted { $0.key < $1.key }.map(\.value).filter { !$0.roles.isDisjoint(with: roles) }
-        let permissive = own.filter { !$0.isRestrictive }.map { "(\($0.condition))" }
+        let own = policies.sorted { $0.key < $1.key }.filter { !$0.value.roles.isDisjoint(with: roles) }
+        let permissive = own.filter { !$0.value.isRestrictive }.map { "(\(text($0, $1)))" }
         guard !permissive.isEmpty else { return "false" }
-        let all = [permissive.joined(separator: " OR ")] + own.filter(\.isRestrictive).map(\.condition)
+        let all = [permissive.joined(separator: " OR ")] + own.filter(\.value.isRestrictive).map { text($0, $1) }
         return all.map { "(\($0))" }.joined(separator: " AND ")
     }
 

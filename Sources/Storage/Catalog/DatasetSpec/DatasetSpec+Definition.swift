@@ -20,6 +20,7 @@ extension DatasetSpec {
         if replicas != 1 { options.append("replicas = \(replicas)") }
         if let onLimit { options.append("on_limit = '\(onLimit.rawValue)'") }
         if !fallback { options.append("fallback = false") }
+        if access.revoked.contains(PrivilegeGrant.everybody) { options.append("private = true") }
         func list(_ names: [String], _ separator: String) -> String {
             names.map(sqlIdentifierIfNeeded).joined(separator: separator)
         }
@@ -37,6 +38,9 @@ extension DatasetSpec {
         next.comments = comments
         next.rollups = rollups
         next.access = access
+        // private = true closes a dataset that was open. No definition opens one.
+        next.access.revoked.formUnion(definition.access.revoked)
+        if next.access != access { next.access.version += 1 }
         return next
     }
 

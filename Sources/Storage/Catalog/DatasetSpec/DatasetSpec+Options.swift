@@ -4,7 +4,7 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect", "on_limit",
+        "dialect", "on_limit", "private",
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
     public static let alterableNames = ["refresh", "retain", "replicas", "fallback", "on_limit"]
@@ -24,6 +24,7 @@ extension DatasetSpec {
         try spec.takeEpochs(&reader)
         try spec.takeSharding(&reader)
         spec.dialect = try reader.dialect()
+        if try reader.boolean("private") == true { spec.access.revoked = [PrivilegeGrant.everybody] }
         try spec.takeUpkeep(&reader)
         spec.selection = try SourceSelection(&reader, of: spec)
         try reader.finish(allowed: optionNames + SourceSelection.optionNames)
@@ -32,6 +33,11 @@ extension DatasetSpec {
 
     /// This spec with what ALTER DATASET .. SET (..) asks for. A NULL takes the option away.
     public func altered(by options: [SpecOption]) throws(LeibrixError) -> DatasetSpec {
+        if let option = options.first(where: { $0.name == "private" }) {
+            throw LeibrixError(
+                .invalidOption, "option \"private\" of a dataset cannot be altered",
+                hint: "Use GRANT and REVOKE with PUBLIC.", position: option.position)
+        }
         if let fixed = options.first(where: { Self.optionNames.contains($0.name) && !Self.alterableNames.contains($0.name) }) {
             throw LeibrixError(
                 .invalidOption, "option \"\(fixed.name)\" of a dataset cannot be altered",

@@ -11,6 +11,8 @@ public struct UserRecord: Sendable, Hashable {
     public var isAdministrator: Bool
     /// CREATEDB
     public var mayCreateDatabases = false
+    /// GRANT SET ON PARAMETER request.jwt.claims
+    public var maySetClaims = false
     /// What its sessions begin with, besides the server's defaults: ALTER ROLE … SET.
     public var settings: [String: String] = [:]
     /// Roles whose privileges it has, directly.

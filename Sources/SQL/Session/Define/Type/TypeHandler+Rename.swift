@@ -25,7 +25,7 @@ extension TypeHandler {
     }
 
     /// An expression with a type's name replaced where something is cast to it: x::name, x::schema.name, CAST(x AS name).
-    private static func casts(in sql: String, to old: TypeDefinition, renamed new: TypeDefinition) -> String {
+    static func casts(in sql: String, to old: TypeDefinition, renamed new: TypeDefinition) -> String {
         guard sql.lowercased().contains(old.name.lowercased()), let text = try? SQLText(sql) else { return sql }
         let qualified = sqlIdentifierIfNeeded(new.schema, new.name)
         var edits = TextEdits(text)
