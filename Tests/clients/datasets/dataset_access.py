@@ -226,6 +226,8 @@ def audit():
         ("denied", "bob", "permission denied for column note of dataset deals"),
     ]:
         assert event in events, event
+    statements = rows(admin, "SELECT statement FROM leibrix.audit WHERE event = 'denied'")
+    assert (COUNT,) in statements and (None,) not in statements
     assert not [event for event in events if "'p'" in event[2]]
     own = rows(other, 'SELECT event, "user" FROM leibrix.audit ORDER BY 1')
     equal(own, [("login", "acme"), ("login_failed", "acme")])

@@ -134,11 +134,43 @@ def policies(server):
         equal((flight_count(token), mysql_count(token)), (want, want))
 
 
+def viewers(server):
+    """people who share a user neither see each other's statements nor end each other's sessions"""
+    north, south = (log_in(server, "ana", issuer.token(region=region)) for region in ("north", "south"))
+    north_again = log_in(server, "ana", issuer.token(region="north", jti="another"))
+    refusal(north, "SELECT 'of-north'::int")
+    gathered = ["cluster_queries"] if isinstance(server, SmallCluster) else []
+    for table in "queries", *gathered:
+        sql = f"SELECT count(*) FROM leibrix.{table} q WHERE q::text LIKE '%of-' || 'north%'"
+        equal([user.execute(sql).fetchone()[0] for user in (south, north_again, log_in(server, "bo"))], [0, 1, 0])
+    for table in "leibrix.sessions", "pg_stat_activity":
+        sql = f"SELECT count(*) FROM {table} WHERE query LIKE '%of-' || 'north%'"
+        equal([user.execute(sql).fetchone()[0] for user in (south, north_again)], [0, 1])
+    end = f"SELECT pg_terminate_backend({north.execute('SELECT pg_backend_pid()').fetchone()[0]})"
+    equal(refusal(south, end).sqlstate, "42501")
+    equal(north_again.execute(end).fetchone(), (True,))
+    undeclared = log_in(server).execute("SELECT * FROM leibrix.visibility WHERE visible_to IS NULL").fetchall()
+    assert not undeclared, f"declare {undeclared} in Sources/SQL/Session/Access/SystemColumns.swift"
+
+
+def audited(server):
+    """an expired token is a failed login of its user"""
+    if isinstance(server, SmallCluster):
+        logins = "SELECT count(*) > 0 FROM leibrix.cluster_audit WHERE event = 'login' AND \"user\" = 'bo'"
+        equal(refusal(log_in(server, "bo"), logins).sqlstate, "42501")
+        return equal(log_in(server).execute(logins).fetchone(), (True,))
+    token = issuer.token(sub="cy", org="acme", exp=time.time() - 1)
+    equal(status(server, token), 401)
+    login_error(server, "token", token)
+    failed = "SELECT tenant, protocol FROM leibrix.audit WHERE event = 'login_failed' AND \"user\" = 'cy' ORDER BY 2"
+    return equal(log_in(server).execute(failed).fetchall(), [("acme", "http"), ("acme", "postgres")])
+
+
 def check_logins(server, place):
     for sql in SETUP.split(";"):
         log_in(server).execute(sql)
     eventually(lambda: status(server, issuer.token(sub="cy", org="acme")) == 200)
-    for case in accepted, refused, roles, read_only, policies:
+    for case in accepted, refused, roles, policies, read_only, viewers, audited:
         check(f"{place}: {case.__doc__}", lambda: case(server))
 
 
