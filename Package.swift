@@ -97,6 +97,7 @@ let rooms: [Room] = [
     // Floor 3: engines.
     Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
+    Room(3, "Storage/Workspace", uses: ["Base", "Platform", "Catalog", "ControlStore"]),
     Room(3, "Datasets/Residency"),
     Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
     Room(3, "Datasets/DatasetEngine", uses: [
@@ -159,7 +160,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "ValueFormats",
     ]),
     Room(5, "Protocols/HTTPDoor", uses: [
-        "TokenAuth", "Tracing",
+        "TokenAuth", "Tracing", "Workspace",
         "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "ValueFormats",
     ]),
     Room(5, "Protocols/PostgresClient", uses: ["Base", "Platform", "Reactor"]),
@@ -181,7 +182,7 @@ let rooms: [Room] = [
     ]),
     // Floor 6: what a user holds.
     Room(6, "App/Leibrix", uses: [
-        "HTTPClient", "TokenAuth", "Tracing",
+        "HTTPClient", "TokenAuth", "Tracing", "Workspace",
         "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "ResourceControl",

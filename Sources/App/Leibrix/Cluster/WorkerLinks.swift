@@ -22,7 +22,7 @@ final class WorkerLinks: Sendable {
         self.parts = parts
         self.homes = homes
         // The gateway has refused the origins that it does not allow.
-        let state = ServerState(allowedOrigins: ["*"])
+        let state = ServerState(allowedOrigins: ["*"], workspace: parts.tenants.workspace)
         state.started(parts.servers) { [] }
         http = HTTPServer(service: state)
     }

@@ -97,7 +97,7 @@ public final class TenantHost: Sendable {
         try Self.wait { () async throws(LeibrixError) in try await parts.datasets.start() }
         let group = try EventLoopGroup(loops: configuration.reactors)
         worker.start(parts, group, leaseMS: configuration.cluster.leaseMS)
-        let state = ServerState(allowedOrigins: configuration.httpOrigins)
+        let state = ServerState(allowedOrigins: configuration.httpOrigins, workspace: parts.tenants.workspace)
         state.started(parts.servers) { [] }
         let reports = Ticker(name: "report", milliseconds: Self.reportMS) { [link] in link.tell("report", parts.report.json) }
         let made = Running(

@@ -16,6 +16,7 @@ internal import Reactor
 internal import ResourceControl
 internal import Session
 internal import StreamHost
+internal import Workspace
 
 final class TenantProcess: ConnectionTaker {
     private struct Held {
@@ -63,7 +64,9 @@ final class TenantProcess: ConnectionTaker {
         tenant = start.tenant
         self.home = home
         self.principals = principals
-        share = ControlStoreShare(principals, tenant: start.tenant, settings: StreamHost.keyPrefix(start.tenant))
+        share = ControlStoreShare(
+            principals, tenant: start.tenant,
+            settings: StreamHost.keyPrefix(start.tenant), SavedItems.keyPrefix(start.tenant))
         // Variables of tenants are told to whom they belong.
         let environment = ChildProcess.environment.filter { !$0.hasPrefix("LEIBRIX_VAR_") && !$0.hasPrefix("LEIBRIX_LINK=") }
         child = try ChildProcess(program, ["tenant", start.tenant], environment: environment + ["LEIBRIX_LINK=\(ChildProcess.linkDescriptor)"])

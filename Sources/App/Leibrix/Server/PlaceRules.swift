@@ -7,6 +7,7 @@ internal import Catalog
 internal import ControlStore
 internal import DatasetEngine
 internal import Platform
+internal import Workspace
 
 final class PlaceRules: Sendable {
     private let principals: PrincipalDirectory
@@ -33,11 +34,17 @@ final class PlaceRules: Sendable {
 
     /// What the tenant's catalogs may reach; nil: everything.
     func access(of tenant: String) -> SourceAccess? {
-        let check: PlaceCheck = { [self] (place) throws(LeibrixError) in try self.check(place, of: tenant, isTree: true) }
+        let uploads = Uploads.folder(of: tenant, in: directory)
+        let check: PlaceCheck = { [self] (place) throws(LeibrixError) in
+            if case .file(let path) = place, let found = Self.resolved(path), TenantPlaces.isBelow(found, uploads) {
+                return
+            }
+            try self.check(place, of: tenant, isTree: true)
+        }
         guard let places = places(of: tenant) else { return isShared ? SourceAccess(directories: nil, check: check) : nil }
         // As written and as it is now, whichever the engine compares with.
         let folders = places.folders.flatMap { folder in [folder, Self.resolved(folder) ?? folder].filter { !isOwn($0, isTree: true) } }
-        var access = SourceAccess(directories: folders + places.buckets, check: check)
+        var access = SourceAccess(directories: folders + places.buckets + [uploads], check: check)
         access.mayUseAWSCredentials = places.credentials.contains("aws")
         return access
     }

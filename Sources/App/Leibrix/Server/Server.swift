@@ -59,7 +59,9 @@ public final class Server: Sendable {
         self.parts = parts
         let group = try EventLoopGroup(loops: configuration.reactors)
         self.group = group
-        let state = ServerState(allowedOrigins: configuration.httpOrigins) { parts.metrics.prometheusText() }
+        let state = ServerState(allowedOrigins: configuration.httpOrigins, workspace: parts.tenants.workspace) {
+            parts.metrics.prometheusText()
+        }
         self.state = state
         postgresDoor = try PostgresDoor(Self.door(configuration), service: parts.servers, group: group)
         httpServer = try HTTPServer(

@@ -2,6 +2,7 @@ internal import Base
 internal import HTTPDoor
 internal import Platform
 internal import Session
+internal import Workspace
 
 /// What the HTTP door tells of the server, and whom it asks.
 final class ServerState: HTTPService {
@@ -14,13 +15,18 @@ final class ServerState: HTTPService {
     }
 
     let allowedOrigins: [String]
+    let workspace: Workspace?
     private let begunNanos = Clock.system.monotonicNanos()
 
     private let text: @Sendable () -> String
     private let state = Lock(State())
 
-    init(allowedOrigins: [String] = [], metrics text: @escaping @Sendable () -> String = { "" }) {
+    init(
+        allowedOrigins: [String] = [], workspace: Workspace? = nil,
+        metrics text: @escaping @Sendable () -> String = { "" }
+    ) {
         self.allowedOrigins = allowedOrigins
+        self.workspace = workspace
         self.text = text
     }
 

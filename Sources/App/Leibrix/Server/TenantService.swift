@@ -13,6 +13,7 @@ internal import Platform
 internal import Session
 internal import StreamHost
 internal import TableEngine
+internal import Workspace
 
 final class TenantService: TenantKeeper {
     let servers: TenantServers
@@ -32,6 +33,7 @@ final class TenantService: TenantKeeper {
     private let datasets: DatasetEngine
     let principals: PrincipalDirectory
     let directory: String
+    let workspace: Workspace
     private let make: Make
     private let rules: PlaceRules
     private let slots = Lock<[TenantPlace: TenantSlot]>([:])
@@ -53,6 +55,8 @@ final class TenantService: TenantKeeper {
         self.rules = rules
         self.directory = directory
         self.make = make
+        workspace = Workspace(
+            principals, dataDirectory: Files.resolved(directory) ?? directory, isInCluster: homes != nil)
         servers.setOpener { [unowned self] (place) throws(LeibrixError) in try open(place).sql }
         guard let processes else { return }
         servers.setFinder { (tenant) async throws(LeibrixError) in try await processes.process(of: tenant) }
@@ -214,6 +218,9 @@ final class TenantService: TenantKeeper {
         processes?.drop(name)
         homes?.forget(name, self)
         datasets.accessChanged(of: name)
+        do throws(LeibrixError) { try workspace.remove(tenant: name) } catch {
+            Log.warning("workspace.remove", .text("tenant", name), .text("error", error.description))
+        }
         // To a worker, a store that has lost its records looks as if every tenant were dropped. Only a home's own record deletes its files.
         if homes == nil { try? Files.removeTree(TenantParts.folder(of: name, directory)) }
     }

@@ -6,10 +6,7 @@ extension AdminRoute {
     private static let ownTenant = "tenant = (SELECT u.tenant FROM leibrix.users u WHERE u.name = session_user)"
 
     func query(for request: HTTPRequest) throws(LeibrixError) -> QueryRequest {
-        guard let name = HTTPPaths.unescaped(Self.segments(request.path).dropFirst().first ?? "") else {
-            throw LeibrixError(
-                .invalidName, "the name in the path cannot be decoded", hint: "Percent-encode it as UTF-8.")
-        }
+        let name = try Self.name(in: request.path)
         let object = "\(keyword) \(quoted(name))"
         switch action {
         case .list: return QueryRequest(sql: "\(selection) ORDER BY \(nameColumn)", format: .objects)

@@ -54,11 +54,25 @@ struct AdminRoute: Sendable {
 
     /// The routes of a path, one a method.
     static func matching(_ path: String) -> [AdminRoute] {
-        guard path.hasPrefix(HTTPPaths.admin) else { return [] }
+        guard let template = Self.template(of: path) else { return [] }
+        return all.filter { $0.template == template }
+    }
+
+    /// The path with `{name}` for its object's name; nil outside the admin API.
+    static func template(of path: String) -> String? {
+        guard path.hasPrefix(HTTPPaths.admin) else { return nil }
         var segments = segments(path)
         if segments.count > 1, !segments[1].isEmpty { segments[1] = "{name}" }
-        let template = HTTPPaths.admin + segments.joined(separator: "/")
-        return all.filter { $0.template == template }
+        return HTTPPaths.admin + segments.joined(separator: "/")
+    }
+
+    /// Empty where the path names a collection.
+    static func name(in path: String) throws(LeibrixError) -> String {
+        guard let name = HTTPPaths.unescaped(segments(path).dropFirst().first ?? "") else {
+            throw LeibrixError(
+                .invalidName, "the name in the path cannot be decoded", hint: "Percent-encode it as UTF-8.")
+        }
+        return name
     }
 
     static func segments(_ path: String) -> [Substring] {

@@ -13,10 +13,12 @@ enum OpenAPI {
         var status = 200
         var response: [JSON.Member]
         var needsLogin = true
+        /// Those in the URL's query.
+        var parameters: [JSON] = []
     }
 
     static let text: String = {
-        let operations = statements + AdminRoute.all.map(operation) + monitoring
+        let operations = statements + AdminRoute.all.map(operation) + WorkspaceRoute.all.map(\.operation) + monitoring
         var paths: [JSON.Member] = []
         for path in operations.map(\.path) where !paths.contains(where: { $0.name == path }) {
             let methods = operations.filter { $0.path == path }.map { JSON.Member($0.method.lowercased(), $0.json) }
@@ -44,7 +46,7 @@ enum OpenAPI {
         ],
         required: ["error", "code", "sqlstate"])
 
-    private static func object(_ properties: JSON, required: [String]) -> JSON {
+    static func object(_ properties: JSON, required: [String]) -> JSON {
         [
             "type": "object", "properties": properties, "required": .array(required.map { .string($0) }),
             "additionalProperties": false,
@@ -53,7 +55,7 @@ enum OpenAPI {
 
     private static func array(_ items: JSON) -> JSON { ["type": "array", "items": items] }
 
-    private static func described(_ type: JSON, _ description: JSON) -> JSON {
+    static func described(_ type: JSON, _ description: JSON) -> JSON {
         ["type": type, "description": description]
     }
 
@@ -166,8 +168,8 @@ extension OpenAPI.Operation {
             .init("operationId", .string(id)), .init("tags", [.string(tag)]), .init("summary", .string(summary)),
         ]
         if path.contains("{name}") {
-            members.append(
-                .init("parameters", [["name": "name", "in": "path", "required": true, "schema": OpenAPI.string]]))
+            let name: JSON = ["name": "name", "in": "path", "required": true, "schema": OpenAPI.string]
+            members.append(.init("parameters", .array([name] + parameters)))
         }
         if !request.isEmpty { members.append(.init("requestBody", ["required": true, "content": .object(request)])) }
         if needsLogin { members.append(.init("security", [["basic": []], ["bearer": []]])) }

@@ -1,5 +1,6 @@
 public import Base
 public import Doorway
+public import Workspace
 
 /// What the door serves: the process's state, and statements.
 public protocol HTTPService: Sendable {
@@ -19,11 +20,14 @@ public protocol HTTPService: Sendable {
     var forwarder: (any RequestForwarder)? { get }
     /// Answers /metrics for requests with a login; nil where no passwords are taken.
     var namedMetrics: (any NamedMetrics)? { get }
+    /// Saved pages and queries, and uploads; nil where there are no sessions.
+    var workspace: Workspace? { get }
 }
 
 extension HTTPService {
     public var forwarder: (any RequestForwarder)? { nil }
     public var namedMetrics: (any NamedMetrics)? { nil }
+    public var workspace: Workspace? { nil }
 }
 
 enum HTTPRoutes {
@@ -42,7 +46,7 @@ enum HTTPRoutes {
         if path == HTTPPaths.query || path.hasPrefix(HTTPPaths.sources) && path != HTTPPaths.sources { return ["POST"] }
         if path == HTTPPaths.signIn { return ["GET", "POST"] }
         if paths.contains(path) || ConsoleRoutes.serves(path) { return ["GET", "HEAD"] }
-        return AdminRoute.matching(path).map(\.method)
+        return AdminRoute.matching(path).map(\.method) + WorkspaceRoute.matching(path).map(\.method)
     }
 
     private static func route(_ request: HTTPRequest, _ service: some HTTPService, _ access: OriginAccess) -> HTTPResponse? {

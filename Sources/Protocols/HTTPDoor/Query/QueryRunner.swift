@@ -121,6 +121,15 @@ final class QueryRunner<Service: HTTPService> {
             try await withSession(sessions, opening) { (session) throws(LeibrixError) in
                 try await run(query, session, body)
             }
+        } else if let route = WorkspaceRoute.matching(request.path).first(where: { $0.method == request.method }) {
+            guard let workspace = service.workspace else {
+                throw LeibrixError(.notSupported, "this process has no workspace", hint: "Ask a server or a gateway.")
+            }
+            // The session applies the login's checks and the tenant's limit of connections.
+            let answer = try await withSession(sessions, opening) { (_) throws(LeibrixError) in
+                try await route.answer(request, user: opening.user, workspace)
+            }
+            body.plain.append(answer.text() + "\n")
         } else {
             try await take(request, sessions, opening, body)
         }
@@ -128,7 +137,7 @@ final class QueryRunner<Service: HTTPService> {
         return !body.endsConnection
     }
 
-    /// nil for a request that brings rows.
+    /// nil for a request that brings rows, or is for the workspace.
     private func statement(of request: HTTPRequest) throws(LeibrixError) -> QueryRequest? {
         if request.path == HTTPPaths.query { return try QueryRequest(request) }
         return try AdminRoute.matching(request.path).first { $0.method == request.method }?.query(for: request)

@@ -7,10 +7,10 @@ public final class ControlStoreShare: Sendable {
     private let principals: PrincipalDirectory
     private let tenant: String
     /// What the names of the tenant's settings begin with.
-    private let settings: String
+    private let settings: [String]
     private var store: any ControlStore { principals.store }
 
-    public init(_ principals: PrincipalDirectory, tenant: String, settings: String) {
+    public init(_ principals: PrincipalDirectory, tenant: String, settings: String...) {
         self.principals = principals
         self.tenant = tenant
         self.settings = settings
@@ -51,7 +51,7 @@ public final class ControlStoreShare: Sendable {
     package func isOwn(_ key: ControlKey) -> Bool {
         switch key {
         case .catalog(let name), .dataset(let name), .epoch(let name, _, _): name.tenant == tenant
-        case .setting(let name): name.hasPrefix(settings)
+        case .setting(let name): settings.contains { name.hasPrefix($0) }
         case .user, .tenant: false
         }
     }

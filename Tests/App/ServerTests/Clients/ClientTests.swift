@@ -29,7 +29,7 @@ import Testing
     }
 
     /// Each starts servers of its own.
-    @Test(arguments: ["http_api", "tokens", "tracing"]) func web(script: String) throws {
+    @Test(arguments: ["http_api", "tokens", "tracing", "workspace"]) func web(script: String) throws {
         let folder = TemporaryFolder("web")
         let arguments = ["\(Self.folder)/web/\(script).py", BuiltExecutable.leibrix, folder.path]
         try expectAll(BuiltExecutable.python("venv-http"), arguments, seconds: 900)

@@ -1,0 +1,63 @@
+public import Base
+internal import Catalog
+public import ControlStore
+internal import Platform
+
+/// What the users of a tenant keep on the server through the console: saved pages and queries, and uploaded files.
+public final class Workspace: Sendable {
+    private let principals: PrincipalDirectory
+    private let dataDirectory: String
+    private let isInCluster: Bool
+    /// One thread, so that no other write comes between checking a limit and writing.
+    private let pool = BlockingPool(name: "workspace", threads: 1)
+
+    public init(_ principals: PrincipalDirectory, dataDirectory: String, isInCluster: Bool) {
+        self.principals = principals
+        self.dataDirectory = dataDirectory
+        self.isInCluster = isInCluster
+    }
+
+    /// Runs `body` with the saved items of the user's tenant.
+    public func withSavedItems<T: Sendable>(
+        of name: String, _ body: @escaping @Sendable (SavedItems) throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
+        let items = SavedItems(store: principals.store, user: try user(name))
+        return try await pool.run { () throws(LeibrixError) in try body(items) }
+    }
+
+    /// Runs `body` with the uploads of the user's tenant. Only administrators have access, as only they add datasets.
+    public func withUploads<T: Sendable>(
+        of name: String, _ body: @escaping @Sendable (Uploads) throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
+        let user = try user(name)
+        guard user.isAdministrator else {
+            throw LeibrixError(
+                .permissionDenied, "only administrators may manage uploads", hint: "Ask one of your tenant.")
+        }
+        guard !isInCluster else {
+            throw LeibrixError(
+                .notSupported, "a cluster takes no uploads, because a file on one worker is not on the others",
+                hint: "Put the file in a bucket or a shared folder, and create a catalog of type files for it.")
+        }
+        let uploads = Uploads(folder: Uploads.folder(of: user.tenant, in: dataDirectory))
+        return try await pool.run { () throws(LeibrixError) in try body(uploads) }
+    }
+
+    /// Deletes what a dropped tenant had, so that a new one of its name starts empty. Blocks.
+    public func remove(tenant: String) throws(LeibrixError) {
+        guard principals.tenant(tenant) == nil else { return }
+        let prefix = SavedItems.keyPrefix(tenant)
+        let keys = try principals.store.load().settings.keys.filter { $0.hasPrefix(prefix) }
+        // One at a time, as etcd limits a transaction's operations. Every worker does this; in the same order, a
+        // worker that loses a race can stop, because the winner goes on.
+        for key in keys.sorted() { try principals.store.commit([.delete(.setting(key))]) }
+        if !isInCluster { try Files.removeTree(Uploads.folder(of: tenant, in: dataDirectory)) }
+    }
+
+    private func user(_ name: String) throws(LeibrixError) -> UserRecord {
+        guard let user = principals.user(name) else {
+            throw LeibrixError(.undefinedUser, "user \"\(name)\" does not exist", hint: "Sign in again.")
+        }
+        return user
+    }
+}
