@@ -1,21 +1,21 @@
 import { Component, ReactNode, useEffect, useState } from "react";
 import { ErrorNote } from "./components/basics";
 import { Icon, IconButton } from "./components/Icon";
-import { useLoad, useSession, useWindowEvent } from "./lib/hooks";
+import { useSession, useWindowEvent } from "./lib/hooks";
 import { ApiPage } from "./pages/ApiPage";
-import { DashboardPage, hasSampleData } from "./pages/DashboardPage";
 import { DatasetsPage } from "./pages/datasets/DatasetsPage";
+import { ExplorePage } from "./pages/explore/ExplorePage";
 import { QueryPage } from "./pages/query/QueryPage";
 import { StreamsPage } from "./pages/streams/StreamsPage";
 import { TenantsPage } from "./pages/TenantsPage";
 
 const PAGES = [
+  { id: "explore", title: "Explore", content: <ExplorePage /> },
   { id: "query", title: "Query", content: null },
   { id: "datasets", title: "Datasets", content: <DatasetsPage /> },
   { id: "streams", title: "Streams", content: <StreamsPage /> },
   { id: "tenants", title: "Tenants", content: <TenantsPage /> },
   { id: "api", title: "API", content: <ApiPage /> },
-  { id: "dashboard", title: "Sample dashboard", content: <DashboardPage /> },
 ] as const;
 
 /** A page that fails to render must not take the editor's text with it. */
@@ -27,14 +27,12 @@ class ErrorBoundary extends Component<{ children: ReactNode }, { error?: Error }
 export function Shell({ signOut, toggleTheme }: { signOut: () => void; toggleTheme: () => void }) {
   const { user } = useSession();
   const [hash, setHash] = useState(location.hash);
-  const sample = useLoad(hasSampleData, [hash]);
-  const pages = PAGES.filter(({ id }) => id !== "dashboard" || sample.data);
-  const page = pages.find(({ id }) => hash === `#${id}`) ?? pages[0];
+  const page = PAGES.find(({ id }) => hash.split("?")[0] === `#${id}`) ?? PAGES[0];
 
   useEffect(() => { document.title = `${page.title} · Leibrix`; }, [page]);
   useWindowEvent("hashchange", () => setHash(location.hash));
   useWindowEvent("keydown", (event: KeyboardEvent) => {
-    const target = event.altKey && pages[Number(event.key) - 1];
+    const target = event.altKey && PAGES[Number(event.key) - 1];
     if (!target) return;
     event.preventDefault();
     location.hash = target.id;
@@ -45,7 +43,7 @@ export function Shell({ signOut, toggleTheme }: { signOut: () => void; toggleThe
       <header className="top">
         <span className="brand"><img src="icon.svg" alt="" />Leibrix</span>
         <nav>
-          {pages.map(({ id, title }, index) => (
+          {PAGES.map(({ id, title }, index) => (
             <a key={id} href={`#${id}`} title={`Alt+${index + 1}`} aria-current={id === page.id ? "page" : undefined}>
               <Icon name={id} />{title}
             </a>

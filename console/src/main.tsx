@@ -6,6 +6,7 @@ import { finishSignIn } from "./lib/signIn";
 import { Login } from "./pages/Login";
 import { Shell } from "./Shell";
 import "./styles/base.css";
+import "./styles/explore.css";
 import "./styles/pages.css";
 import "./styles/query.css";
 

@@ -1,4 +1,4 @@
-"""Every page of the web console in headless Chromium, with markup in names and values.
+"""Every page of the web console but Explore in headless Chromium, with markup in names and values.
 
 usage: console.py LEIBRIX FOLDER [SCREENSHOTS [VISITS]]
 """
@@ -7,6 +7,7 @@ import pathlib
 import re
 import sys
 
+from browser import MARKUP, Tab, card, launch, problems
 from check import checked, done, equal
 from lakes import duckdb
 from own_server import Server
@@ -15,9 +16,7 @@ from web import SmallCluster, eventually, free_address, running
 
 program, folder = sys.argv[1:3]
 screenshots, visits = (sys.argv[3:4] or [folder])[0], int((sys.argv[4:] or [50_000])[0])
-MARKUP = "<img src=x onerror=alert(1)>"
 ENDLESS = "SELECT pg_sleep(600)"
-problems = []
 
 
 def write_lake():
@@ -40,34 +39,9 @@ def write_lake():
 
 
 def open_console(browser, server):
-    page, url = browser.new_page(viewport={"width": 1440, "height": 860}), f"http://127.0.0.1:{server.http_port}/"
-    page.on("pageerror", lambda error: problems.append(str(error)))
-    page.on("dialog", lambda dialog: (problems.append("a script ran"), dialog.dismiss()))
-    page.on("console", lambda message: "Content Security Policy" in message.text and problems.append(message.text))
-    page.on("request", lambda request: url not in request.url and problems.append(request.url))
-    page.goto(url)
-    return page
-
-
-def go(title):
-    page.get_by_role("link", name=title, exact=True).click()
-
-
-def press(name):
-    page.get_by_role("button", name=name, exact=True).first.click()
-
-
-def fill(fields):
-    for label, value in fields.items():
-        page.get_by_label(label, exact=True).fill(value)
-
-
-def shows(text, selector="main"):
-    expect(page.locator(f"{selector}:visible").first).to_contain_text(text, use_inner_text=True)
-
-
-def card(title):
-    return f'section[aria-label="{title}"]'
+    global page, go, press, fill, shows, look
+    tab = Tab(browser, server, screenshots)
+    page, go, press, fill, shows, look = tab.page, tab.go, tab.press, tab.fill, tab.shows, tab.look
 
 
 def write(sql):
@@ -79,11 +53,6 @@ def write(sql):
 def run(sql):
     write(sql)
     page.keyboard.press("Control+Shift+Enter")
-
-
-def look(name):
-    page.screenshot(path=f"{screenshots}/{name}.png")
-    equal(page.locator("img[onerror]").count(), 0)
 
 
 def is_running(sql):
@@ -99,27 +68,24 @@ def add_dataset(table, fields):
 
 
 write_lake()
-expect.set_options(timeout=30_000)
 provider = free_address()
 pathlib.Path(folder, "secret").write_text("secret\n")
 SIGN_ON = f"--jwt-issuer http://{provider} --jwt-client-id console --jwt-client-secret-file {folder}/secret".split()
 PROVIDER = [sys.executable, "-m", "oidc_provider_mock", "--port", provider.split(":")[1]]
-LOOPBACK_ONLY = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 
 with (
     running(PROVIDER, f"{folder}/provider.log", provider), Server(program, folder, *SIGN_ON) as server,
     sync_playwright() as playwright,
 ):
-    browser = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=LOOPBACK_ONLY)
-    page = open_console(browser, server)
+    browser = launch(playwright)
+    open_console(browser, server)
 
     @checked
     def _():
         """an empty server says what to do first, and its example runs"""
         shows("No data yet")
         look("empty")
-        expect(page.get_by_role("link", name="Sample dashboard")).to_have_count(0)
-        page.keyboard.press("Alt+3")
+        page.keyboard.press("Alt+4")
         press("Open an example")
         press("Run")
         shows("/pricing", ".grid")
@@ -129,12 +95,14 @@ with (
         """Datasets: a catalog is connected, and its tables are added, loaded and dropped"""
         go("Datasets")
         press("Add datasets")
+        press("From a catalog")
         fill({"Name": "lake", "URI": f"file://{folder}/lake"})
         page.get_by_role("combobox", name="Type").select_option("parquet")
         press("Connect")
         add_dataset("visits", {"Time column": "visited_at"})
         for fields in {}, {"Dataset name": MARKUP}:
             press("Add datasets")
+            press("From a catalog")
             add_dataset("products", fields)
         shows("3 of 3", card("Ready"))
         shows("6 in memory", card("Epochs of visits"))
@@ -144,30 +112,11 @@ with (
         shows(MARKUP, card("Rollups"))
         look("datasets")
         server.execute("IMPORT DATASETS FROM lake LIMIT TO (products) INTO shop")
-        for button in MARKUP, "Drop", "Drop dataset", "shop.products", "Drop", "Drop dataset":
-            press(button)
-        shows("2 of 2", card("Ready"))
-
-    @checked
-    def _():
-        """Sample dashboard: a filter redraws every tile, with its time"""
-        def shows_count(condition):
-            sql = f"SELECT count(*) FROM '{folder}/lake/visits.parquet' WHERE visited_at >= '2026-04-01' {condition}"
-            shows(f"{duckdb.sql(sql).fetchone()[0]:,}", card("Visits"))
-            expect(page.locator("[aria-busy=true]")).to_have_count(0)
-            expect(page.locator(".page .timing")).to_have_count(9)
-
-        go("Query")
-        go("Sample dashboard")
-        shows_count("")
-        sent = []
-        page.on("request", lambda request: sent.append(request.post_data or ""))
-        page.get_by_role("combobox", name="Device").select_option("tablet")
-        shows_count("AND device = 'tablet'")
-        equal(sum("device = 'tablet'" in body for body in sent), 9)
-        page.get_by_role("combobox", name="Device").select_option("")
-        shows_count("")
-        look("dashboard")
+        shows("4 of 4", card("Ready"))
+        for name, left in (MARKUP, 3), ("shop.products", 2):
+            for button in name, "Drop", "Drop dataset":
+                press(button)
+            shows(f"{left} of {left}", card("Ready"))
 
     @checked
     def _():
@@ -187,6 +136,32 @@ with (
         press("Table")
         press("Explain route")
         shows("relations", ".grid")
+
+    @checked
+    def _():
+        """Query: a chart is split by a column, a query is saved, and nested types are spelled out"""
+        sql = "SELECT date_trunc('week', visited_at) AS week, device, sum(revenue) FROM visits GROUP BY 1, 2 ORDER BY 1"
+        run(sql)
+        press("Chart")
+        expect(page.get_by_role("img", name="Chart of mobile, desktop, tablet")).to_be_visible()
+        press("Save")
+        fill({"Name": MARKUP})
+        page.keyboard.press("Enter")
+        shows(MARKUP, ".tree")
+        look("chart-split")
+        write("SELECT 1")
+        page.locator(".past").click()
+        shows(sql, ".CodeMirror")
+        press("Table")
+        press("Schema")
+        duckdb.sql(f"COPY (SELECT {{'a': 1, 'b': ['x']}} AS s, [{{'n': 2}}] AS l) TO '{folder}/lake/nested.parquet'")
+        run("CREATE DATASET nested FROM lake.nested; REFRESH DATASET nested")
+        press("nested")
+        shows(re.compile(r"STRUCT\(\W?a\W? INTEGER, .*INTEGER\)\[\]", re.S), ".tree")
+        press("Profile nested")
+        shows("2 columns, 1 row", "dialog")
+        press("Close")
+        look("nested")
 
     @checked
     def _():
@@ -302,7 +277,8 @@ with (
         look("login")
         fill({"User": "ana", "Password": "hünter2"})
         page.keyboard.press("Enter")
-        for title, text in ("Query", "System"), ("Datasets", "Epochs of"), ("Streams", "rows/s"), ("Tenants", "p95"):
+        pages = {"Explore": "visits", "Query": "System", "Datasets": "Epochs of", "Streams": "rows/s", "Tenants": "p95"}
+        for title, text in pages.items():
             go(title)
             shows(text)
             expect(page.get_by_role("alert")).to_have_count(0)
@@ -316,15 +292,18 @@ with (
     @checked
     def _():
         """single sign-on through an OpenID provider"""
+        page.evaluate("location.hash = 'explore?from=visits'")
         press("Use single sign-on")
         page.locator("input[name=sub]").fill("ana")
         page.keyboard.press("Enter")
         shows("ana", ".who")
+        shows("visits", "h1")
+        go("Query")
         run("SELECT current_setting('request.jwt.claims')::json ->> 'iss'")
         shows(provider, ".grid")
 
     with SmallCluster(program, folder) as cluster:
-        page = open_console(browser, cluster)
+        open_console(browser, cluster)
 
         @checked
         def _():

@@ -4,7 +4,7 @@ const PATHS = {
   streams: "M1.5 8h3l2-5 3 10 2-5h3",
   tenants: "M2 14V2.5h7V14M9 6.5h5V14M1 14h14M4.5 5.5h2M4.5 8.5h2",
   api: "M5 4L1.5 8 5 12M11 4l3.5 4-3.5 4M9 3L7 13",
-  dashboard: "M3 13.5V9M8 13.5v-11M13 13.5V6",
+  explore: "M3 13.5V9M8 13.5v-11M13 13.5V6",
   table: "M2 3h12v10H2zM2 6.5h12M6.5 6.5V13",
   theme: "M13.5 9.5a5.8 5.8 0 1 1-7-7 5.5 5.5 0 0 0 7 7z",
   exit: "M6 2.5H2.5v11H6M6.5 8H14M11 5l3 3-3 3",
@@ -14,6 +14,16 @@ const PATHS = {
   download: "M8 2v8M4.5 7L8 10.5 11.5 7M2.5 13.5h11",
   close: "M4 4l8 8M12 4l-8 8",
   chevron: "M6.5 4.5L10 8l-3.5 3.5",
+  back: "M13 8H3M7 4L3 8l4 4",
+  down: "M3 5.5h10l-5 5z",
+  check: "M3 8.5L6.5 12 13 4.5",
+  expand: "M9.5 2.5h4v4M13.5 2.5L9 7M6.5 13.5h-4v-4M2.5 13.5L7 9",
+  filter: "M2 4h12M4.5 8h7M6.5 12h3",
+  calendar: "M2.5 3.5h11v10h-11zM2.5 6.5h11M5.5 2v2.5M10.5 2v2.5",
+  globe: "M2 8a6 6 0 1 0 12 0A6 6 0 1 0 2 8h12M8 2c-3.3 3-3.3 9 0 12 3.3-3 3.3-9 0-12",
+  save: "M4 2.5h8v11l-4-3-4 3z",
+  trash: "M2.5 4.5h11M6 4.5v-2h4v2M4 4.5l.5 9h7l.5-9",
+  upload: "M8 10.5v-8M4.5 5.5L8 2l3.5 3.5M2.5 13.5h11",
 };
 
 export type IconName = keyof typeof PATHS;

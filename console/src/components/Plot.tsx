@@ -5,28 +5,31 @@ import { ThemeContext } from "../lib/hooks";
 
 Chart.register(...registerables);
 
-const COLORS = ["#6470e8", "#17a889", "#e69a2e", "#d95f8d", "#3aa5dc", "#9567d8"];
+const COLORS = [
+  "#6470e8", "#17a889", "#e69a2e", "#d95f8d", "#3aa5dc", "#9567d8", "#8aa82e", "#d9634a", "#7c8798", "#b08a5a",
+];
 export const SERIES_MAX = COLORS.length;
 
-export type PlotKind = "line" | "columns" | "bars";
+export type PlotKind = "line" | "columns" | "stacked" | "bars";
 
 interface Props {
   kind: PlotKind;
   labels: string[];
   series: { name: string; values: (number | null)[] }[];
-  firstColor?: number;
-  onPick?: (label: string) => void;
 }
 
-function options({ kind, labels, series, onPick }: Props): ChartOptions<"line" | "bar"> {
+function options({ kind, series }: Props): ChartOptions<"line" | "bar"> {
   const style = getComputedStyle(document.body);
   Chart.defaults.font.family = style.fontFamily;
   const color = style.getPropertyValue("--muted");
+  const stacked = kind === "stacked";
   const labelAxis = {
+    stacked,
     grid: { display: false, drawBorder: false },
     ticks: { color, maxRotation: 0, autoSkipPadding: kind === "line" ? 40 : 2 },
   };
   const valueAxis = {
+    stacked,
     beginAtZero: true,
     grid: { color: style.getPropertyValue("--line"), drawBorder: false },
     ticks: { color, maxTicksLimit: 5, maxRotation: 0, callback: (value: string | number) => compact(Number(value)) },
@@ -40,12 +43,11 @@ function options({ kind, labels, series, onPick }: Props): ChartOptions<"line" |
     interaction: { mode: "index", axis, intersect: false },
     scales: kind === "bars" ? { x: valueAxis, y: labelAxis } : { x: labelAxis, y: valueAxis },
     plugins: { legend: { display: series.length > 1, align: "end", labels: { color, boxWidth: 12 } } },
-    onClick: (_, [picked]) => picked && onPick?.(labels[picked.index]),
   };
 }
 
 export function Plot(props: Props) {
-  const { kind, labels, series, firstColor = 0 } = props;
+  const { kind, labels, series } = props;
   const canvas = useRef<HTMLCanvasElement>(null);
   const chart = useRef<Chart<"line" | "bar", (number | null)[]>>();
   // A change of theme renders this again, and the colours are then read anew.
@@ -59,9 +61,10 @@ export function Plot(props: Props) {
 
   useEffect(() => {
     const datasets = series.map(({ name, values }, index) => {
-      const color = COLORS[(firstColor + index) % COLORS.length];
+      const color = COLORS[index % COLORS.length];
       const line = { backgroundColor: `${color}22`, borderWidth: 2, pointRadius: labels.length < 32 ? 2 : 0 };
-      const bar = { backgroundColor: color, borderRadius: 3, maxBarThickness: kind === "bars" ? 18 : 48 };
+      const borderRadius = kind === "stacked" ? 0 : 3;
+      const bar = { backgroundColor: color, borderRadius, maxBarThickness: kind === "bars" ? 18 : 48 };
       const style = kind === "line" ? line : bar;
       return { label: name, data: values, borderColor: color, fill: series.length === 1, ...style };
     });
@@ -69,7 +72,7 @@ export function Plot(props: Props) {
   });
 
   return (
-    <div className={props.onPick ? "plot pickable" : "plot"}>
+    <div className="plot">
       <canvas ref={canvas} role="img" aria-label={`Chart of ${series.map(({ name }) => name).join(", ")}`} />
     </div>
   );

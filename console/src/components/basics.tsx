@@ -53,7 +53,7 @@ export function ErrorNote({ error }: { error?: Omit<Failure, "name"> | string | 
 
 export function tone(state: string): string {
   if (/^(ready|running|finished|serving|live)$/i.test(state)) return "good";
-  return /fail|error|lost/i.test(state) ? "bad" : /ing$/i.test(state) ? "busy" : "";
+  return /fail|error|lost|stuck/i.test(state) ? "bad" : /ing$|incomplete/i.test(state) ? "busy" : "";
 }
 
 export const State = ({ state }: { state: string }) => <span className={`badge ${tone(state)}`}>{state}</span>;
@@ -135,11 +135,11 @@ export function Form(props: { onSubmit: (fields: Record<string, string>) => void
   return <form className="stack" onSubmit={submit}>{props.children}</form>;
 }
 
-export function Dialog({ title, onClose, children }: Titled & { onClose: () => void }) {
+export function Dialog({ title, isWide, onClose, children }: Titled & { isWide?: boolean; onClose: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current!.showModal(), []);
   return (
-    <dialog ref={dialog} onClose={onClose} aria-label={title}>
+    <dialog ref={dialog} className={isWide ? "wide" : undefined} onClose={onClose} aria-label={title}>
       <header className="row">
         <h1 className="grow clip">{title}</h1>
         <IconButton name="close" label="Close" onClick={() => dialog.current!.close()} />

@@ -1,4 +1,4 @@
-// Everything the console shows comes from POST /query, as the user who is signed in.
+// Everything the console shows comes from the HTTP API, mostly POST /query, as the user who is signed in.
 
 export interface Column { name: string; type: string }
 
@@ -11,6 +11,7 @@ export interface Result {
 
 export interface QueryOptions {
   params?: unknown[];
+  settings?: Record<string, string>;
   numbers?: "text";
   max_rows?: number;
 }
@@ -36,11 +37,12 @@ export function setAuthorization(value: string | null) {
 
 export const hasAuthorization = () => authorization !== null;
 
-interface RequestOptions { body?: string; accept?: string; signal?: AbortSignal }
+interface RequestOptions { body?: string | Blob; accept?: string; signal?: AbortSignal }
 
 /** Paths are relative, so that the console works below a proxy's prefix. */
 export function send(method: string, path: string, { body, accept, signal }: RequestOptions = {}): Promise<Response> {
-  const headers = new Headers({ "Content-Type": "application/json", Accept: accept ?? "application/json" });
+  const type = body instanceof Blob ? "application/octet-stream" : "application/json";
+  const headers = new Headers({ "Content-Type": type, Accept: accept ?? "application/json" });
   if (authorization) headers.set("Authorization", authorization);
   // Without credentials the browser shows no password dialog of its own at a 401.
   return fetch(`.${path}`, { method, body, headers, signal, credentials: "omit" }).catch(() => {

@@ -6,6 +6,26 @@ export const count = formatter(new Intl.NumberFormat("en-US", { maximumFractionD
 export const compact = formatter(
   new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 }).format);
 
+const numberFormat = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat("en-US", options).format;
+const short = numberFormat({ notation: "compact", minimumSignificantDigits: 3, maximumSignificantDigits: 3 });
+const [cents, digits] = [numberFormat({ maximumFractionDigits: 2 }), numberFormat({ maximumSignificantDigits: 3 })];
+
+/** A measure's value: in full below `compactFrom`, with fewer decimals the larger it is. */
+export function amount(value: Amount, compactFrom = 1_000_000): string {
+  if (value == null) return "–";
+  const size = Math.abs(value);
+  if (size >= 1e15 || size > 0 && size < 1e-4) return value.toExponential(2);
+  return (size >= compactFrom ? short : size >= 1_000 ? count : size >= 1 ? cents : digits)(value);
+}
+
+export const percent = formatter((fraction) => {
+  if (!Number.isFinite(fraction)) return "–";
+  if (fraction > 0 && fraction < 0.0005) return "<0.1%";
+  if (fraction < 1 && fraction >= 0.995) return ">99%";
+  if (fraction >= 10) return `${compact(100 * fraction)}%`;
+  return `${(100 * fraction).toFixed(fraction && fraction < 0.0995 ? 1 : 0)}%`;
+});
+
 export const bytes = formatter((value) => {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
   return `${Number((value / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;

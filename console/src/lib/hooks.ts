@@ -56,6 +56,25 @@ export function useStored<T>(key: string, initial: T, saved = (value: T) => valu
   return [value, setValue] as const;
 }
 
+/** The value once it has stopped changing, for a search that asks the server. */
+export function useDebounced<T>(value: T): T {
+  const [settled, setSettled] = useState(value);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(value), 250);
+    return () => clearTimeout(timer);
+  }, [value]);
+  return settled;
+}
+
+/** For an error that is to be shown beside the page, not in its place. */
+export function attempt<T>(compute: () => T): { value?: T; error?: Failure } {
+  try {
+    return { value: compute() };
+  } catch (error) {
+    return { error: error as Failure };
+  }
+}
+
 export function useWindowEvent<E extends Event>(name: string, listener: (event: E) => void) {
   useEffect(() => {
     addEventListener(name, listener as EventListener);

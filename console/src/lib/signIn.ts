@@ -15,6 +15,8 @@ export async function startSignIn({ authorization_endpoint, client_id }: Provide
   if (!isSecureContext) throw new Error("Single sign-on needs https.");
   const [state, verifier] = [random(), random()];
   sessionStorage.setItem(`sign-in ${state}`, verifier);
+  // The provider returns to the console's root, and a link to an Explore page must still open that page.
+  sessionStorage.setItem("sign-in page", location.hash);
   const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier)));
   const url = new URL(authorization_endpoint);
   const parameters = {
@@ -29,7 +31,7 @@ export async function startSignIn({ authorization_endpoint, client_id }: Provide
 export async function finishSignIn() {
   const answer = new URLSearchParams(location.search);
   if (!answer.has("state")) return;
-  history.replaceState(null, "", redirectURI);
+  history.replaceState(null, "", redirectURI + (sessionStorage.getItem("sign-in page") ?? ""));
   const key = `sign-in ${answer.get("state")}`;
   const verifier = sessionStorage.getItem(key);
   sessionStorage.removeItem(key);

@@ -33,11 +33,14 @@ async function describe(response: Response): Promise<string> {
 function TryIt({ operation: { method, path, summary, requestBody, responses } }: { operation: Operation }) {
   const [answer, setAnswer] = useState("");
   const action = useAction();
-  const media = requestBody?.content["application/json"];
+  const binary = requestBody?.content["application/octet-stream"];
+  const media = binary ?? requestBody?.content["application/json"];
+  const example = binary ? String(binary.example) : JSON.stringify(media?.example);
   const formats = Object.keys(Object.values(responses)[0].content);
 
   async function submit({ name, body, accept }: Record<string, string>) {
-    setAnswer(await describe(await send(method, path.replace("{name}", encodeURIComponent(name)), { body, accept })));
+    const options = { body: binary ? new Blob([body]) : body, accept };
+    setAnswer(await describe(await send(method, path.replace("{name}", encodeURIComponent(name)), options)));
   }
 
   return (
@@ -51,7 +54,7 @@ function TryIt({ operation: { method, path, summary, requestBody, responses } }:
         {media && (
           <div className="pair">
             <label className="field">
-              Body<textarea name="body" rows={6} spellCheck={false} defaultValue={JSON.stringify(media.example)} />
+              Body<textarea name="body" rows={6} spellCheck={false} defaultValue={example} />
             </label>
             <dl>
               {Object.entries(media.schema.properties ?? {}).map(([name, { description }]) => (

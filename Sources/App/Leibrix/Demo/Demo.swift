@@ -72,7 +72,7 @@ public struct Demo: Sendable {
         let address = server.postgres
         return """
 
-            The sample dashboard is at http://\(server.http)/#dashboard
+            The sample dashboard is at http://\(server.http)/#explore?from=visits
             Connect with
               psql -h \(address.host) -p \(address.port) -U admin leibrix
               leibrix sql postgresql://admin@\(address)/leibrix

@@ -149,6 +149,7 @@ public struct QuickStart: Sendable {
         progress.line(
             """
 
+            Explore   http://\(server.http)/#explore
             Console   http://\(server.http)/
             Connect   psql -h \(server.postgres.host) -p \(server.postgres.port) -U admin leibrix
             BI tools  postgresql://admin@\(server.postgres)/leibrix

@@ -1,12 +1,16 @@
 import { useState } from "react";
-import { Dialog, ErrorNote, Field, Form, Note, Select } from "../../components/basics";
+import { Dialog, ErrorNote, Field, Form, Note, Select, Tabs } from "../../components/basics";
 import { Failure, query, select } from "../../lib/api";
+import { datasetName, relationSQL } from "../../lib/columns";
 import { plural } from "../../lib/format";
 import { useAction, useLoad, useSession } from "../../lib/hooks";
 import { identifier, literal, withOptions } from "../../lib/sql";
+import { fileTable, FileTable, listCatalogs, listTables, qualified, SourceTable } from "./sources";
+import { UploadFile } from "./UploadFile";
 
 const SYNTAX_ERROR = "LBX-1001";
 const EXAMPLE_URIS: Record<string, string> = {
+  files: "/data/exports or s3://bucket/exports",
   iceberg: "s3://bucket/warehouse",
   delta: "s3://bucket/tables",
   parquet: "file:///data/lake",
@@ -18,7 +22,7 @@ const EXAMPLE_URIS: Record<string, string> = {
 };
 
 function NewCatalog({ onCreated }: { onCreated: (name: string) => void }) {
-  const [type, setType] = useState("iceberg");
+  const [type, setType] = useState("files");
   const action = useAction();
 
   async function connect({ name, uri, more }: Record<string, string>) {
@@ -49,16 +53,6 @@ function NewCatalog({ onCreated }: { onCreated: (name: string) => void }) {
   );
 }
 
-/** A table's path within its catalog, and the dataset that serves it already. */
-interface SourceTable { path: string[]; dataset: string | null }
-
-async function listTables(catalog: string): Promise<SourceTable[]> {
-  const rows = await select<Record<string, string | null>>(`SHOW TABLES FROM ${identifier(catalog)}`);
-  return rows.map((row) => ({ path: [...row.namespace?.split(".") ?? [], row.name!], dataset: row.datasets }));
-}
-
-const qualified = (path: string[]) => path.filter(Boolean).map(identifier).join(".");
-
 /** An import reports the tables that failed in its rows, and goes on with the others. */
 async function create(sql: string) {
   const report = await select<{ source: string; status: string; reason: string }>(sql);
@@ -74,7 +68,9 @@ function createWith(statement: string, options: Record<string, string>) {
   });
 }
 
-function TablePicker({ catalog, onDone }: { catalog: string; onDone: () => void }) {
+interface PickerProps { catalog: string; onDone: () => void; onPreview?: (table: FileTable) => void }
+
+function TablePicker({ catalog, onDone, onPreview }: PickerProps) {
   const tables = useLoad(() => listTables(catalog), []);
   const [chosen, setChosen] = useState<SourceTable[]>([]);
   const action = useAction();
@@ -124,6 +120,11 @@ function TablePicker({ catalog, onDone }: { catalog: string; onDone: () => void 
         <Field label="Refresh every" name="refresh" defaultValue="1 minute" />
       </div>
       <ErrorNote error={action.error} />
+      {onPreview && chosen.length === 1 && (
+        <button type="button" onClick={() => onPreview(fileTable(catalog, chosen[0].path))}>
+          Preview, and set types and options
+        </button>
+      )}
       <button className="primary" disabled={action.isBusy || (isListed && !chosen.length)}>
         Add {plural(chosen.length || 1, "dataset")}
       </button>
@@ -131,23 +132,47 @@ function TablePicker({ catalog, onDone }: { catalog: string; onDone: () => void 
   );
 }
 
-export function AddDatasets({ onClose }: { onClose: () => void }) {
+const WAYS = ["Upload a file", "From a catalog"];
+
+export function AddDatasets({ onClose, onPreview }: { onClose: () => void; onPreview: (table: FileTable) => void }) {
   const { user } = useSession();
+  const [way, setWay] = useState(WAYS[0]);
   const [picked, setPicked] = useState<string>();
-  const sql = `SELECT "catalog" FROM leibrix.catalogs WHERE tenant = $1 ORDER BY 1`;
-  const catalogs = useLoad(() => select<{ catalog: string }>(sql, user.tenant), [picked]);
+  const catalogs = useLoad(() => listCatalogs(user.tenant), [picked]);
   const names = catalogs.data?.map((row) => row.catalog);
   const catalog = picked ?? names?.[0] ?? "";
+  const isFiles = catalogs.data?.find((row) => row.catalog === catalog)?.type === "files";
+
+  async function onUploaded(name: string) {
+    const tables = await listTables(name);
+    const served = await select<{ dataset: string }>(
+      "SELECT dataset FROM leibrix.datasets WHERE tenant = $1 AND starts_with(source, $2)", user.tenant, `${name}.`);
+    for (const { dataset } of served) await query(`REFRESH DATASET ${relationSQL(datasetName(dataset))}`);
+    if (served.length) return onClose();
+    if (tables.length === 1) return onPreview(fileTable(name, tables[0].path));
+    // A workbook with several sheets.
+    setPicked(name);
+    setWay(WAYS[1]);
+  }
+
   return (
     <Dialog title="Add datasets" onClose={onClose}>
-      <ErrorNote error={catalogs.error} />
-      {names && (
-        <div className="stack">
-          <Select label="Catalog" none="New catalog…" options={names} value={catalog} onChange={setPicked} />
-          {!catalog && <NewCatalog onCreated={setPicked} />}
-          {catalog && <TablePicker key={catalog} catalog={catalog} onDone={onClose} />}
-        </div>
-      )}
+      <div className="stack">
+        <Tabs label="Way" options={WAYS} value={way} onChange={setWay} />
+        <ErrorNote error={catalogs.error} />
+        {way === WAYS[0] && <UploadFile onUploaded={onUploaded} />}
+        {way === WAYS[1] && names && (
+          <>
+            <Select label="Catalog" none="New catalog…" options={names} value={catalog} onChange={setPicked} />
+            {!catalog && <NewCatalog onCreated={setPicked} />}
+            {catalog && (
+              <TablePicker
+                key={catalog} catalog={catalog} onDone={onClose} onPreview={isFiles ? onPreview : undefined}
+              />
+            )}
+          </>
+        )}
+      </div>
     </Dialog>
   );
 }

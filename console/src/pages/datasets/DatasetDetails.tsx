@@ -1,10 +1,13 @@
 import { useState } from "react";
 import { Card, Dialog, ErrorNote, Form, State } from "../../components/basics";
+import { ColumnProfiles } from "../../components/ColumnProfiles";
 import { Table } from "../../components/Table";
 import { query, select } from "../../lib/api";
+import { datasetName, relationSQL } from "../../lib/columns";
 import { bytes, count, duration, sum } from "../../lib/format";
 import { openInEditor, useAction, useLoad, useSession } from "../../lib/hooks";
-import { identifier } from "../../lib/sql";
+import { exploreLink } from "../explore/state";
+import { FileNotes, loadFileNotes } from "./FileNotes";
 import { Epoch, Timeline } from "./Timeline";
 
 interface Stored { state: string; epochs: number; rows: number; bytes: number; reason: string | null }
@@ -16,6 +19,12 @@ export interface Dataset extends Stored {
   time_column: string | null;
   granularity: string | null;
   refreshed_at: string | null;
+}
+
+/** READY with a reason is not healthy: the dataset serves old rows, or lacks a file. */
+export function health({ state, reason }: Dataset): string {
+  if (state !== "READY" || !reason) return state;
+  return reason.startsWith("left out: ") ? "INCOMPLETE" : "STUCK";
 }
 
 interface Rollup extends Stored {
@@ -60,13 +69,24 @@ export function DatasetDetails({ dataset, onChange }: { dataset: Dataset; onChan
   const epochs = useLoad(() => select<Epoch>(sql, dataset.tenant, dataset.dataset), [dataset.state], 3_000);
   const [isDropping, setDropping] = useState(false);
   const action = useAction();
-  // Outside the schema public a dataset is listed as schema.name.
-  const name = identifier(dataset.dataset).replace(".", '"."');
+  const [isProfiling, setProfiling] = useState(false);
+  const notes = useLoad(
+    async () => systemTables.has("file_notes") ? loadFileNotes(dataset.tenant, dataset.dataset) : [],
+    [dataset.refreshed_at, dataset.reason]);
+  const relation = datasetName(dataset.dataset);
+  const name = relationSQL(relation);
+  const edit = () => action.run(async () => {
+    const { rows } = await query(`SHOW CREATE DATASET ${name}`);
+    openInEditor(String(rows[0].at(-1)).replace(/^CREATE/, "CREATE OR REPLACE").replace(/;$/, ""));
+  });
   const run = (verb: string) => action.run(() => query(`${verb} DATASET ${name}`).then(onChange));
   const actions = (
     <>
       {dataset.time_column && <span className="muted">by {dataset.granularity} of {dataset.time_column}</span>}
+      <button onClick={() => { location.hash = exploreLink(relation); }}>Explore</button>
+      <button onClick={() => setProfiling(true)}>Profile</button>
       <button onClick={() => openInEditor(`SELECT * FROM ${name} LIMIT 100`)}>Query</button>
+      {user.is_administrator && <button title="Open its definition in the editor" onClick={edit}>Edit</button>}
       {user.is_administrator && <button disabled={action.isBusy} onClick={() => run("REFRESH")}>Refresh</button>}
       {user.is_administrator && <button className="danger" onClick={() => setDropping(true)}>Drop</button>}
     </>
@@ -77,6 +97,12 @@ export function DatasetDetails({ dataset, onChange }: { dataset: Dataset; onChan
         <ErrorNote error={action.error ?? epochs.error ?? dataset.reason} />
         {epochs.data && <Timeline epochs={epochs.data} />}
       </Card>
+      {!!notes.data?.length && <Card title="How its files were read"><FileNotes notes={notes.data} /></Card>}
+      {isProfiling && (
+        <Dialog title={dataset.dataset} isWide onClose={() => setProfiling(false)}>
+          <ColumnProfiles relation={relation} />
+        </Dialog>
+      )}
       {systemTables.has("rollups") && <Rollups dataset={dataset} />}
       {isDropping && (
         <Dialog title={`Drop ${dataset.dataset}?`} onClose={() => setDropping(false)}>

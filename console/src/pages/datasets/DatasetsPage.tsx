@@ -1,24 +1,35 @@
 import { useState } from "react";
-import { Card, Empty, Figures, Page, State } from "../../components/basics";
+import { Card, Empty, ErrorNote, Figures, Page, State } from "../../components/basics";
 import { Icon } from "../../components/Icon";
 import { Table } from "../../components/Table";
 import { select } from "../../lib/api";
 import { bytes, compact, count, moment, sum } from "../../lib/format";
 import { useLoad, useSession } from "../../lib/hooks";
 import { AddDatasets } from "./AddDatasets";
-import { Dataset, DatasetDetails } from "./DatasetDetails";
+import { Dataset, DatasetDetails, health } from "./DatasetDetails";
+import { FilePreview } from "./FilePreview";
+import { loadMissing, NotImported } from "./NotImported";
+import { FileTable } from "./sources";
+import { UploadedFiles } from "./UploadedFiles";
 
 interface Load { dataset: string; progress: number | null; rows_done: number }
 
 export function DatasetsPage() {
-  const { user } = useSession();
+  const { user, systemTables } = useSession();
   const [name, setName] = useState<string>();
   const [isAdding, setAdding] = useState(false);
+  const [previewed, setPreviewed] = useState<FileTable>();
+  const isIdle = !isAdding && !previewed;
   const state = useLoad(() => Promise.all([
     select<Dataset>("SELECT * FROM leibrix.datasets WHERE tenant = $1 ORDER BY dataset", user.tenant),
     select<Load>("SELECT * FROM leibrix.loads WHERE tenant = $1 AND finished_at IS NULL", user.tenant),
-  ]), [isAdding], 2_000);
+  ]), [isIdle], 2_000);
   const [datasets, loads] = state.data ?? [[], []];
+  const missing = useLoad(
+    async () => user.is_administrator ? loadMissing(user.tenant, systemTables.has("imports")) : [],
+    [isIdle, datasets.length], 30_000);
+  const ready = datasets.filter((row) => health(row) === "READY").length;
+  const wanted = datasets.length + (missing.data?.filter((row) => row.state !== "SKIPPED").length ?? 0);
   const selected = datasets.find(({ dataset }) => dataset === name) ?? [...datasets].sort((a, b) => b.rows - a.rows)[0];
   const add = user.is_administrator && (
     <button className="primary" onClick={() => setAdding(true)}><Icon name="add" />Add datasets</button>
@@ -28,24 +39,30 @@ export function DatasetsPage() {
     const load = loads.find(({ dataset }) => dataset === row.dataset);
     return (
       <span className="row">
-        <State state={row.state} />
+        <State state={health(row)} />
         {load && <><progress aria-label="Load" value={load.progress ?? 0} />{compact(load.rows_done)} rows loaded</>}
-        {!load && row.reason && row.state === "READY" && <span className="busy clip">{row.reason}</span>}
+        {!load && row.reason && <span className="muted clip" title={row.reason}>{row.reason}</span>}
       </span>
     );
   }
 
   return (
-    <Page title="Datasets" about="Tables of your lakes and databases, served from memory." state={state} actions={add}>
-      {isAdding && <AddDatasets onClose={() => setAdding(false)} />}
+    <Page title="Datasets" about="Your files, lakes and databases, served from memory." state={state} actions={add}>
+      {isAdding && (
+        <AddDatasets
+          onClose={() => setAdding(false)} onPreview={(table) => { setAdding(false); setPreviewed(table); }}
+        />
+      )}
+      {previewed && <FilePreview table={previewed} onClose={() => setPreviewed(undefined)} />}
+      <ErrorNote error={missing.error} />
       {!selected ? (
         <Empty icon="datasets" title="No datasets yet" actions={add}>
-          {add ? "Connect a catalog, then choose the tables to serve." : "An administrator of your tenant adds them."}
+          {add ? "Upload a file, or connect a lake or a database." : "An administrator of your tenant adds them."}
         </Empty>
       ) : (
         <>
           <Figures figures={{
-            Ready: `${count(datasets.filter((row) => row.state === "READY").length)} of ${count(datasets.length)}`,
+            Ready: `${count(ready)} of ${count(wanted)}`,
             Rows: compact(sum(datasets.map((row) => row.rows))),
             Size: bytes(sum(datasets.map((row) => row.bytes))),
             Epochs: count(sum(datasets.map((row) => row.epochs))),
@@ -61,9 +78,11 @@ export function DatasetsPage() {
               Size: (row) => bytes(row.bytes),
             }} />
           </Card>
-          <DatasetDetails key={selected.dataset} dataset={selected} onChange={state.reload} />
         </>
       )}
+      {!!missing.data?.length && <NotImported rows={missing.data} onPreview={setPreviewed} />}
+      {selected && <DatasetDetails key={selected.dataset} dataset={selected} onChange={state.reload} />}
+      {user.is_administrator && isIdle && <UploadedFiles onChange={missing.reload} />}
     </Page>
   );
 }

@@ -42,6 +42,7 @@ export function Timeline({ epochs }: { epochs: Epoch[] }) {
     <div className="stack note">
       <div
         className="timeline" role="slider" aria-label="Epochs" tabIndex={0} onKeyDown={onKeyDown}
+        hidden={epochs.length === 1}
         aria-valuemax={epochs.length - 1} aria-valuenow={current} aria-valuetext={describe(epochs[current])}
       >
         {epochs.map((epoch, index) => (

@@ -1,12 +1,14 @@
 import { KeyboardEvent, useEffect, useRef, useState } from "react";
 import { Empty, ErrorNote, Tabs } from "../../components/basics";
 import { Icon, IconButton } from "../../components/Icon";
+import { SaveDialog } from "../../components/Saved";
 import { Failure, query, Result } from "../../lib/api";
 import { duration, plural } from "../../lib/format";
 import { useLoad, useSession, useStored, useWindowEvent } from "../../lib/hooks";
 import { Statement } from "../../lib/sql";
 import { History, HistoryEntry } from "./History";
 import { ResultView } from "./ResultView";
+import { SavedQueries } from "./SavedQueries";
 import { loadSchema } from "./schema";
 import { SchemaTree } from "./SchemaTree";
 import { SqlEditor } from "./SqlEditor";
@@ -36,6 +38,8 @@ export function QueryPage({ isShown }: { isShown: boolean }) {
   const [panel, setPanel] = useState("Schema");
   const [view, setView] = useState("Table");
   const [search, setSearch] = useState("");
+  const [saving, setSaving] = useState<string>();
+  const [savedName, setSavedName] = useState("");
   const host = useRef<HTMLDivElement>(null);
   const editor = useRef<SqlEditor>(null!);
 
@@ -82,6 +86,7 @@ export function QueryPage({ isShown }: { isShown: boolean }) {
 
   const runCurrent = (prefix?: string) => run(editor.current.current(), prefix);
   const show = (sql: string) => editor.current.show(sql);
+  const startSaving = () => setSaving(editor.current.current().map(({ sql }) => sql).join(";\n") || undefined);
 
   function onKeyDown(event: KeyboardEvent) {
     if (event.key === "Escape") running?.abort();
@@ -94,7 +99,7 @@ export function QueryPage({ isShown }: { isShown: boolean }) {
     <div className="query" hidden={!isShown} onKeyDown={onKeyDown}>
       <aside>
         <div className="toolbar">
-          <Tabs label="Panel" options={["Schema", "History"]} value={panel} onChange={setPanel} />
+          <Tabs label="Panel" options={["Schema", "Saved", "History"]} value={panel} onChange={setPanel} />
           <span className="grow" />
           <IconButton name="refresh" label="Reload the schema" onClick={schema.reload} />
         </div>
@@ -103,6 +108,9 @@ export function QueryPage({ isShown }: { isShown: boolean }) {
           <ErrorNote error={schema.error} />
           {panel === "History" && (
             <History entries={history} search={search} show={show} clear={() => setHistory([])} />
+          )}
+          {panel === "Saved" && saving === undefined && (
+            <SavedQueries search={search} open={({ name, content }) => { setSavedName(name); show(content); }} />
           )}
           {panel === "Schema" && schema.data && (
             <SchemaTree
@@ -120,6 +128,9 @@ export function QueryPage({ isShown }: { isShown: boolean }) {
           </button>
           <button disabled={!!running} onClick={() => runCurrent("EXPLAIN ")}>Explain</button>
           <button disabled={!!running} onClick={() => runCurrent("EXPLAIN ROUTE ")}>Explain route</button>
+          <button title="Save the selection, or the statement at the cursor" onClick={startSaving}>
+            <Icon name="save" />Save
+          </button>
           {running && <button className="danger" onClick={() => running.abort()}>Cancel</button>}
           <small className="grow number muted clip"><kbd>Ctrl Enter</kbd> run <kbd>Ctrl Space</kbd> complete</small>
         </div>
@@ -133,6 +144,13 @@ export function QueryPage({ isShown }: { isShown: boolean }) {
           </Empty>
         )}
       </div>
+      {saving !== undefined && (
+        <SaveDialog
+          kind="queries" name={savedName} content={saving} onClose={() => setSaving(undefined)}
+          about={`All users of the tenant can read it.${mayHoldSecret(saving) ? " It seems to hold a secret." : ""}`}
+          onSaved={(name) => { setSavedName(name); setPanel("Saved"); }}
+        />
+      )}
     </div>
   );
 }

@@ -1,7 +1,10 @@
 import { useState } from "react";
-import { Note } from "../../components/basics";
+import { Dialog, Note } from "../../components/basics";
+import { ColumnProfiles } from "../../components/ColumnProfiles";
 import { Icon, IconButton } from "../../components/Icon";
+import { readableColumns } from "../../lib/columns";
 import { count } from "../../lib/format";
+import { useLoad } from "../../lib/hooks";
 import { GROUPS, Relation } from "./schema";
 
 const SHOWN_MAX = 300;
@@ -9,21 +12,43 @@ const ICONS = { Datasets: "datasets", "Tables and views": "table", Streams: "str
 
 interface Actions { insert: (text: string) => void; run: (sql: string) => void }
 
+/** pg_catalog has one name for all structs, one for all lists, and calls a map json. */
+const isNested = (type: string) => /^(_|(record|ARRAY|USER-DEFINED|json)$)/.test(type);
+
+function Leaves({ relation: { path, columns }, insert }: { relation: Relation; insert: Actions["insert"] }) {
+  const hasNested = columns.some(({ type }) => isNested(type));
+  const { data } = useLoad(async (signal) => path && hasNested ? readableColumns(path, signal) : [], [columns]);
+  const leaves = columns.map(({ name, sql, type: listed }) => {
+    const type = isNested(listed) && data?.find((column) => column.name === name)?.type || listed;
+    return (
+      <button
+        key={name} className={type.length > 24 ? "item leaf long" : "item leaf"} title={`Insert ${name}`}
+        onClick={() => insert(sql)}
+      >
+        <span className="grow clip">{name}</span><small className="muted clip" title={type}>{type}</small>
+      </button>
+    );
+  });
+  return <>{leaves}</>;
+}
+
 function Branch({ relation, insert, run }: { relation: Relation } & Actions) {
+  const { name, path } = relation;
   const [isOpen, setOpen] = useState(false);
+  const [isProfiling, setProfiling] = useState(false);
   return (
     <>
       <div className="branch">
-        <button className="item" aria-expanded={isOpen} title={relation.name} onClick={() => setOpen(!isOpen)}>
-          <Icon name="chevron" /><Icon name={ICONS[relation.group]} /><span className="clip">{relation.name}</span>
+        <button className="item" aria-expanded={isOpen} title={name} onClick={() => setOpen(!isOpen)}>
+          <Icon name="chevron" /><Icon name={ICONS[relation.group]} /><span className="clip">{name}</span>
         </button>
-        <IconButton name="run" label={`Preview ${relation.name}`} onClick={() => run(relation.preview)} />
+        {path && <IconButton name="explore" label={`Profile ${name}`} onClick={() => setProfiling(true)} />}
+        <IconButton name="run" label={`Preview ${name}`} onClick={() => run(relation.preview)} />
       </div>
-      {isOpen && relation.columns.map(({ name, sql, type }) => (
-        <button key={name} className="item leaf" title={`Insert ${name}`} onClick={() => insert(sql)}>
-          <span className="grow clip">{name}</span><small className="muted clip">{type}</small>
-        </button>
-      ))}
+      {isOpen && <Leaves relation={relation} insert={insert} />}
+      {isProfiling && path && (
+        <Dialog title={name} isWide onClose={() => setProfiling(false)}><ColumnProfiles relation={path} /></Dialog>
+      )}
     </>
   );
 }

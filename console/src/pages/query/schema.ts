@@ -1,4 +1,5 @@
 import { Column, query, select } from "../../lib/api";
+import { RelationName } from "../../lib/columns";
 
 export interface Relation {
   group: typeof GROUPS[number];
@@ -7,6 +8,8 @@ export interface Relation {
   sql: string;
   columns: (Column & { sql: string })[];
   preview: string;
+  /** Undefined for a stream or a source, which has no rows to select. */
+  path?: RelationName;
 }
 
 export const GROUPS = ["Datasets", "Tables and views", "Streams", "System"] as const;
@@ -43,12 +46,14 @@ export async function loadSchema(tenant: string): Promise<Relation[]> {
   for (const [schema, table, schemaSQL, tableSQL, column, columnSQL, type] of columns.rows as string[][]) {
     const [name, sql] = schema === "public" ? [table, tableSQL] : [`${schema}.${table}`, `${schemaSQL}.${tableSQL}`];
     const group = schema === "leibrix" ? "System" : datasetNames.has(name) ? "Datasets" : "Tables and views";
-    if (!relations.has(sql)) relations.set(sql, { group, name, sql, columns: [], preview: firstRows(sql) });
+    const path = { schema, name: table };
+    if (!relations.has(sql)) relations.set(sql, { group, name, sql, path, columns: [], preview: firstRows(sql) });
     relations.get(sql)!.columns.push({ name: column, sql: columnSQL, type: shortType(type) });
   }
   for (const { name, sql, kind, columns: list } of streams) {
     const preview = kind === "materialized view" ? firstRows(sql) : `DESCRIBE ${sql}`;
-    relations.set(sql, { group: "Streams", name, sql, columns: streamColumns(list), preview });
+    const path = kind === "materialized view" ? relations.get(sql)?.path : undefined;
+    relations.set(sql, { group: "Streams", name, sql, path, columns: streamColumns(list), preview });
   }
   return [...relations.values()];
 }

@@ -1,0 +1,63 @@
+import { useState } from "react";
+import { Dialog, Route, Timing } from "../../components/basics";
+import { duration, percent } from "../../lib/format";
+import { openInEditor } from "../../lib/hooks";
+import { Value } from "./state";
+import { Executed } from "./useTile";
+
+/** The time and route of a tile's slowest statement. A click shows all its statements. */
+export function Statements({ title, executed }: { title: string; executed?: Executed[] }) {
+  const [isOpen, setOpen] = useState(false);
+  if (!executed?.length) return <span className="statements" />;
+  const { elapsed_ms, route } = executed
+    .map(({ result }) => result.statistics)
+    .reduce((slowest, other) => (other.elapsed_ms > slowest.elapsed_ms ? other : slowest));
+  return (
+    <>
+      <button className="statements timing" aria-label={`SQL of ${title}`} onClick={() => setOpen(true)}>
+        {duration(elapsed_ms)}
+        <Route route={route} />
+        <span className="link">SQL</span>
+      </button>
+      {isOpen && (
+        <Dialog title={`SQL of ${title}`} isWide onClose={() => setOpen(false)}>
+          <div className="stack">
+            {executed.map(({ sql, result }, index) => (
+              <div key={index} className="statement">
+                <div className="row">
+                  <Timing result={result} />
+                  <span className="grow" />
+                  <button className="link" onClick={() => openInEditor(sql)}>
+                    Open in the editor
+                  </button>
+                </div>
+                <pre>{sql}</pre>
+              </div>
+            ))}
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+/** Neither direction is coloured as good: more latency is not good news. */
+export function Change({ value, previous }: { value: number | null; previous?: number | null }) {
+  if (value == null || !previous) return <span className="change muted">–</span>;
+  const change = (value - previous) / Math.abs(previous);
+  const sign = change > 0 ? "+" : change < 0 ? "−" : "";
+  return (
+    <span className={change < 0 ? "change down" : "change"}>
+      {sign}
+      {percent(Math.abs(change))}
+    </span>
+  );
+}
+
+export const valueText = (value: Value) => (value === null ? "NULL" : value === "" ? "(empty)" : value);
+
+export const ValueLabel = ({ value }: { value: Value }) => (
+  <span className={value ? "clip" : "clip null"} title={value ?? undefined}>
+    {valueText(value).slice(0, 200)}
+  </span>
+);

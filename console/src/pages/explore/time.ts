@@ -1,0 +1,189 @@
+// Calendar arithmetic. A "wall" time is a zone's clock reading, held as the milliseconds of that reading in UTC, so
+// that every day has 24 hours. Only a range's two bounds are converted to instants, for the SQL.
+
+const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
+
+/** Each with its usual length. */
+const GRAINS = {
+  minute: MINUTE,
+  hour: HOUR,
+  day: DAY,
+  week: 7 * DAY,
+  month: 30.44 * DAY,
+  quarter: 91.31 * DAY,
+  year: 365.25 * DAY,
+};
+export type Grain = keyof typeof GRAINS;
+const MONTHS: Partial<Record<Grain, number>> = { month: 1, quarter: 3, year: 12 };
+const BUCKETS_MAX = 1_500;
+const BUCKETS_PREFERRED = 200;
+
+/** In wall time; the end is exclusive. */
+export interface Period {
+  start: number;
+  end: number;
+}
+
+export function add(wall: number, amount: number, grain: Grain): number {
+  const months = MONTHS[grain];
+  if (!months) return wall + amount * GRAINS[grain];
+  const date = new Date(wall);
+  date.setUTCMonth(date.getUTCMonth() + amount * months);
+  // 31 March less a month is the end of February, not 3 March.
+  return date.getUTCDate() === new Date(wall).getUTCDate() ? date.getTime() : date.setUTCDate(0);
+}
+
+/** As date_trunc: weeks begin on Monday. */
+export function floor(wall: number, grain: Grain): number {
+  const months = MONTHS[grain];
+  const monday = grain === "week" ? 4 * DAY : 0;
+  if (!months) return Math.floor((wall - monday) / GRAINS[grain]) * GRAINS[grain] + monday;
+  const date = new Date(floor(wall, "day"));
+  return date.setUTCMonth(date.getUTCMonth() - (date.getUTCMonth() % months), 1);
+}
+
+export function buckets({ start, end }: Period, grain: Grain): number[] {
+  const starts = [];
+  for (let at = floor(start, grain); at < end; at = add(at, 1, grain)) starts.push(at);
+  return starts;
+}
+
+const clocks = new Map<string, Intl.DateTimeFormat>();
+
+/** Throws for an unknown zone. */
+export function toWall(instant: number, zone: string): number {
+  if (zone === "UTC") return instant;
+  if (!clocks.has(zone)) {
+    clocks.set(zone, new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" }));
+  }
+  const [, sign, hours, minutes, seconds] = /GMT(?:([+-])(\d+):(\d+)(?::(\d+))?)?/.exec(
+    clocks.get(zone)!.format(instant),
+  )!;
+  return instant + (sign ? Number(`${sign}1`) * (+hours * HOUR + +minutes * MINUTE + +(seconds ?? 0) * 1_000) : 0);
+}
+
+/** The first instant at which the zone's clocks show this time or a later one. */
+export function toInstant(wall: number, zone: string): number {
+  const candidates = [wall - DAY, wall + DAY].map((near) => wall - (toWall(near, zone) - near)).sort((a, b) => a - b);
+  const exact = candidates.find((instant) => toWall(instant, zone) === wall);
+  if (exact !== undefined) return exact;
+  let instant = candidates[0];
+  while (toWall(instant, zone) < wall) instant += MINUTE;
+  return instant;
+}
+
+/** A date or timestamp of the server's or the URL's; without an offset, as in UTC. NaN outside the years 1 to 9999. */
+export function parseTime(text: unknown): number {
+  const [, day, time = "00:00", offset, minutes = ":00"] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+))?(?:Z|([+-]\d\d)(:\d\d)?)?$/.exec(String(text)) ?? [];
+  return Date.parse(`${day}T${time.slice(0, 12)}${offset ? offset + minutes : "Z"}`);
+}
+
+/** To the second, as SQL writes it. */
+export const timeText = (time: number) =>
+  new Date(time)
+    .toISOString()
+    .replace(/^\+0*|\.\d+Z$/g, "")
+    .replace("T", " ");
+
+export const customRange = ({ start, end }: Period) =>
+  [start, end].map((wall) => timeText(wall).slice(0, -3).replace(" ", "T").replace("T00:00", "")).join("/");
+
+interface Preset {
+  title: string;
+  amount: number;
+  unit: Grain;
+  isToDate?: boolean;
+}
+
+/** They end with the newest data, not with today, so that a file of last year does not open as an empty page. */
+export const PRESETS = new Map<string, Preset>([
+  ["1h", { title: "Last hour", amount: 60, unit: "minute" }],
+  ["24h", { title: "Last 24 hours", amount: 24, unit: "hour" }],
+  ["7d", { title: "Last 7 days", amount: 7, unit: "day" }],
+  ["14d", { title: "Last 14 days", amount: 14, unit: "day" }],
+  ["30d", { title: "Last 30 days", amount: 30, unit: "day" }],
+  ["90d", { title: "Last 90 days", amount: 90, unit: "day" }],
+  ["12m", { title: "Last 12 months", amount: 12, unit: "month" }],
+  ["mtd", { title: "Month to date", amount: 1, unit: "month", isToDate: true }],
+  ["ytd", { title: "Year to date", amount: 1, unit: "year", isToDate: true }],
+]);
+
+/** The wall times of the first and the newest row. */
+export interface Extent {
+  first: number;
+  last: number;
+  hasClock: boolean;
+}
+
+/** The longest preset whose previous period has data too. */
+export function defaultRange({ first, last }: Extent): string {
+  const covers = (key: string) => {
+    const { amount, unit } = PRESETS.get(key)!;
+    return floor(first, unit) <= add(floor(last, unit), 1 - 2 * amount, unit);
+  };
+  return ["12m", "90d", "30d", "14d", "7d"].find(covers) ?? "all";
+}
+
+export function resolveRange(range: string, extent: Extent): { current: Period; previous?: Period } {
+  const finest = extent.hasClock ? "minute" : "day";
+  const through = (unit: Grain) => add(floor(extent.last, unit), 1, unit);
+  if (range === "all") return { current: { start: floor(extent.first, finest), end: through(finest) } };
+  const withPrevious = (start: number, end: number, amount: number, unit: Grain) => ({
+    current: { start, end },
+    previous: { start: add(start, -amount, unit), end: add(end, -amount, unit) },
+  });
+  const preset = PRESETS.get(range);
+  if (preset?.isToDate) {
+    const start = floor(extent.last, preset.unit);
+    const end = add(floor(add(extent.last, -1, preset.unit), "day"), 1, "day");
+    return { current: { start, end: through("day") }, previous: { start: add(start, -1, preset.unit), end } };
+  }
+  const [start, end] = preset
+    ? [add(through(preset.unit), -preset.amount, preset.unit), through(preset.unit)]
+    : range.split("/").map(parseTime);
+  if (!(start < end) || [start, end].some((wall) => wall !== floor(wall, finest))) {
+    throw new Error(`The time range "${range}" does not fit this time column.`);
+  }
+  const isWholeMonths = !preset?.unit.match(/minute|hour|day/) && [start, end].every((at) => at === floor(at, "month"));
+  if (isWholeMonths) return withPrevious(start, end, Math.round((end - start) / GRAINS.month), "month");
+  return withPrevious(start, end, (end - start) / MINUTE, "minute");
+}
+
+/** The grains that give a readable chart of the period, and the best of them. */
+export function grainsFor({ start, end }: Period, hasClock: boolean): { allowed: Grain[]; best: Grain } {
+  const count = (grain: Grain) => (end - start) / GRAINS[grain];
+  const usable = (Object.keys(GRAINS) as Grain[])
+    .slice(hasClock ? 0 : 2)
+    .filter((grain) => count(grain) <= BUCKETS_MAX || grain === "year");
+  const allowed = usable.filter((grain, index) => index === 0 || count(grain) > 1);
+  const isWholeMonths = count("month") > 11 && start === floor(start, "month");
+  const best = allowed.find(
+    (grain) => count(grain) <= (grain === "hour" ? 96 : BUCKETS_PREFERRED) && !(grain === "week" && isWholeMonths),
+  );
+  return { allowed, best: best ?? allowed[allowed.length - 1] };
+}
+
+const format = (wall: number, options: Intl.DateTimeFormatOptions) =>
+  new Date(wall).toLocaleString("en-US", { timeZone: "UTC", hourCycle: "h23", ...options });
+const DATE = { month: "short", day: "numeric" } as const;
+const CLOCK = { hour: "2-digit", minute: "2-digit" } as const;
+const YEAR = { year: "numeric" } as const;
+
+/** Short for an axis, or in full. */
+export function bucketLabel(wall: number, grain: Grain, isFull = false): string {
+  if (grain === "year") return format(wall, YEAR);
+  if (grain === "quarter") return `Q${new Date(wall).getUTCMonth() / 3 + 1} ${format(wall, YEAR)}`;
+  if (grain === "month") return format(wall, { month: "short", ...YEAR });
+  if (GRAINS[grain] < DAY) return format(wall, isFull ? { ...DATE, ...CLOCK } : wall % DAY ? CLOCK : DATE);
+  if (!isFull) return format(wall, DATE);
+  return grain === "week"
+    ? `Week of ${format(wall, { ...DATE, ...YEAR })}`
+    : format(wall, { weekday: "short", ...DATE, ...YEAR });
+}
+
+export function periodLabel({ start, end }: Period): string {
+  const isDays = start % DAY === 0 && end % DAY === 0;
+  const options = { timeZone: "UTC", hourCycle: "h23", ...DATE, ...YEAR, ...(isDays ? {} : CLOCK) } as const;
+  return new Intl.DateTimeFormat("en-US", options).formatRange(start, isDays ? end - DAY : end);
+}
