@@ -29,7 +29,7 @@ type Run = (sql: string) => Promise<unknown[][]>;
 async function histogram(run: Run, from: string, column: Column): Promise<Profile["bins"]> {
   const isTime = kindOf(column) === "time";
   const name = identifier(column.name);
-  const value = `CAST(${isTime ? `extract(epoch FROM ${name})` : name} AS double precision)`;
+  const value = `CAST(${isTime ? `date_part('epoch', ${name})` : name} AS double precision)`;
   // Leaves out NULL, NaN and the infinities.
   const finite = `${from} WHERE ${value} BETWEEN -1e300 AND 1e300`;
   const [least, most] = (await run(`SELECT min(${value}), max(${value}) ${finite}`))[0].map(Number);

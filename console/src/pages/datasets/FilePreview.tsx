@@ -71,28 +71,41 @@ interface Settings {
   types: Map<string, string>;
 }
 
-async function load({ name, options, types }: Settings, source: string, draft: { current?: string }) {
+/** The dataset that the dialog has created, until it is kept or discarded. */
+class Draft {
+  private relation?: string;
+
+  async define(relation: string, definition: string) {
+    if (this.relation !== relation) await this.discard();
+    // OR REPLACE only for the dialog's own dataset: another of this name must stay.
+    await query(`CREATE ${this.relation ? "OR REPLACE " : ""}DATASET ${relation} ${definition}`);
+    this.relation = relation;
+  }
+
+  keep() {
+    this.relation = undefined;
+  }
+
+  async discard() {
+    if (this.relation) await query(`DROP DATASET IF EXISTS ${this.relation}`);
+    this.relation = undefined;
+  }
+}
+
+async function load({ name, options, types }: Settings, source: string, draft: Draft) {
   const relation = relationSQL(datasetName(name));
-  if (draft.current && draft.current !== relation) await discard(draft);
   const list = [...types]
     .filter(([, type]) => type)
     .map(([column, type]) => `${identifier(column)} ${type}`)
     .join(", ");
   const given = withOptions({ ...options, types: list, dialect: "postgres", refresh: "1 minute" });
-  // OR REPLACE only for the dialog's own dataset: another of this name must stay.
-  await query(`CREATE ${draft.current ? "OR REPLACE " : ""}DATASET ${relation} FROM ${source}${given}`);
-  draft.current = relation;
+  await draft.define(relation, `FROM ${source}${given}`);
   await query(`REFRESH DATASET ${relation}`);
   const [{ columns, rows }, total] = await Promise.all([
     query(`SELECT * FROM ${relation} LIMIT ${PREVIEW_ROWS}`, { numbers: "text" }),
     query(`SELECT count(*) FROM ${relation}`),
   ]);
   return { columns, rows, total: Number(total.rows[0][0]) };
-}
-
-async function discard(draft: { current?: string }) {
-  if (draft.current) await query(`DROP DATASET IF EXISTS ${draft.current}`);
-  draft.current = undefined;
 }
 
 interface RowsProps {
@@ -152,7 +165,7 @@ export function FilePreview({ table, onClose }: { table: FileTable; onClose: () 
   const [settings, setSettings] = useState<Settings>({ name: table.name, options: {}, types: new Map() });
   const [shown, setShown] = useState<Awaited<ReturnType<typeof preview>>>();
   const action = useAction();
-  const draft = useRef<string>();
+  const [draft] = useState(() => new Draft());
   const pending = useRef<Promise<unknown>>();
 
   async function preview(applied: Settings) {
@@ -166,7 +179,7 @@ export function FilePreview({ table, onClose }: { table: FileTable; onClose: () 
   }
 
   function keep() {
-    draft.current = undefined;
+    draft.keep();
     onClose();
   }
 
@@ -174,7 +187,7 @@ export function FilePreview({ table, onClose }: { table: FileTable; onClose: () 
     apply(settings);
     // If the drop fails, the dataset stays in the list, where it can be dropped.
     return () => {
-      pending.current!.then(() => discard(draft)).catch(() => undefined);
+      pending.current!.then(() => draft.discard()).catch(() => undefined);
     };
   }, []);
 
