@@ -63,6 +63,7 @@ let rooms: [Room] = [
     Room(0, "Native/CAllocations", .c),
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
+    Room(0, "Native/CDecompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
     Room(0, "Native/CLeibrix", .c),
     Room(0, "Native/CRSA", .c, links: ["crypto"]),
@@ -98,7 +99,9 @@ let rooms: [Room] = [
     Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
     Room(3, "Datasets/Residency"),
-    Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
+    Room(3, "Datasets/TextFiles", uses: [
+        "CDecompress", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog",
+    ]),
     Room(3, "Datasets/DatasetEngine", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency",
@@ -293,8 +296,8 @@ let specialized: Set = [
     "Base", "Platform", "Columnar", "Reactor", "Doorway", "ValueFormats", "PostgresDoor", "LearnedIndex",
 ]
 let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
-/// Small targets that simulations run for hours of their own time. Assertions stay.
-let simulated: Set = ["Platform", "Coordination"]
+/// Small targets that simulations run for hours of their own time, or that look at every byte of a file. Assertions stay.
+let simulated: Set = ["Platform", "Coordination", "TextFiles"]
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 /// A backtrace names lines; everything else a debugger could know of DuckDB's templates takes a fifth of the time.
 let lines = ["-Xclang", "-debug-info-kind=line-tables-only"]

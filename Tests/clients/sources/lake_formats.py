@@ -116,4 +116,21 @@ with Server(program, folder) as server:
         name = load(server, f"{delta}.loose")
         equal(rows(server, f"SELECT v, v IS NULL FROM {name} ORDER BY id"), [({"a": 1}, False), (None, True)])
 
+    @checked
+    def _():
+        """VARIANT inside structures and lists comes as JSON too"""
+        parts = pa.struct([pa.field(name, pa.binary(), nullable=False) for name in ("metadata", "value")])
+        value = {"metadata": bytes([1, 1, 0, 1, 97]), "value": bytes([2, 1, 0, 0, 2, 12, 1])}
+        data = pa.table({"s": pa.array([{"v": value}], pa.struct([("v", parts)])),
+                         "l": pa.array([[value, None]], pa.list_(parts))})
+        write(f"{folder}/lake/inner", {"a.parquet": data})
+        field = {"name": "v", "type": "variant", "nullable": True, "metadata": {}}
+        kinds = {"s": {"type": "struct", "fields": [field]},
+                 "l": {"type": "array", "elementType": "variant", "containsNull": True}}
+        features = {"readerFeatures": ["variantType"], "writerFeatures": ["variantType"]}
+        delta_log(f"{folder}/lake/inner", kinds, {"numRecords": 1},
+                  {"minReaderVersion": 3, "minWriterVersion": 7, **features})
+        equal(rows(server, f"SELECT s.v, l[1], l[2] IS NULL FROM {load(server, f'{delta}.inner')}"),
+              [({"a": 1}, {"a": 1}, True)])
+
 done()

@@ -6,6 +6,7 @@ import datetime as dt
 import gzip
 import json
 import sys
+from decimal import Decimal
 
 from check import check, checked, done, equal
 from imports import catalog, count, load, numbers, refused, rows, write
@@ -16,9 +17,9 @@ import zstandard
 program, folder = sys.argv[1:]
 CLEAN = "id,name,price,day\n1,Zoë €,1234.5,2024-01-31\n2,Bo,-0.25,2024-02-01\n"
 NAMES = ["id", "name", "price", "day"]
-ROWS = [(1, "Zoë €", 1234.5, dt.date(2024, 1, 31)), (2, "Bo", -0.25, dt.date(2024, 2, 1))]
+ROWS = [(1, "Zoë €", Decimal("1234.50"), dt.date(2024, 1, 31)), (2, "Bo", Decimal("-0.25"), dt.date(2024, 2, 1))]
 GERMAN = CLEAN.replace(",", ";").replace(".", ",")
-RECORDS = [dict(zip(NAMES, row[:3] + (str(row[3]),), strict=True)) for row in ROWS]
+RECORDS = [dict(zip(NAMES, row[:2] + (float(row[2]), str(row[3])), strict=True)) for row in ROWS]
 LINES = "".join(json.dumps(record, ensure_ascii=False) + "\n" for record in RECORDS)
 
 
@@ -42,7 +43,8 @@ FORMS = {
     "envelope.json": json.dumps({"count": 2, "data": RECORDS}),
 }
 FAULTS = {
-    "codepage.csv": (CLEAN.encode("cp1252"), "line 2", "UTF-8"), "ragged.csv": (CLEAN + "3,x\n", "line 4", "Columns"),
+    "codepage.csv": (CLEAN.replace("Zoë", "Зоя Ли").replace("Bo", "Борис").encode("cp1251"), "line 2", "UTF-8"),
+    "ragged.csv": (CLEAN + "3,x\n", "line 4", "Columns"),
     "quote.csv": (CLEAN.replace("Bo", '"Bo'), "line 3", "quote"),
     "either.csv": (dated("01/01/2024", "01/02/2024"), "line 3", "date_order"),
     "both.csv": (dated("31/01/2024", "01/31/2024"), "line 2", "order of day and month"),
@@ -84,7 +86,8 @@ with Server(program, folder) as server:
     @checked
     def _():
         """the option that a message names makes the file readable"""
-        equal(read("codepage", encoding="windows-1252"), (NAMES, ROWS))
+        equal(read("codepage", encoding="windows-1251")[1][1][1], "Борис")
+        equal(saved(CLEAN.encode("cp1252"), encoding="windows-1252"), (NAMES, ROWS))
         equal(read("either", date_order="dmy")[1][1], ROWS[1])
         equal(read("thousand", decimal_separator=",")[1], [("x", 1234)])
         equal(read("years", header="true"), (["land", "2023", "2024"], [("x", 1, 2)]))

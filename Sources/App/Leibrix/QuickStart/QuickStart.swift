@@ -45,8 +45,9 @@ public struct QuickStart: Sendable {
         }
         let work = Task {
             do throws(LeibrixError) {
-                let failures = try await bringUp(server, once: once)
-                if once { end.yield(.success(failures == 0 ? 0 : 1)) }
+                var watch = SourceWatch(server.parts.datasets, catalog: Self.catalog, namespace: source.namespace)
+                let failures = try await bringUp(server, once: once, &watch)
+                if once { end.yield(.success(failures == 0 ? 0 : 1)) } else { await follow(server, &watch) }
             } catch { end.yield(.failure(error)) }
         }
         let result = await ends.first { _ in true }
@@ -72,30 +73,56 @@ public struct QuickStart: Sendable {
     }
 
     /// Returns the number of failures.
-    private func bringUp(_ server: Server, once: Bool) async throws(LeibrixError) -> Int {
-        let isServing = Files.exists(marker) && !datasets(server).isEmpty
+    private func bringUp(_ server: Server, once: Bool, _ watch: inout SourceWatch) async throws(LeibrixError) -> Int {
+        let earlier = Files.exists(marker) ? datasets(server) : []
+        let isServing = !earlier.isEmpty
         if isServing { try announce(server, once: once) }
-        var failures = 0
-        do throws(LeibrixError) { failures = try await importTables(server) } catch {
+        var (report, hasFailed) = (LoadReport(server.parts.datasets, progress), false)
+        do throws(LeibrixError) { try await importTables(server, &watch) } catch {
             guard isServing else { throw error }
             progress.line("Serving what was loaded before: \(error.message)")
-            failures = 1
+            hasFailed = true
         }
+        report.showImports()
         guard !datasets(server).isEmpty else {
             throw LeibrixError(
                 .undefinedSourceTable, "\(source.identity) has no table that could be imported",
-                hint: "Tables are Parquet, CSV and JSON files, folders of them, and Iceberg, Delta and database tables."
-            )
+                hint: "Tables are Parquet, CSV, JSON and .xlsx files, folders of them, and Iceberg, Delta and database "
+                    + "tables.")
         }
         if !isServing { try announce(server, once: once) }
-        return await failures + awaitLoads(server)
+        // A database would be read again in full, but files tell at once whether they still load.
+        await report.awaitLoads(of: datasets(server), refreshing: source.options["type"] == "files" ? earlier : [])
+        return report.showSummary() + (hasFailed ? 1 : 0)
+    }
+
+    /// Imports the tables that appear, and tries again those that failed, until the task is cancelled.
+    private func follow(_ server: Server, _ watch: inout SourceWatch) async {
+        var report = LoadReport(server.parts.datasets, progress)
+        report.markShown()
+        let periodMS = CalendarDuration(refresh).map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 } ?? 10_000
+        while (try? await Task.sleep(for: .milliseconds(max(periodMS, watch.pauseMS)))) != nil {
+            guard let due = try? await watch.tablesToImport(), !due.isEmpty else { continue }
+            let before = Set(datasets(server).map(\.name))
+            let names = due.map { $0.map(sqlIdentifier).joined(separator: ".") }.joined(separator: ", ")
+            guard (try? await rows(importStatement(" LIMIT TO (\(names))"), server)) != nil else { continue }
+            watch.didImport()
+            let (hasNews, created) = (report.showImports(), datasets(server).filter { !before.contains($0.name) })
+            await report.awaitLoads(of: created, refreshing: [])
+            if hasNews || !created.isEmpty { report.showSummary() }
+        }
+    }
+
+    private func importStatement(_ limit: String = "") -> String {
+        let from = Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "")
+        return "IMPORT DATASETS FROM \(from)\(limit) WITH (refresh = \(sqlString(refresh)))"
     }
 
     private func datasets(_ server: Server) -> [DatasetSpec] {
         server.parts.datasets.datasets(tenant: TenantRecord.defaultName).map(\.spec)
     }
 
-    private func importTables(_ server: Server) async throws(LeibrixError) -> Int {
+    private func importTables(_ server: Server, _ watch: inout SourceWatch) async throws(LeibrixError) {
         progress.line("Looking for tables in \(source.identity)")
         let isKnown = server.parts.datasets.catalogs(tenant: TenantRecord.defaultName).contains {
             $0.name == Self.catalog
@@ -107,40 +134,10 @@ public struct QuickStart: Sendable {
             progress.status("\(datasets(server).count) found")
         }
         defer { counter.stop() }
-        let from = Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "")
-        let report = try await rows("IMPORT DATASETS FROM \(from) WITH (refresh = \(sqlString(refresh)))", server)
-        let failed = report.filter { $0[2] == "FAILED" }
-        for row in failed { progress.line("  \(row[1]) FAILED: \(row[5])") }
-        return failed.count
-    }
-
-    private func awaitLoads(_ server: Server) async -> Int {
-        let engine = server.parts.datasets
-        var pending = datasets(server)
-        let (total, width) = (pending.count, pending.map(\.qualifiedName.description.count).max() ?? 0)
-        var failures = 0
-        while !pending.isEmpty {
-            pending.removeAll { spec in
-                let name = padRight(spec.qualifiedName.description, width)
-                switch engine.readiness(tenant: spec.tenant, name: spec.name) {
-                case .unknown: break
-                case .ready:
-                    let epochs = (try? engine.epochs(tenant: spec.tenant, dataset: spec.name)) ?? []
-                    let rows = epochs.reduce(0) { $0 + ($1.state == .ready ? Int($1.rows) : 0) }
-                    progress.line("  \(name) \(padLeft(grouped(rows), 13)) rows  READY")
-                case .notReady:
-                    guard let error = engine.failure(of: spec.key) else { return false }
-                    progress.line("  \(name) FAILED: \(error.message)")
-                    failures += 1
-                }
-                return true
-            }
-            let memory = Quantity.text(bytes: Int(engine.residentBytes))
-            progress.status("loading: \(total - pending.count) of \(total) datasets, \(memory)")
-            guard (try? await Task.sleep(for: .milliseconds(100))) != nil else { return failures }
-        }
-        progress.line("\(total - failures) of \(total) datasets are READY, and follow their source.")
-        return failures
+        // First, so that a table which appears meanwhile counts as new.
+        _ = try await watch.tablesToImport()
+        _ = try await rows(importStatement(), server)
+        watch.didImport()
     }
 
     private func announce(_ server: Server, once: Bool) throws(LeibrixError) {

@@ -29,7 +29,7 @@ final class CatalogDescription: Sendable {
     private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = [
-        "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions",
+        "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
     ]
 
     init(

@@ -65,6 +65,12 @@ final class DatasetService: DatasetDefinitions {
         try await engine.replaceDataset(tenant: tenant, name: name, source: source, options: completed(options))
     }
 
+    func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError) {
+        engine.noteFailedImport(tenant: tenant, source: source, dataset: name, error)
+    }
+
+    func fileNotice(of name: String) -> LeibrixError? { engine.record(TenantName(tenant, name))?.fileNotice }
+
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
         try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil)
     }

@@ -15,7 +15,7 @@ enum UpCommand: Command {
     ]
     static let more = """
         Sources:
-          sales.csv, ./exports, s3://bucket/path, gs://, az://    Parquet, CSV, JSON, Iceberg and Delta
+          sales.csv, ./exports, s3://bucket/path, gs://, az://    Parquet, CSV, JSON, Excel, Iceberg and Delta
           https://host/api, catalog.db                            an Iceberg REST or SQLite catalog
           postgresql://user@host/db, mysql://, starrocks://       a database
 

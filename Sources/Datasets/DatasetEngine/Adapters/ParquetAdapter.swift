@@ -83,6 +83,7 @@ struct ParquetAdapter: SourceAdapter {
         {
             for index in files.indices { files[index].times = nil }
         }
+        if !isUniform { try footers.refuseRounding(to: columns) }
         let reader = ParquetReader(footers: footers, columns: columns, folders: folders, isUniform: isUniform)
         return SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: reader.empty, columns: columns, files: files,

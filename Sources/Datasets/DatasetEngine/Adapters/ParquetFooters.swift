@@ -93,6 +93,45 @@ struct ParquetFooters {
             hint: "38 digits are read. Write it with fewer, or as DOUBLE or text.")
     }
 
+    /// The names of each file's columns, by path; none for a file that only a copy makes readable.
+    func columnNames() -> [String: [String]] {
+        var bySchema: [String: [String]] = [:]
+        for (path, form) in forms where bySchema[form.schema] == nil {
+            bySchema[form.schema] = columns(of: path).map(\.name)
+        }
+        return forms.compactMapValues { bySchema[$0.schema] }.filter { !$0.value.isEmpty }
+    }
+
+    private func columns(of path: String) -> [ColumnDefinition] {
+        let relation = "read_parquet(\(SQLText.files([path])), hive_partitioning = false)"
+        return (try? SourceAdapters.columns(of: relation, connection)) ?? []
+    }
+
+    /// Throws where a column is floating-point because of one file, and another has integers that this would round.
+    func refuseRounding(to columns: [ColumnDefinition]) throws(LeibrixError) {
+        let floats = columns.filter { $0.type == .double || $0.type == .real }
+        let types = Dictionary(floats.map { ($0.foldedName, $0.type) }) { first, _ in first }
+        guard !types.isEmpty else { return }
+        let integers: [DataType] = [.integer, .unsignedInteger, .bigInt, .unsignedBigInt]
+        for paths in Dictionary(grouping: forms.keys.sorted(), by: { forms[$0]?.schema }).values {
+            for column in self.columns(of: paths[0]) where integers.contains(column.type) {
+                guard let type = types[column.foldedName] else { continue }
+                let (cell, exact) = (sqlIdentifier(column.name), 1 << (type == .double ? 53 : 24))
+                let rows = try connection.rows(
+                    """
+                    SELECT __lbx_file, \(cell)::VARCHAR
+                    FROM read_parquet(\(SQLText.files(try readable(paths))), filename = '__lbx_file', hive_partitioning = false)
+                    WHERE \(cell) NOT BETWEEN -\(exact) AND \(exact) AND \(cell)::\(type)::HUGEINT <> \(cell) LIMIT 1
+                    """)
+                guard let found = rows.first?.map({ $0.text ?? "" }) else { continue }
+                throw LeibrixError(
+                    .incompatibleSchema,
+                    "\(found[0]): \(found[1]) in column \(cell) would lose digits as \(type), "
+                        + "its type in another file", hint: "Write the column with one type in all files.")
+            }
+        }
+    }
+
     /// Rows, and time bounds, of each file.
     func fill(_ files: inout [SourceFile], timeColumn: String?) throws(LeibrixError) {
         var rows: [String: Int64] = [:]

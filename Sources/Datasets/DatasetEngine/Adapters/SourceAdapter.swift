@@ -70,6 +70,9 @@ struct SourceUse: Sendable {
     /// For a query that the source's engine should run if it can.
     var delegates = false
     var dialect: DatasetDialect?
+    var widensColumns = false
+    /// Of the files that it serves already.
+    var fileNotes: [FileNote] = []
 
     init(timeColumn: String?, columns: [ColumnDefinition] = []) {
         self.timeColumn = timeColumn
@@ -81,6 +84,7 @@ struct SourceUse: Sendable {
         files = record.spec.selection.files
         self.delegates = delegates
         dialect = record.spec.dialect
+        (widensColumns, fileNotes) = (record.spec.selection.widensColumns, record.fileNotes)
     }
 }
 
@@ -102,6 +106,10 @@ struct SourcePoll: Sendable, Equatable {
     var response: JSON?
     /// The format of a table that a catalog of files has found.
     var format: CatalogType?
+    /// Of a table that is one sheet of a workbook.
+    var sheet: String?
+    /// Paths among the table's files that may have rows, in a format that is not read.
+    var skippedFiles: [String] = []
 
     /// Of a source that tells nothing of its changes.
     static func uncertain(location: String) -> SourcePoll {
@@ -166,6 +174,9 @@ struct SourceTable: Sendable {
     var looseIsolation: String?
     /// Where rows are read by sending queries to the source's engine, and not through `relation`.
     var remote: RemoteTable?
+    /// The types hold every value and are no narrower than those served, so they may take their place whatever they are.
+    var hasWidenedColumns = false
+    var fileNotes: [FileNote] = []
 }
 
 /// How many rows there are of each combination of partition values, by the source's metadata.

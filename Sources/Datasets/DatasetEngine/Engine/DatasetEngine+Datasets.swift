@@ -31,6 +31,7 @@ extension DatasetEngine {
             var complete = try DatasetSpec.make(
                 tenant: tenant, name: name, source: source, options: options + found.epochOptions)
             (complete.dialect, complete.sourceSchema) = (asked.dialect, found.schema)
+            complete.selection.widensColumns = asked.selection.widensColumns
             try committing { () throws(LeibrixError) in try admit(complete) }
             announceDescriptions(of: tenant)
         }
@@ -41,6 +42,7 @@ extension DatasetEngine {
     private func withDialect(_ spec: DatasetSpec, _ catalog: CatalogSpec) -> DatasetSpec {
         var spec = spec
         spec.dialect = spec.dialect ?? catalog.dialect ?? configuration.dialect(spec.tenant)
+        spec.selection.widensColumns = catalog.type == .files
         return spec
     }
 

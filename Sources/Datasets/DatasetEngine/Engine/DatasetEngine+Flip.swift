@@ -57,6 +57,7 @@ extension DatasetEngine {
         record.spec = state.withLock { $0.datasets[plan.dataset]?.spec } ?? record.spec
         if let next = plan.replacement { record.spec = record.spec.replaced(by: next, revision: next.revision) }
         record.columns = plan.columns
+        record.fileNotes = plan.fileNotes ?? record.fileNotes
         record.snapshotID = plan.snapshotID
         record.sourceMark = plan.mark
         if !plan.isEmpty && !plan.isEviction || record.flippedMicros == nil { record.flippedMicros = nowMicros }

@@ -66,7 +66,8 @@ extension DatasetEngine {
     public func replaceDataset(tenant: String, name: String, source: [String], options: [SpecOption])
         async throws(LeibrixError)
     {
-        let definition = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
+        var definition = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
+        definition.selection.widensColumns = catalog(definition.catalog)?.type == .files
         let (key, old) = (definition.key, try requireWhole(definition.key))
         guard old.sharding == nil, definition.sharding == nil else {
             throw LeibrixError(

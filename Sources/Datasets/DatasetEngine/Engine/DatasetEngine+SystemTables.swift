@@ -8,7 +8,7 @@ extension DatasetEngine {
     /// leibrix.catalogs, leibrix.datasets, leibrix.epochs and leibrix.loads, of one tenant or of all.
     public func systemTables(tenant: String? = nil) -> [SystemTable] {
         [catalogsTable(tenant), datasetsTable(tenant), epochsTable(tenant), loadsTable(tenant), rollupsTable(tenant)]
-            + accessTables(tenant)
+            + accessTables(tenant) + [fileNotesTable(tenant), importsTable(tenant)]
     }
 
     private func catalogsTable(_ tenant: String?) -> SystemTable {
@@ -54,7 +54,8 @@ extension DatasetEngine {
             .optional(spec.retain?.description), .integer(Int64(spec.replicas)), .boolean(spec.fallback),
             .integer(Int64(ready.count)), .integer(ready.reduce(0) { $0 + $1.rows }), .integer(ready.reduce(0) { $0 + $1.bytes }),
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
-            .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()), .optional(dataset.failure?.message),
+            .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()),
+            .optional(dataset.failure?.message ?? dataset.record.leftOutReason),
             .boolean(dataset.isReread), .optional(spec.sharding?.column), .optional(spec.sharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
         ]

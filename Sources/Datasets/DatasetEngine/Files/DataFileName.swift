@@ -7,6 +7,7 @@ struct DataFileName {
     private static let formats = [
         "parquet": "parquet", "parq": "parquet", "pq": "parquet", "pqt": "parquet",
         "csv": "csv", "tsv": "csv", "psv": "csv", "json": "json", "jsonl": "json", "ndjson": "json",
+        "xlsx": "xlsx",
     ]
     private static let codecs: Set = ["gz", "gzip", "zst", "zstd", "snappy", "lz4", "br", "bz2", "xz", "zip"]
     /// Unfinished files and copies, which may well be Parquet inside, and documents.
@@ -18,14 +19,18 @@ struct DataFileName {
     let stem: String
     /// nil where the name does not tell.
     let format: String?
+    /// In lower case, like `suffix`.
     let codec: String?
+    let suffix: String
     private let isIgnored: Bool
 
     init(_ name: String) {
         var parts = name.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
         func suffix() -> String { parts.count > 1 ? parts[parts.count - 1].lowercased() : "" }
-        codec = Self.codecs.contains(suffix()) ? parts.removeLast() : nil
-        format = Self.formats[suffix()]
+        codec = Self.codecs.contains(suffix()) ? parts.removeLast().lowercased() : nil
+        self.suffix = suffix()
+        // Excel keeps `~$book.xlsx` beside a workbook that is open.
+        format = name.hasPrefix("~$") ? nil : Self.formats[suffix()]
         // Writers append all kinds of things to "x.parquet" until it is complete.
         isIgnored = Self.ignored.contains(suffix()) || parts.dropFirst().contains { $0.hasPrefix("parquet") }
         stem = parts.dropLast(format == nil ? 0 : 1).joined(separator: ".")
@@ -37,6 +42,30 @@ struct DataFileName {
         return rest?.first?.isNumber
             ?? (stem.contains(where: \.isNumber) && stem.allSatisfy { $0.isHexDigit || $0.isPunctuation }
                 && stem.count > 5)
+    }
+
+    /// The words of its name other than months: equal for `sales_2024_jan` and `Sales-2024-02`, and empty for a part.
+    var series: String {
+        let words = isPart ? [] : stem.lowercased().split { !$0.isLetter }
+        return words.filter { word in word.count > 1 && !Self.periods.contains(word) }.joined(separator: " ")
+    }
+
+    private static let periods = Set(
+        """
+        jan feb mar apr may jun jul aug sep sept oct nov dec january february march april june july august september
+        october november december part week
+        """.split(whereSeparator: \.isWhitespace))
+
+    private static let spreadsheets: Set = ["xls", "xlsm", "xlsb", "ods"]
+    private static let texts: Set = ["txt", "tab", "dat"]
+
+    /// Of a file that is not read.
+    var mayBeTable: Bool { Self.spreadsheets.contains(suffix) || Self.texts.contains(suffix) || codec == "zip" }
+
+    var reasonToSkip: String {
+        if Self.spreadsheets.contains(suffix) { return ".\(suffix) is not read: save it as .xlsx or CSV" }
+        if Self.texts.contains(suffix) { return ".\(suffix) is not read: if it is a table, rename it to .csv" }
+        return codec == "zip" ? ".zip is not read: unpack it" : "it is not named as Parquet, CSV, JSON or .xlsx"
     }
 
     /// Those that hold data, each with its format. Hive and Trino write Parquet without a suffix, so content decides

@@ -1,5 +1,5 @@
-// A file, or whatever a folder or bucket holds: Parquet, CSV and JSON files, folders of them, and Delta and Iceberg
-// tables. Those are left to their own adapters, since their folders also have files that no longer count.
+// A file, or whatever a folder or bucket holds: Parquet, CSV, JSON and Excel files, folders of them, and Delta and
+// Iceberg tables. Those are left to their own adapters, since their folders also have files that no longer count.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -8,13 +8,12 @@ internal import Platform
 internal import TextFiles
 
 struct FilesAdapter: SourceAdapter {
-    /// Parquet files with unlike names whose columns are compared.
-    private static let comparedFilesMax = 20
+    private static let skippedFilesMax = 100
 
     let catalog: CatalogSpec
     let lakes: LakeContext
 
-    private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
+    var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
     /// What the catalog's own file or folder is called as a table.
     private var rootTable: [String] { [DataFileName(root.fileName).stem] }
     private var warehouse: IcebergWarehouse { IcebergWarehouse(catalog: catalog) }
@@ -27,19 +26,61 @@ struct FilesAdapter: SourceAdapter {
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] { try tables(in: [], connection) }
 
     func tables(in namespace: [String], _ connection: Connection) throws(LeibrixError) -> [[String]] {
-        if try rootFile(connection) != nil { return namespace.isEmpty ? [rootTable] : [] }
+        try listing(in: namespace, connection).tables
+    }
+
+    /// With the first of the files that are in no table.
+    func listing(in namespace: [String], _ connection: Connection) throws(LeibrixError)
+        -> (tables: [[String]], skipped: [SourceFile])
+    {
+        // A workbook that cannot be read is one table, whose import says why.
+        func sheets(_ file: SourceFile) -> [String] {
+            let names = file.isWorkbook ? (try? self.sheets(of: file, connection)) ?? [] : []
+            return names.count > 1 ? names : []
+        }
+        if let file = try rootFile(connection) {
+            let tables = sheets(file).map { rootTable + [$0] }
+            return (
+                namespace.isEmpty && tables.isEmpty
+                    ? [rootTable] : tables.filter { $0.dropLast().starts(with: namespace) }, []
+            )
+        }
         let registered = try warehouse.registeredTables()
         var tables = registered.filter { $0.dropLast().starts(with: namespace) }
+        var skipped: [SourceFile] = []
         for folder in try folders(of: namespace) {
             let tree = try tree(folder, connection)
-            if namespace.isEmpty, tree.isOneTable { return [rootTable] }
+            skipped += tree.skipped.lazy.filter { !tree.isInTableFormat($0) }.prefix(Self.skippedFilesMax)
+            let all = namespace.isEmpty ? tree.allFiles : []
+            let hasSheets = all.allSatisfy(\.isWorkbook) && all.contains { !sheets($0).isEmpty }
+            if namespace.isEmpty, tree.isOneTable, !hasSheets { return ([rootTable], skipped) }
             guard tree.tableFormat == nil else { continue }
-            let found = tree.tables {
+            let found = tree.tables(sheets: sheets) {
                 $0.tableFormat != .iceberg || !IcebergWarehouse.isDropped($0.path, besides: registered)
             }
             tables.formUnion(found.map { namespace + $0 })
         }
-        return tables.sorted { $0.lexicographicallyPrecedes($1) }
+        if tables.isEmpty, let book = try workbook(namespace, connection) {
+            tables.formUnion(sheets(book).map { namespace + [$0] })
+        }
+        return (tables.sorted { $0.lexicographicallyPrecedes($1) }, skipped)
+    }
+
+    func sheets(of file: SourceFile, _ connection: Connection) throws(LeibrixError) -> [String] {
+        try Workbook.sheets(of: file.uri, version: "\(catalog.key)|\(file.mark)", connection)
+    }
+
+    private func workbook(_ path: [String], _ connection: Connection) throws(LeibrixError) -> SourceFile? {
+        guard !path.isEmpty else { return nil }
+        return try files(namedLike: folders(of: path)[0], connection).first(where: \.isWorkbook)
+    }
+
+    /// The data files that have the path, with or without their suffixes.
+    private func files(namedLike path: String, _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
+        let name = path.fileName
+        let similar = try SourceFiles.list(in: String(path.dropLast(name.count + 1)), prefix: name, connection)
+        return try DataFileName.dataFiles(
+            similar.filter { $0.name == name || DataFileName($0.name).stem == name }, connection)
     }
 
     /// nil where the catalog names a folder.
@@ -70,12 +111,18 @@ struct FilesAdapter: SourceAdapter {
         let files = try SourceFiles.list(below: folder, keeping: FolderTree.deltaLog, connection).filter {
             !$0.uri.hasPrefix(lakes.configuration.dataDirectory + "/") && $0.name != "_last_checkpoint"
         }
-        return FolderTree(folder, try DataFileName.dataFiles(files, connection))
+        let data = try DataFileName.dataFiles(files, connection)
+        var tree = FolderTree(folder, data)
+        guard data.count < files.count else { return tree }
+        let paths = Set(data.map(\.uri))
+        tree.skipped = files.filter { !paths.contains($0.uri) && $0.bytes != 0 && !$0.name.hasPrefix("~$") }
+        return tree
     }
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         if let file = try rootFile(connection) {
-            guard table == rootTable else { throw SourceAdapters.noTable(table, catalog, [rootTable]) }
+            if file.isWorkbook, table.dropLast() == rootTable { return try poll([file], sheet: table.last, pinned) }
+            guard table == rootTable else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
             return try poll([file], pinned)
         }
         if table.count > 1, try warehouse.registeredTables().contains(table) {
@@ -85,27 +132,32 @@ struct FilesAdapter: SourceAdapter {
             if let found = try poll(tableFormatIn: folder, pinned, connection) { return found }
             let tree = try tree(folder, connection)
             guard !tree.containsTableFormat else { throw Self.severalTables(table, catalog) }
-            if case let files = tree.allFiles, !files.isEmpty { return try poll(files, pinned) }
-            let name = folder.fileName
-            let similar = try SourceFiles.list(in: String(folder.dropLast(name.count + 1)), prefix: name, connection)
-            let files = try DataFileName.dataFiles(
-                similar.filter { $0.name == name || DataFileName($0.name).stem == name }, connection)
+            if case let files = tree.allFiles, !files.isEmpty { return try poll(files, skipped: tree.skipped, pinned) }
+            let (name, named) = (folder.fileName, try self.files(namedLike: folder, connection))
+            let files = named.allSatisfy(\.isWorkbook) ? named : named.filter { !$0.isWorkbook }
             if let file = files.count == 1 ? files.first : files.first(where: { $0.name == name }) {
                 return try poll([file], pinned)
             }
             guard files.isEmpty else { break }
         }
+        if let book = try workbook(table.dropLast(), connection) { return try poll([book], sheet: table.last, pinned) }
         if table == rootTable {
             if let found = try poll(tableFormatIn: root, pinned, connection) { return found }
-            if case let tree = try tree(root, connection), tree.isOneTable { return try poll(tree.allFiles, pinned) }
+            if case let tree = try tree(root, connection), tree.isOneTable {
+                return try poll(tree.allFiles, skipped: tree.skipped, pinned)
+            }
         }
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
 
-    private func poll(_ files: [SourceFile], _ pinned: String?) throws(LeibrixError) -> SourcePoll {
+    private func poll(_ files: [SourceFile], sheet: String? = nil, skipped: [SourceFile] = [], _ pinned: String?)
+        throws(LeibrixError) -> SourcePoll
+    {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
-        let mark = MarkHash.of(files.map(\.mark) + [FileOptions(catalog.options).fingerprint])
-        return SourcePoll(mark: mark, snapshotID: mark, files: files)
+        // A table in a format that is not read is worth a new report, and a writer's temporary file is not.
+        let tables = skipped.filter { DataFileName($0.name).mayBeTable }.prefix(Self.skippedFilesMax).map(\.uri)
+        let mark = MarkHash.of(files.map(\.mark) + [FileOptions(catalog.options).fingerprint] + tables)
+        return SourcePoll(mark: mark, snapshotID: mark, files: files, sheet: sheet, skippedFiles: tables)
     }
 
     private func poll(tableFormatIn folder: String, _ pinned: String?, _ connection: Connection) throws(LeibrixError)
@@ -143,69 +195,14 @@ struct FilesAdapter: SourceAdapter {
             try lakes.load(adapter.extensions, for: catalog, connection)
             return try adapter.describe(table, poll, for: use, connection)
         }
-        guard Set(poll.files.map(\.format)).count == 1 else { throw Self.severalTables(table, catalog) }
-        guard poll.files[0].format == "parquet" else { return try describeText(table, poll, use, connection) }
-        let named =
-            use.columns.isEmpty && poll.files.count > 1 ? poll.files.filter { !DataFileName($0.name).isPart } : []
-        let headers = named.prefix(Self.comparedFilesMax).compactMap {
-            try? SourceAdapters.columns(of: "read_parquet(\(SQLText.files([$0.uri])))", connection).map(\.name)
-        }
-        try requireRelated(headers, table)
-        return try ParquetAdapter(catalog: catalog).describe(table, poll, for: use, connection)
+        return try describeFiles(table, poll, use, connection)
     }
 
-    private func describeText(_ table: [String], _ poll: SourcePoll, _ use: SourceUse, _ connection: Connection)
-        throws(LeibrixError) -> SourceTable
-    {
-        var partitionColumns: Set<String> = []
-        let texts = try poll.files.filter { $0.bytes != 0 }.map { file throws(LeibrixError) in
-            if let codec = DataFileName(file.name).codec, codec != "gz", codec != "zst" {
-                throw LeibrixError(.notSupported, "\(file.uri) is compressed as .\(codec)", hint: "Use .gz or .zst.")
-            }
-            let partitions = ParquetAdapter.partitions(file.uri.dropFirst(root.count))
-            partitionColumns.formUnion(partitions)
-            return TextFile(
-                path: file.uri, pattern: SQLText.pattern(file.uri), format: file.format == "json" ? .json : .csv,
-                version: "\(catalog.key)|\(file.mark)", partitions: partitions)
-        }
-        let text = try TextTable(
-            texts, options: FileOptions(catalog.options).overridden(by: use.files), served: use.columns,
-            scratch: LoaderDatabase.notes(of: connection), connection)
-        if use.columns.isEmpty { try requireRelated(text.headers, table) }
-        let files = poll.files.map { file in
-            var file = file
-            file.rows = text.rows(of: file.uri)
-            file.mark += MarkHash.of([text.interpretation(of: file.uri)])
-            if let time = use.timeColumn.map(ColumnDefinition.folded), text.partitions(of: file.uri).contains(time),
-                let found = ParquetFooters.partition(file.uri, time)
-            {
-                (file.timeBounds, file.mayHaveNullTimes) = (found.bounds, found.nulls)
-            }
-            return file
-        }
-        return SourceTable(
-            snapshotID: poll.snapshotID, mark: poll.mark, relation: try text.relation([]), columns: text.columns,
-            files: files, part: { files throws(LeibrixError) in try text.relation(files.map(\.uri)) },
-            isReadByParts: true, rowsTotal: files.reduce(0) { $0 + ($1.rows ?? 0) },
-            rowsTotalOrigin: "the first pass over the files", partitionColumns: partitionColumns)
-    }
-
-    /// Files are one table if each has most of the widest one's columns, and the widest nearly all of its.
-    private func requireRelated(_ headers: [[String]], _ table: [String]) throws(LeibrixError) {
-        let sets = headers.map { Set($0.map(ColumnDefinition.folded)) }
-        let widest = sets.max { $0.count < $1.count } ?? []
-        for set in sets {
-            let shared = set.intersection(widest).count
-            guard shared * 2 >= widest.count, shared * 5 >= set.count * 4 else {
-                throw Self.severalTables(table, catalog)
-            }
-        }
-    }
-
-    private static func severalTables(_ table: [String], _ catalog: CatalogSpec) -> LeibrixError {
+    static func severalTables(_ table: [String], _ catalog: CatalogSpec, _ cause: String? = nil) -> LeibrixError {
         let name = ([catalog.name] + table).map(sqlIdentifierIfNeeded).joined(separator: ".")
         return LeibrixError(
-            .ambiguousName, "the files of \(name) are not one table: their formats or columns differ",
-            hint: "SHOW TABLES FROM \(name) lists them one by one.")
+            .ambiguousName, "the files of \(name) are not one table: \(cause ?? "their formats or columns differ")",
+            hint: "SHOW TABLES FROM \(name) lists them one by one."
+                + (cause == nil ? " union_files = true reads files of one format as one table." : ""))
     }
 }

@@ -10,6 +10,9 @@ struct FolderTree {
     private(set) var files: [SourceFile] = []
     private(set) var folders: [String: FolderTree] = [:]
 
+    /// Of the top folder alone: the files below it that hold no data.
+    var skipped: [SourceFile] = []
+
     init(_ path: String, _ all: [SourceFile] = []) {
         self.path = path
         for file in all { add(file, SourceFiles.steps(to: file.uri, from: path).dropLast()) }
@@ -38,18 +41,42 @@ struct FolderTree {
     }
 
     /// Whether a catalog's own folder is one table. It takes more than for a folder inside it.
-    var isOneTable: Bool { tableFormat != nil || isUniform && files.allSatisfy { DataFileName($0.name).isPart } }
+    var isOneTable: Bool {
+        let tree = withoutStrayWorkbooks
+        return tableFormat != nil || tree.isUniform && tree.files.allSatisfy { DataFileName($0.name).isPart }
+    }
+
+    /// A workbook among a table's files is left out of it, and does not make a namespace of the folder.
+    private var withoutStrayWorkbooks: FolderTree {
+        let (all, others) = (allFiles, allFiles.filter { !$0.isWorkbook })
+        let isTable = others.count > 1 || others.contains { DataFileName($0.name).isPart }
+        return isTable && others.count < all.count ? FolderTree(path, others) : self
+    }
+
+    /// Whether a file lies in a Delta or Iceberg table.
+    func isInTableFormat(_ file: SourceFile) -> Bool {
+        let name = SourceFiles.steps(to: file.uri, from: path).first ?? ""
+        return tableFormat != nil || folders[name]?.isInTableFormat(file) == true
+    }
 
     /// The tables inside it. A file goes by its whole name where its stem would also mean something else.
-    func tables(where isWanted: (FolderTree) -> Bool) -> [[String]] {
+    /// `sheets` gives those of a workbook that has several.
+    func tables(sheets: (SourceFile) -> [String], where isWanted: (FolderTree) -> Bool) -> [[String]] {
         func stem(_ folder: String) -> String {
             folder.hasSuffix(".parquet") ? DataFileName(folder).stem : IcebergWarehouse.namespace(folder)
         }
-        let stems = Dictionary(grouping: files.map { DataFileName($0.name).stem } + folders.keys.map(stem)) { $0 }
+        let (books, others) = (files.filter(\.isWorkbook), files.filter { !$0.isWorkbook })
+        let stems = Dictionary(grouping: others.map { DataFileName($0.name).stem } + folders.keys.map(stem)) { $0 }
         func shortest(_ name: String, _ stem: String) -> String { stems[stem]?.count == 1 ? stem : name }
-        var tables = files.map { [shortest($0.name, DataFileName($0.name).stem)] }
+        var tables = others.map { [shortest($0.name, DataFileName($0.name).stem)] }
+        for book in books {
+            let name = stems[DataFileName(book.name).stem] == nil ? DataFileName(book.name).stem : book.name
+            let sheets = sheets(book)
+            tables += sheets.isEmpty ? [[name]] : sheets.map { [name, $0] }
+        }
         for (name, folder) in folders where isWanted(folder) {
-            let inside = folder.tableFormat != nil || folder.isUniform ? [[]] : folder.tables(where: isWanted)
+            let isTable = folder.tableFormat != nil || folder.withoutStrayWorkbooks.isUniform
+            let inside = isTable ? [[]] : folder.tables(sheets: sheets, where: isWanted)
             tables += inside.map { [shortest(name, stem(name))] + $0 }
         }
         return tables

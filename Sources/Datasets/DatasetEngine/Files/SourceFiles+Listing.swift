@@ -6,6 +6,7 @@ internal import Platform
 
 extension SourceFile {
     var name: String { uri.fileName }
+    var isWorkbook: Bool { format == "xlsx" }
 
     fileprivate init(_ path: String, _ status: Files.Status) {
         let mark = "\(path)|\(status.size)|\(status.modifiedNanos)|\(status.inode)"

@@ -23,6 +23,7 @@ final class Loader: Sendable {
     private let state = Lock(State())
     let answers = SharedAnswers<SourceRows>()
     let gates = SourceGates()
+    let imports = ImportLog()
     let answerEngines = AnswerEngines()
     private let deadlines = Deadlines()
     private let watches = Lock<[ObjectIdentifier: LoaderWorker]>([:])
@@ -122,7 +123,12 @@ extension Loader {
     func tables(_ catalog: CatalogSpec, in namespace: [String] = []) throws(LeibrixError) -> [[String]] {
         let answer = try ask(
             catalog, ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })])
-        return answer["tables"]?.all { $0.all(\.string) } ?? []
+        let tables = answer["tables"]?.all { $0.all(\.string) } ?? []
+        if namespace.isEmpty {
+            let skipped = answer["skipped"]?.all(\.string) ?? []
+            imports.listed(catalog.key, tables: tables, skipped: skipped, atMicros: configuration.clock.wallMicros())
+        }
+        return tables
     }
 
     /// With `suggestsEpochs`, returns the options that cut a large table into epochs.

@@ -4,7 +4,7 @@
 //
 //   do       with                                     answer
 //   greet                                             {}
-//   tables   catalog                                  tables
+//   tables   catalog                                  tables; of files also skipped
 //   poll     catalog, table, snapshot                 mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec, suggests                  schema; time_column and granularity, for a large table
@@ -72,6 +72,7 @@ final class LoaderService: Sendable {
         do throws(LeibrixError) {
             switch request["do"]?.string {
             case "tables":
+                if let files = adapter as? FilesAdapter { return try files.listingMessage(in: table, connection) }
                 return [
                     "tables": .array(try adapter.tables(in: table, connection).map { .array($0.map { .string($0) }) })
                 ]

@@ -30,6 +30,8 @@ struct LoadOutline: Sendable {
     var isEviction = false
     /// Epochs that become READY without being loaded, with the bytes that they would take.
     var skipped: [(epoch: PlannedEpoch, bytes: Int64)] = []
+    /// nil where the source was not read.
+    var fileNotes: [FileNote]?
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
@@ -41,7 +43,7 @@ extension LoadPlan {
         LoadOutline(
             dataset: dataset, snapshotID: table.snapshotID, mark: table.mark, timeColumn: keys.timeColumn, columns: columns, loads: loads,
             kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
-            reusesRows: !kept.isEmpty || append != nil)
+            reusesRows: !kept.isEmpty || append != nil, fileNotes: table.fileNotes)
     }
 }
 
@@ -51,6 +53,7 @@ extension LoadOutline {
             "tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "snapshot": .optional(snapshotID), "mark": .string(mark),
             "time_column": .optional(timeColumn), "columns": .array(columns.map(\.json)), "loads": .array(loads.map(\.json)),
             "kept": .array(kept.map(\.json)), "bytes": .integer(bytes), "reuses": .bool(reusesRows),
+            "file_notes": .array((fileNotes ?? []).map(\.json)),
             "retired": .array(retired.map { .object([JSON.Member("epoch", $0.version.json), JSON.Member("reason", .string($0.reason))]) }),
         ]
     }
@@ -66,6 +69,7 @@ extension LoadOutline {
         self.init(
             dataset: TenantName(tenant, name), snapshotID: json["snapshot"]?.string, mark: mark, timeColumn: json["time_column"]?.string,
             columns: columns, loads: loads, kept: kept, retired: retired, bytes: bytes, reusesRows: json["reuses"]?.bool ?? false)
+        fileNotes = json["file_notes"]?.all { FileNote(json: $0) }
     }
 }
 

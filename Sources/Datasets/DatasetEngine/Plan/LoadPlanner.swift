@@ -53,10 +53,17 @@ struct LoadPlanner {
         var table = table
         table.columns = try table.columns(selectedBy: spec)
         guard !record.columns.isEmpty else { return (table.columns, false) }
-        switch SchemaChange.between(dataset: record.columns, source: table.columns) {
+        var served = record.columns
+        if table.hasWidenedColumns {
+            let types = Dictionary(table.columns.map { ($0.foldedName, $0.type) }) { first, _ in first }
+            for index in served.indices { served[index].type = types[served[index].foldedName] ?? served[index].type }
+        }
+        let isRetyped = served != record.columns
+        switch SchemaChange.between(dataset: served, source: table.columns) {
         // All shards must have the same columns, whichever earlier schemas each has seen.
-        case .none: return (spec.isShard ? table.columns : record.columns, false)
-        case .compatible(let columns, _, let widened): return (spec.isShard ? table.columns : columns, !widened.isEmpty)
+        case .none: return (spec.isShard ? table.columns : served, isRetyped)
+        case .compatible(let columns, _, let widened):
+            return (spec.isShard ? table.columns : columns, isRetyped || !widened.isEmpty)
         case .incompatible(let reason):
             throw LeibrixError(
                 .incompatibleSchema, "the schema of \(spec.sourceName) changed incompatibly: \(reason)",

@@ -24,12 +24,31 @@ extension SourceTable {
 
 extension ColumnDefinition {
     /// For a type that segments do not hold: the one that stands in for it, and the conversion.
-    var storedForm: (type: DataType, sql: String)? {
-        let cell = sqlIdentifier(name)
-        return switch type.base {
-        case .other("GEOMETRY"): (.blob, "ST_AsWKB(\(cell))")
-        case .other("VARIANT"): (.json, "CASE WHEN \(cell) IS NOT NULL THEN \(cell)::JSON END")
-        default: nil
+    var storedForm: (type: DataType, sql: String)? { Self.storedForm(type, sqlIdentifier(name), depth: 0) }
+
+    /// A cast of the whole would make JSON's null of a NULL inside.
+    private static func storedForm(_ type: DataType, _ cell: String, depth: Int) -> (type: DataType, sql: String)? {
+        let item = "__lbx_item\(depth)"
+        switch type.base {
+        case .other("GEOMETRY"): return (.blob, "ST_AsWKB(\(cell))")
+        case .other("VARIANT"): return (.json, "CASE WHEN \(cell) IS NOT NULL THEN \(cell)::JSON END")
+        case .list(let element):
+            guard let form = storedForm(element, item, depth: depth + 1) else { return nil }
+            return (.list(form.type), "list_transform(\(cell), lambda \(item): \(form.sql))")
+        case .map(let key, let value):
+            guard let form = storedForm(value, item, depth: depth + 1) else { return nil }
+            let values = "list_transform(map_values(\(cell)), lambda \(item): \(form.sql))"
+            return (.map(key: key, value: form.type), "map(map_keys(\(cell)), \(values))")
+        case .structure(let fields):
+            let cells = fields.map { SQLText.field([$0.name], of: cell) }
+            let forms = zip(fields, cells).map { storedForm($0.type, $1, depth: depth) }
+            guard forms.contains(where: { $0 != nil }) else { return nil }
+            let members = fields.indices.map { "\(sqlIdentifier(fields[$0].name)) := \(forms[$0]?.sql ?? cells[$0])" }
+            return (
+                .structure(zip(fields, forms).map { DataType.Field($0.name, $1?.type ?? $0.type) }),
+                "CASE WHEN \(cell) IS NOT NULL THEN struct_pack(\(members.joined(separator: ", "))) END"
+            )
+        default: return nil
         }
     }
 }

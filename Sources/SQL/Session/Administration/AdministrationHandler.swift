@@ -74,6 +74,7 @@ struct AdministrationHandler: StatementWork {
             return DatasetReaders(context: context, dataset: dataset).dropWarning
         case .refreshDataset(let name):
             try await datasets.refreshDataset(context.names.requireDataset(name).key)
+            return try (datasets as? any DatasetDefinitions)?.fileNotice(of: context.names.requireDataset(name).key)
         default: break
         }
         return nil

@@ -48,6 +48,7 @@ struct DatasetImport {
                 {
                     pending = try plan.items(inside) + pending
                 } else {
+                    datasets.noteFailedImport(of: [catalog] + table, as: name, error)
                     report.append(names + ["FAILED", nil, nil, error.message + (error.hint.map { ". " + $0 } ?? "")])
                 }
             }

@@ -32,13 +32,18 @@ extension ShowHandler {
         FROM q LEFT JOIN o ON o.stream = q.name ORDER BY 1
         """
 
-    /// DESCRIBE [EXTENDED] of a source, stream, view or sink as a query; nil where something else is described.
+    /// DESCRIBE [EXTENDED] of a source, stream, view, sink or dataset as a query; nil where something else is described.
     func describeStream(_ parsed: ParsedQuery) throws(LeibrixError) -> String? {
         guard let streams = context.server.streams else { return nil }
         var tokens = parsed.text.tokens.dropFirst().filter { $0.kind != .end && $0.kind != .semicolon }[...]
         let isExtended = tokens.count > 1 && tokens.first.map { parsed.text.isWord($0, "extended") } ?? false
         if isExtended { tokens = tokens.dropFirst() }
-        guard let name = StreamExplainHandler(context).objectName(Array(tokens), parsed.text), let object = context.names.streamObject(name) else { return nil }
+        guard let name = StreamExplainHandler(context).objectName(Array(tokens), parsed.text) else { return nil }
+        guard let object = context.names.streamObject(name) else {
+            // PostgreSQL's grammar has no DESCRIBE of a name, and a query is checked for privileges.
+            guard !isExtended, let dataset = try? context.names.dataset(name) else { return nil }
+            return "DESCRIBE SELECT * FROM \(sqlIdentifier(dataset.schema)).\(sqlIdentifier(dataset.name))"
+        }
         let columns = object.kind == .sink ? streams.columns(of: object.input ?? "") ?? (try? streams.explain(named: object.name).explanation.columns) : streams.columns(of: object.name)
         var rows = (columns ?? []).map { column -> [String?] in
             let isTime = column.name == object.eventTime?.column

@@ -136,11 +136,13 @@ extension UserRecord: ControlRecordCoding {
 
 extension DatasetRecord: ControlRecordCoding {
     package var json: JSON {
-        [
+        let always: JSON = [
             "spec": spec.json, "columns": .array(columns.map(\.json)), "snapshot_id": .optional(snapshotID),
             "source_mark": .optional(sourceMark), "created_micros": .integer(createdMicros),
             "flipped_micros": .optional(flippedMicros),
         ]
+        guard !fileNotes.isEmpty else { return always }
+        return .object((always.members ?? []) + [JSON.Member("file_notes", .array(fileNotes.map(\.json)))])
     }
 
     package init?(json: JSON) {
@@ -152,6 +154,7 @@ extension DatasetRecord: ControlRecordCoding {
         self.init(
             spec: spec, columns: definitions, snapshotID: json["snapshot_id"]?.string,
             sourceMark: json["source_mark"]?.string, createdMicros: created, flippedMicros: json["flipped_micros"]?.integer)
+        fileNotes = (json["file_notes"]?.array ?? []).compactMap { FileNote(json: $0) }
     }
 }
 

@@ -10,6 +10,8 @@ public struct DatasetRecord: Sendable, Hashable {
     public var createdMicros: Int64
     /// When the READY set last changed.
     public var flippedMicros: Int64?
+    /// How the files of the READY set were read.
+    public var fileNotes: [FileNote] = []
 
     public init(
         spec: DatasetSpec, columns: [ColumnDefinition] = [], snapshotID: String? = nil, sourceMark: String? = nil,

@@ -49,6 +49,7 @@ extension DatasetSpec {
             "columns": selection.columns.isEmpty ? .null : .array(selection.columns.map { .string($0) }),
             "where": .optional(selection.filter), "time_format": .optional(selection.timeFormat),
             "files": selection.files.values.isEmpty ? .null : CatalogSpec.json(selection.files.values),
+            "widens_columns": selection.widensColumns ? .bool(true) : .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision),
         ]
@@ -60,6 +61,7 @@ extension DatasetSpec {
         selection.filter = json["where"]?.string
         selection.timeFormat = json["time_format"]?.string
         selection.files = FileOptions(CatalogSpec.strings(json["files"]))
+        selection.widensColumns = json["widens_columns"]?.bool ?? false
         comments = CatalogSpec.strings(json["comments"])
         revision = json["revision"]?.integer ?? 0
     }

@@ -14,6 +14,9 @@ public struct SourceSelection: Sendable, Hashable {
     /// Of a time column that holds numbers or text: a Unix unit, or a pattern of strptime.
     public var timeFormat: String?
     public var files = FileOptions()
+    /// Whether columns of text files get exact decimals, and widen when later values need it. False in the definitions
+    /// of earlier releases, which keep their types.
+    public var widensColumns = false
 
     /// Microseconds in one unit of a numeric time column; nil when `timeFormat` is a pattern.
     public var unixUnitMicros: Int64? { Self.unixUnits[timeFormat ?? "unix"] }

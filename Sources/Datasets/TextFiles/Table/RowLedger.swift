@@ -1,0 +1,232 @@
+// Accounts for every record of a CSV file or sheet: it is blank, the header, a row, or skipped with a note of its line.
+// Anything else is an error.
+internal import Base
+internal import Catalog
+
+struct RowLedger {
+    private static let totalLabels = ["total", "totals", "grand total", "sum", "summe", "gesamt", "totale", "totaal"]
+        .map { Array($0.utf8) }
+
+    private let header: HeaderGuess
+    private let dialect: CSVDialect?
+    private let options: FileOptions
+    private let context: ValueContext
+    private let width: Int
+    private let allowsShortRows: Bool
+    /// Whether `quote` and `skip_footer` are left to be guessed.
+    private let checksQuotes: Bool
+    private let seeksTotal: Bool
+    private var headerRowsLeft: Int
+    private var headerCells: [[UInt8]] = []
+    /// The last records, which are the footer unless more follow.
+    private var footer: [Record] = []
+    /// A total, if it turns out to be the last row.
+    private var total: Record?
+    private var firstTotalLine: Int?
+
+    private(set) var columns: [ColumnProfile]
+    private(set) var rows: Int64 = 0
+    private(set) var firstRowLine = Int.max
+    /// Those from the first row on that are not blank and not rows.
+    private(set) var skippedLines: Set<Int> = []
+    private(set) var notes: [FileNote] = []
+    /// Every line after the header is a row with all its cells.
+    private(set) var isRegular = true
+    /// A row's width or quotes were wrong, so another dialect may fit.
+    private(set) var hasMisfit = false
+
+    init(_ header: HeaderGuess, _ dialect: CSVDialect?, _ options: FileOptions, _ context: ValueContext) {
+        (self.header, self.dialect, self.options, self.context) = (header, dialect, options, context)
+        (width, allowsShortRows) = (header.names.count, options.allowsShortRows)
+        (checksQuotes, seeksTotal) = (options.quote == nil, options.skipFooter == nil)
+        headerRowsLeft = header.hasHeader ? options.headerRows ?? 1 : 0
+        columns = header.names.map { _ in ColumnProfile() }
+    }
+
+    mutating func read(_ scanner: inout some RecordScanner) throws(LeibrixError) {
+        var record = Record()
+        let footerRows = options.skipFooter ?? 0
+        while try scanner.read(into: &record) {
+            if record.isBlank {
+                isRegular = false
+            } else if record.line < header.line {
+                // A stray quote may have made a title of the first rows.
+                if record.flaw != nil, record.lastLine > record.line { try check(record) }
+                note(record, "a title above the header", option: "skip = \(header.line - 1)")
+            } else if headerRowsLeft > 0 {
+                try readHeader(record)
+            } else if footerRows == 0 {
+                try readRow(record)
+            } else {
+                footer.append(record.detached)
+                if footer.count > footerRows { try readRow(footer.removeFirst()) }
+            }
+        }
+        for record in footer { try skip(record, "the footer", option: "skip_footer = \(footerRows)") }
+        try finishTotal()
+    }
+
+    private mutating func readHeader(_ record: Record) throws(LeibrixError) {
+        headerRowsLeft -= 1
+        guard record.line == header.line else { return note(record, "a further row of the header", option: nil) }
+        try check(record)
+        headerCells = record.cells.map { Array(record.bytes[$0.start..<$0.end]) }
+    }
+
+    private mutating func readRow(_ record: Record) throws(LeibrixError) {
+        if record.cells.count != width || record.flaw != nil || record.lastLine > record.line { try check(record) }
+        if repeatsHeader(record) { return try skip(record, "a repetition of the header", option: nil) }
+        if let held = exchange(&total, with: nil) {
+            if hasTotalLabel(held) { firstTotalLine = firstTotalLine ?? held.line }
+            add(held)
+        }
+        if seeksTotal, rows > 1, hasTotalLabel(record) || record.isBlank(record.cells[0]) && columns[0].count == rows {
+            total = record.detached
+        } else {
+            add(record)
+        }
+    }
+
+    private mutating func add(_ record: Record) {
+        if rows == 0 { firstRowLine = record.line }
+        rows += 1
+        for index in 0..<min(width, record.cells.count) {
+            columns[index].add(record.cells[index], in: record.bytes, line: record.line, context)
+        }
+    }
+
+    private mutating func check(_ record: Record) throws(LeibrixError) {
+        isRegular = false
+        var (cause, hint): (String, String)
+        if let flaw = record.flaw {
+            (cause, hint) = (flaw, "Correct it, read quotes as text with quote = 'none', or say that a backslash ")
+            hint += "escapes them with escape = '\\'."
+        } else if checksQuotes, swallowsRows(record) {
+            cause = "a quote here ends on line \(record.lastLine), but each line between has the cells of a row"
+            hint = "Say which it is: quote = 'none' reads rows, and quote = '\"' one cell of several lines."
+        } else if record.cells.count < width, !allowsShortRows {
+            cause = "Columns expected: \(width), found: \(record.cells.count), in \(Self.excerpt(record))"
+            hint = "If the file is not cut, short_rows = true fills short rows with NULL, and skip_footer = 1 skips a "
+            hint += "last line that is no row."
+        } else if record.cells.dropFirst(width).contains(where: { !record.isBlank($0) }) {
+            cause = "Columns expected: \(width), found: \(record.cells.count), in \(Self.excerpt(record))"
+            hint = "Put quotes around cells that have the delimiter, or give the layout with the options delimiter, "
+            hint += "skip and header" + (width == 1 ? "; for a file of one column, delimiter = 'none'." : ".")
+        } else {
+            return
+        }
+        hasMisfit = true
+        throw .malformed(line: record.line, cause, hint: hint)
+    }
+
+    /// Whether the lines of a quoted cell would be complete rows if its quotes were inch marks. Prose has spaces after
+    /// its commas.
+    private func swallowsRows(_ record: Record) -> Bool {
+        guard let delimiter = dialect?.delimiter, width > 1, record.lastLine > record.line else { return false }
+        return record.cells.contains { cell in
+            let bytes = record.bytes[cell.start..<cell.end]
+            let lines = bytes.split(separator: Byte.lineFeed, omittingEmptySubsequences: false)
+            let counts = lines.map { line in line.count { $0 == delimiter } }
+            let isProse = zip(bytes, bytes.dropFirst()).contains { $0 == delimiter && $1 == Byte.space }
+            guard counts.count > 1, delimiter == Byte.tab || !isProse && width + counts.count > 4 else { return false }
+            return cell.column + counts[0] == width - 1 && counts[counts.count - 1] == cell.column
+                && counts.dropFirst().dropLast().allSatisfy { $0 == width - 1 }
+        }
+    }
+
+    /// Files that were concatenated have it, perhaps with a byte order mark.
+    private func repeatsHeader(_ record: Record) -> Bool {
+        guard headerCells.count > 1, record.cells.count == width else { return false }
+        for index in (0..<width).reversed() {
+            let cell = record.cells[index]
+            let isMarked = index == 0 && record.bytes[cell.start..<cell.end].starts(with: [0xEF, 0xBB, 0xBF])
+            guard record.bytes.spells(headerCells[index], in: cell.start + (isMarked ? 3 : 0)..<cell.end) else {
+                return false
+            }
+        }
+        return true
+    }
+
+    private func hasTotalLabel(_ record: Record) -> Bool {
+        guard let cell = record.cells.first(where: { !record.isBlank($0) }) else { return false }
+        let range = record.bytes.trimmed(cell)
+        guard record.bytes[range.lowerBound].isLetter else { return false }
+        for label in Self.totalLabels where label.count <= range.count {
+            let end = range.lowerBound + label.count
+            guard record.bytes.spells(label, in: range.lowerBound..<end, ignoringCase: true) else { continue }
+            if end == range.upperBound || record.bytes[end] == Byte.colon || record.bytes[end] == Byte.space {
+                return true
+            }
+        }
+        return false
+    }
+
+    /// A last row is skipped only where it is the one total, and has the sum of a column.
+    private mutating func finishTotal() throws(LeibrixError) {
+        if let held = total {
+            let sums = zip(held.cells, columns).count { Self.isSum($0, of: $1, in: held) }
+            if firstTotalLine == nil, sums > 0, hasTotalLabel(held) {
+                return try skip(held, "the total of the rows above", option: "skip_footer = 0")
+            }
+            if sums > 0 || hasTotalLabel(held) { firstTotalLine = firstTotalLine ?? held.line }
+            add(held)
+        }
+        guard let line = firstTotalLine else { return }
+        let option = line == total?.line ? "skip_footer = 1" : nil
+        notes.append(FileNote(.warning, "this row looks like a total, and is read as data", line: line, option: option))
+    }
+
+    private static func isSum(_ cell: Cell, of column: ColumnProfile, in record: Record) -> Bool {
+        let range = record.bytes.trimmed(cell)
+        guard column.count > 1, !range.isEmpty,
+            let number = NumberText(record.bytes, range, isNative: cell.kind == .number)
+        else { return false }
+        let readings =
+            [number.value] + (number.traits.has([.pointOrThousands, .commaOrThousands]) ? [number.decimal.value] : [])
+        return [true, false].map { column.digits(hasDecimalComma: $0).sum }.contains { sum in
+            sum != 0 && readings.contains { abs($0 - sum) <= max(0.011, abs(sum) * 1e-9) }
+        }
+    }
+
+    private mutating func skip(_ record: Record, _ what: String, option: String?) throws(LeibrixError) {
+        guard skippedLines.count < TextFileLimits.skippedRowsMax else {
+            throw LeibrixError(
+                .limitExceeded, "the header is repeated more than \(TextFileLimits.skippedRowsMax) times, the limit",
+                hint: "Remove the repetitions."
+            ).at(line: record.line)
+        }
+        skippedLines.insert(record.line)
+        note(record, what, option: option)
+    }
+
+    private mutating func note(_ record: Record, _ what: String, option: String?) {
+        isRegular = false
+        guard notes.count <= TextFileLimits.notesMax else { return }
+        notes.append(FileNote(.skipped, what, line: record.line, value: Self.text(record), option: option))
+    }
+
+    private static func text(_ record: Record) -> String {
+        String(
+            record.cells.prefix(20).filter { !record.isBlank($0) }.map { record.text($0) }.joined(separator: ", ")
+                .prefix(60))
+    }
+
+    private static func excerpt(_ record: Record) -> String { sqlString(text(record)) }
+
+    /// A first row whose texts are the only ones in columns of numbers or dates: units, or the rest of the header.
+    var secondHeader: LeibrixError? {
+        let typed = columns.filter { $0.count - $0.textCount >= 2 && $0.textCount <= 1 }
+        let isFirst = { (column: ColumnProfile, kind: Traits) in column.examples[kind]?.line == firstRowLine }
+        let hasValue = columns.contains { column in
+            Traits.kinds.subtracting(.text).each.contains { isFirst(column, $0) }
+        }
+        guard header.hasHeader, options.headerRows == nil, !hasValue,
+            let unit = typed.first(where: { isFirst($0, .text) })?.examples[.text]
+        else { return nil }
+        return .malformed(
+            line: firstRowLine,
+            "\(sqlString(unit.value)) stands above numbers or dates, so this line may be a row, a "
+                + "second row of the header, or the header below a title",
+            hint: "Say which with header_rows = 1, header_rows = 2 or skip = \(firstRowLine - 1).")
+    }
+}
