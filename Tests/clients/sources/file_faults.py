@@ -15,7 +15,7 @@ from decimal import Decimal as D
 
 from check import check, checked, done, equal
 from cloud import until
-from imports import Up, catalog, count, encoded, ids, load, refused, rows, write
+from imports import Up, catalog, count, ids, load, refused, rows, write
 from own_server import Server
 
 import pyarrow as pa
@@ -82,6 +82,8 @@ READ = {
                      [("10.11.12", "3.10", "1.10", D("1.1")), ("12.10.11", "3.9", "2.0", -2.5)]),
     "digits.csv": ("a,b,c\n9007199254740993.0,1700000000.123456789,1.10\n",
                    [(D(9007199254740993), D("1700000000.123456789"), D("1.1"))]),
+    "spaced.csv": ("n;t\n1\u00a0200;2024-01-01T10:00:00UTC\n",
+                   [(1200, dt.datetime(2024, 1, 1, 10, tzinfo=dt.timezone.utc))]),
     "digits.jsonl": ('{"a":123456789012345678901,"b":9007199254740993}\n{"a":1,"b":0.5}\n',
                      [(1, D("0.5")), (123456789012345678901, 9007199254740993)]),
     "inches.tsv": ('id\ttitle\n1\t"Heroes\n2\tplain\n3\t12 inch"\n', [(1, '"Heroes'), (2, "plain"), (3, '12 inch"')]),
@@ -165,7 +167,7 @@ with Server(program, folder, "--memory", "1GB") as server:
     @checked
     def _():
         """what is skipped or guessed is reported with its line, and REFRESH gives a notice"""
-        equal([note[:2] for note in notes(load(server, f"{files}.book"), "skipped")], [("book.xlsx", 1), ("book.xlsx", 7)])
+        equal([note[1] for note in notes(load(server, f"{files}.book"), "skipped")], [1, 7])
         equal(read("title_lf", skip=2), TEA)
         connection, notices = server.connect(), []
         connection.add_notice_handler(lambda notice: notices.append(notice.message_primary))
@@ -195,7 +197,7 @@ with Server(program, folder, "--memory", "1GB") as server:
         equal(refreshed(name, {"pay/2024-06.csv": "id,amt\n3,1000\n"})[2], (3, 1000))
         facts = load(server, f"{files}.facts")
         equal(refreshed(facts, {"facts/staff.parquet": pa.table({"name": ["Ana"]})}), [(0,)])
-        write(lake, {"facts/part-1.parquet": ids(1, 2**53 + 1), "facts/part-2.parquet": encoded(pa.table({"id": [0.5]}))})
+        write(lake, {"facts/part-1.parquet": ids(1, 2**53 + 1), "facts/part-2.parquet": pa.table({"id": [0.5]})})
         refused(server, f"CREATE DATASET x FROM {files}.facts", "part-1.parquet", "9007199254740993")
 
     @checked
@@ -219,7 +221,8 @@ with Server(program, folder, "--memory", "1GB") as server:
         refused(server, f"CREATE DATASET x FROM {files}.alike WITH (union_files = false)", "not one table")
         equal(read('two"."A & B'), [(1,)])
         refused(server, f"CREATE DATASET x FROM {files}.two", "several sheets")
-        equal(rows(server, "SELECT source, dataset FROM leibrix.imports WHERE state = 'FAILED'"), [(f"{files}.page", "page")])
+        equal(rows(server, "SELECT source, dataset FROM leibrix.imports WHERE state = 'FAILED'"),
+              [(f"{files}.page", "page")])
 
     @checked
     def _():
@@ -290,7 +293,8 @@ def _():
 @checked
 def _():
     """leibrix up names what it skips, counts failures, spells hints as flags, and picks up new tables"""
-    write(source := f"{folder}/exports", {"a.csv": TABLE, "days.csv": "d\n01/02/2024\n", "old.xls": "?", "book.xlsx": READ["mac.xlsx"][0]})
+    write(source := f"{folder}/exports", {"a.csv": TABLE, "days.csv": "d\n01/02/2024\n", "old.xls": "?",
+                                          "book.xlsx": READ["mac.xlsx"][0]})
     with Up(program, f"{folder}/up", source, "--refresh", "1s") as up:
         until(lambda: "datasets are READY" in up.output())
         for text in "--with date_order=dmy", "old.xls", "2 of 3 datasets are READY", "1 failed; 1 file is not read":

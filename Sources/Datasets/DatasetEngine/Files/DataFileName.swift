@@ -47,7 +47,9 @@ struct DataFileName {
     /// The words of its name other than months: equal for `sales_2024_jan` and `Sales-2024-02`, and empty for a part.
     var series: String {
         let words = isPart ? [] : stem.lowercased().split { !$0.isLetter }
-        return words.filter { word in word.count > 1 && !Self.periods.contains(word) }.joined(separator: " ")
+        return words.filter { word in
+            word.count > 1 && !Self.periods.contains(word) && (format != nil || word != suffix)
+        }.joined(separator: " ")
     }
 
     private static let periods = Set(

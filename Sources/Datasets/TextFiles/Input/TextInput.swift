@@ -89,7 +89,7 @@ final class TextInput {
         LeibrixError(
             .invalidValue, encoding.isUTF8 ? "the text is not UTF-8" : "the text is cut, or in another encoding",
             hint: "Save it as UTF-8, or name its code page: encoding = 'windows-1252' for Western Europe, "
-                + "'windows-1250' for Central Europe, 'windows-1251' for Cyrillic, 'shift_jis', 'gbk' and so on.",
+                + "encoding = 'windows-1250' for Central Europe, encoding = 'windows-1251' for Cyrillic, and so on.",
             sqlState: Self.encodingState)
     }
 

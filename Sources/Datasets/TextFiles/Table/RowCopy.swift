@@ -153,10 +153,11 @@ struct RowCopy: ~Copyable {
     mutating func finish() throws(LeibrixError) -> String {
         try flush()
         let types = zip(columns, forms).enumerated().map {
-            ", c\($0): \(sqlString($1.1 == .json ? "VARCHAR" : "\($1.0.type)"))"
+            ", c\($0): \(sqlString($1.1 == .json || $1.0.type.needsOwnCast ? "VARCHAR" : "\($1.0.type)"))"
         }
         let cells = zip(columns, forms).enumerated().map { index, column in
             let json = "CAST(c\(index) AS JSON)"
+            if column.0.type.needsOwnCast { return "CAST(c\(index) AS \(column.0.type))" }
             guard column.1 == .json else { return "c\(index)" }
             return column.0.type == .json
                 ? json : "from_json(c\(index), \(sqlString(JSON.string("\(column.0.type)").text())))"
@@ -169,4 +170,9 @@ struct RowCopy: ~Copyable {
               max_line_size = \(lineBytes), buffer_size = \(max(lineBytes * 2, 8 << 20)))
             """
     }
+}
+
+extension DataType {
+    /// DuckDB's CSV reader makes NULL of a value that it cannot convert to these, where CAST fails.
+    var needsOwnCast: Bool { self == .timestampTZ || self == .timestampNanos }
 }

@@ -69,7 +69,7 @@ struct RowLedger {
     private mutating func readHeader(_ record: Record) throws(LeibrixError) {
         headerRowsLeft -= 1
         guard record.line == header.line else { return note(record, "a further row of the header", option: nil) }
-        try check(record)
+        if record.flaw != nil || record.lastLine > record.line { try check(record) }
         headerCells = record.cells.map { Array(record.bytes[$0.start..<$0.end]) }
     }
 

@@ -114,9 +114,11 @@ private struct DirectScan: Hashable {
         for (index, target) in reading.targets.enumerated() {
             let (type, traits) = (columns[target].type, profile.columns[index].traits)
             guard Self.isPlain(traits, as: type, reading.rules[index]) else { return nil }
-            if index < profile.ownCount { types.append("__c\(index): \(sqlString("\(type)"))") }
-            cells[target] =
-                index < profile.ownCount ? "__c\(index)" : "CAST(\(sqlIdentifier(profile.names[index])) AS \(type))"
+            let isOwn = index < profile.ownCount
+            let read: DataType = type.needsOwnCast ? .varchar : type
+            if isOwn { types.append("__c\(index): \(sqlString(read.description))") }
+            let cell = isOwn ? "__c\(index)" : sqlIdentifier(profile.names[index])
+            cells[target] = "CAST(\(cell) AS \(type))"
         }
         guard profile.partitions.cells.allSatisfy({ $0.end > $0.start }) else { return nil }
         selection = cells.joined(separator: ", ")

@@ -83,7 +83,7 @@ struct ColumnProfile: Sendable {
         guard cell.kind != .nested else {
             count += 1
             shape.add(bytes, range)
-            return note([.nested, .needsRewrite], bytes, range, line)
+            return note(Traits.nested.union(.needsRewrite), bytes, range, line)
         }
         guard !context.isMissing(bytes, range) else { return traits.add(.needsRewrite, if: cell.end > cell.start) }
         count += 1
@@ -106,13 +106,13 @@ struct ColumnProfile: Sendable {
             found = ValueContext.word(bytes, range)
             if found == .text { textCount += 1 }
         }
-        found.add(.code, if: cell.kind == .string && found.has([.number, .boolean, .notFinite]))
+        found.add(.code, if: cell.kind == .string && found.has(Traits.number.union(.boolean).union(.notFinite)))
         found.add(.needsRewrite, if: range.count < cell.end - cell.start)
         note(found, bytes, range, line)
     }
 
     private mutating func add(_ number: NumberText, _ bytes: [UInt8], _ range: Range<Int>, _ line: Int) {
-        if number.traits.has([.pointOrThousands, .commaOrThousands]) {
+        if number.traits.has(Traits.pointOrThousands.union(.commaOrThousands)) {
             let isPoint = number.traits.has(.pointOrThousands)
             withPoint.add(isPoint ? number.decimal : number)
             withComma.add(isPoint ? number : number.decimal)

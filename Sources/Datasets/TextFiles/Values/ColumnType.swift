@@ -170,9 +170,18 @@ struct ColumnType {
         notes.append(padded.note(.guess, evidence.name, message, option: evidence.declaration("text")))
     }
 
+    private static func hasUnit(_ text: String) -> Bool {
+        let bare = text.filter { !$0.isCurrencySymbol && $0 != "%" }
+        return bare.count < text.count && ColumnProfile.traits(of: bare).has(.number)
+    }
+
     /// Says why a column that is mostly numbers or dates is text.
     private mutating func noteText() {
         let (count, texts) = evidence.parts.reduce((0, 0)) { ($0.0 + $1.profile.count, $0.1 + $1.profile.textCount) }
+        if type == .varchar, texts * 2 > count, let found = evidence.first(.text), Self.hasUnit(found.example.value) {
+            let message = "the column is text because its numbers have a currency or percent sign"
+            notes.append(found.note(.warning, evidence.name, message, option: nil))
+        }
         guard type == .varchar, count > 0, texts * 2 <= count else { return }
         if let found = evidence.first(.text) {
             let option = "null_values = \(sqlString(found.example.value))"

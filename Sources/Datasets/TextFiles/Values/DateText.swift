@@ -61,7 +61,7 @@ struct DateText {
         else { return nil }
         self.clock = clock
         traits.add(clock.traits)
-        if clock.traits.has(.zonedTimestamp) { traits.remove(.date) }
+        if clock.traits.has(.zonedTimestamp) { traits.rawValue &= ~Traits.date.rawValue }
     }
 
     private static func isAmbiguous(year: Int, _ nearYear: Int) -> Bool {
@@ -197,6 +197,7 @@ struct ClockText {
             guard (1...12).contains(hour) else { return nil }
             (hour, end, traits) = (hour % 12 + (isAfternoon ? 12 : 0), at, traits.union(.needsRewrite))
         } else if at + 1 == end && bytes[at] == UInt8(ascii: "Z") || bytes.spells(Self.utc, in: at..<end) {
+            traits.add(.needsRewrite, if: at + 1 < end)
             (zoneMinutes, end) = (0, at)
         } else if at < end, bytes[at] == Byte.plus || bytes[at] == Byte.minus {
             let sign = bytes[at]

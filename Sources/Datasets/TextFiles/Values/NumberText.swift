@@ -31,7 +31,7 @@ struct NumberText {
         let end = range.upperBound
         guard range.count <= 64 else { return nil }
         isNegative = bytes[at] == Byte.minus
-        traits.add([.code, .needsRewrite], if: bytes[at] == Byte.plus)
+        traits.add(Traits.code.union(.needsRewrite), if: bytes[at] == Byte.plus)
         if isNegative || bytes[at] == Byte.plus {
             at += 1
         } else if bytes[at] == 0xE2, bytes[range].starts(with: "\u{2212}".utf8) {
@@ -73,7 +73,7 @@ struct NumberText {
         return at - start
     }
 
-    /// No-break spaces count as spaces.
+    /// Both no-break spaces give 0xA0.
     private static func separator(_ bytes: [UInt8], _ at: inout Int, _ end: Int) -> UInt8? {
         let byte = bytes[at]
         if byte == Byte.point || byte == Byte.comma || byte == Byte.space || byte == UInt8(ascii: "'") {
@@ -83,7 +83,7 @@ struct NumberText {
         guard byte >= 0xC2 else { return nil }
         for space: [UInt8] in [[0xC2, 0xA0], [0xE2, 0x80, 0xAF]] where bytes[at..<end].starts(with: space) {
             at += space.count
-            return Byte.space
+            return 0xA0
         }
         return nil
     }
@@ -103,15 +103,15 @@ struct NumberText {
 
     private mutating func classify(_ bytes: [UInt8], _ range: Range<Int>) {
         if mark != 0 {
-            traits.add(mark == Byte.point ? .decimalPoint : [.decimalComma, .needsRewrite])
+            traits.add(mark == Byte.point ? .decimalPoint : Traits.decimalComma.union(.needsRewrite))
             traits.add(.trailingZero, if: scale == 2 && trailingZeros == 1)
             traits.add(.oneDecimal, if: scale == 1)
         } else if wholeDigits <= 6, group == Byte.point || group == Byte.comma {
-            traits.add(group == Byte.point ? .pointOrThousands : [.commaOrThousands, .needsRewrite])
-        } else if group != 0 {
-            traits.add(
-                group == Byte.comma
-                    ? .decimalPoint : group == Byte.point ? [.looseGroups, .decimalComma] : .looseGroups)
+            traits.add(group == Byte.point ? .pointOrThousands : Traits.commaOrThousands.union(.needsRewrite))
+        } else {
+            traits.add(.decimalPoint, if: group == Byte.comma)
+            traits.add(.decimalComma, if: group == Byte.point)
+            traits.add(.looseGroups, if: group == Byte.point || group == Byte.space)
         }
         traits.add(.needsRewrite, if: group != 0 && !traits.has(.pointOrThousands))
         guard wholeDigits + scale > 4 else { return }

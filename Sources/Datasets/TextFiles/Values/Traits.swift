@@ -61,7 +61,11 @@ struct Traits: OptionSet, Sendable, Hashable {
     static var paddedPairs: Traits { Traits(rawValue: 1 << 37) }
 
     /// Each trait by itself.
-    var each: [Traits] { (0..<64).map { Traits(rawValue: 1 << $0) }.filter { contains($0) } }
+    var each: [Traits] { (0..<64).map { Traits(rawValue: 1 << $0) }.filter { has($0) } }
+
+    // These run for every cell. In debug builds OptionSet's own, and its array literals, are generic calls that allocate.
+    static func == (one: Traits, other: Traits) -> Bool { one.rawValue == other.rawValue }
+    func union(_ other: Traits) -> Traits { Traits(rawValue: rawValue | other.rawValue) }
 
     /// Whether it has any of them.
     @inline(__always) func has(_ wanted: Traits) -> Bool { rawValue & wanted.rawValue != 0 }

@@ -34,6 +34,8 @@ extension QueryPlanner {
     /// The engine would find c26 for "C26".
     private func refuseOtherCase(_ text: SQLText) throws(LeibrixError) {
         for name in text.quotedRelations where name.parts.count <= 3 {
+            // A source's table, as in CREATE DATASET d FROM files.book."Sheet1", is no relation.
+            if name.parts.count == 3, context.names.catalogIsNoSchema(name.parts[0].name, at: nil) != nil { continue }
             guard try context.names.lookup(name) == nil, context.names.streamObject(name) == nil,
                 try context.names.dataset(name) == nil
             else { continue }
