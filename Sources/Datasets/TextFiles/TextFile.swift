@@ -16,6 +16,8 @@ public struct TextFile: Sendable, Hashable {
     public var sheet: String?
     /// When a local file was last written. An object in a bucket is never seen half written.
     public var modifiedNanos: Int64?
+    /// Each JSON object is one value, in the column `json`.
+    var keepsObjectsWhole = false
 
     public init(_ member: TableMember, pattern: String, format: Format, version: String, partitionFolders: [String]) {
         (self.member, self.pattern, self.format) = (member, pattern, format)

@@ -15,6 +15,7 @@ struct JSONScanner: RecordScanner {
     private var state: State
     /// The keys that lead to the array.
     private let path: [String]
+    private let keepsObjectsWhole: Bool
     /// In the order in which they were met, which is that of the columns.
     private(set) var keys: [[UInt8]] = []
     private var columns: [[UInt8]: Int] = [:]
@@ -24,7 +25,8 @@ struct JSONScanner: RecordScanner {
     private var members: [(key: Cell, value: Cell?)] = []
 
     /// Without `arrayPath`, each top-level value is a row.
-    init(_ input: TextInput, arrayPath: [String]?) {
+    init(_ input: TextInput, arrayPath: [String]?, keepsObjectsWhole: Bool) {
+        self.keepsObjectsWhole = keepsObjectsWhole
         window = JSONWindow(input)
         (state, path) = (arrayPath == nil ? .inValues : .beforeArray, arrayPath ?? [])
     }
@@ -86,9 +88,10 @@ struct JSONScanner: RecordScanner {
     private mutating func readRow(into record: inout Record) throws(LeibrixError) {
         var members = exchange(&self.members, with: [])
         defer { self.members = members }
+        let splitsObjects = !keepsObjectsWhole
         let whole: Cell? = try window.step(&record.bytes) { cursor in
             members.removeAll(keepingCapacity: true)
-            guard try cursor.take("{") else { return try cursor.value() }
+            guard splitsObjects, try cursor.take("{") else { return try cursor.value() }
             while try cursor.hasItem(isFirst: members.isEmpty, closedBy: "}") {
                 members.append((try cursor.key(), try cursor.value(depth: 1)))
             }

@@ -66,7 +66,8 @@ struct FileLayout: Sendable {
         }
         switch source {
         case .csv(let csv): return CSVScanner(try input(), csv.dialect, skipping: csv.skippedLines)
-        case .json(let json): return JSONScanner(try input(), arrayPath: json.arrayPath)
+        case .json(let json):
+            return JSONScanner(try input(), arrayPath: json.arrayPath, keepsObjectsWhole: file.keepsObjectsWhole)
         case .sheet(let survey, _):
             return try SheetScanner(file.pattern, survey, skipping: options.skip ?? 0, connection)
         }

@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import DuckDBKit
 internal import Platform
 
@@ -20,7 +21,11 @@ struct TableFiles {
     )
         throws(LeibrixError)
     {
-        var options = given
+        var (files, options) = (files, given)
+        // Earlier releases made one map of objects with over 200 keys.
+        if !served.widens, served.names == ["json"], case .map? = served.columns.first?.type {
+            for index in files.indices { files[index].keepsObjectsWhole = true }
+        }
         // A dataset whose columns are numbered has files without a header.
         let numbered = served.columns.enumerated().count { $1.name == "column\($0 + 1)" }
         if given.hasHeader == nil, numbered > 0,
