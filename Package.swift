@@ -64,6 +64,7 @@ let rooms: [Room] = [
     Room(0, "Native/CAllocations", .c),
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
+    Room(0, "Native/CDecompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
     Room(0, "Native/CLeibrix", .c),
     Room(0, "Native/CRSA", .c, links: ["crypto"]),
@@ -102,7 +103,9 @@ let rooms: [Room] = [
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
     Room(3, "Storage/Workspace", uses: ["Base", "Platform", "Catalog", "ControlStore"]),
     Room(3, "Datasets/Residency"),
-    Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
+    Room(3, "Datasets/TextFiles", uses: [
+        "CDecompress", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog",
+    ]),
     Room(3, "Datasets/DatasetEngine", uses: [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
@@ -302,8 +305,8 @@ let specialized: Set = [
     "Base", "Platform", "Columnar", "Reactor", "Doorway", "ValueFormats", "PostgresDoor", "LearnedIndex", "Caching",
 ]
 let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
-/// Small targets that simulations run for hours of their own time. Assertions stay.
-let simulated: Set = ["Platform", "Coordination"]
+/// Small targets that simulations run for hours of their own time, or that look at every byte of a file. Assertions stay.
+let simulated: Set = ["Platform", "Coordination", "TextFiles"]
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 /// Loops over rows, which call generic functions of other files: unspecialized they take a hundred times as long.
 let rowLoops: Set<String> = ["ScanKernels", "ColumnStore"]
