@@ -53,7 +53,7 @@ let rooms: [Room] = [
     Room(0, "Native/CJOSE", .c, links: ["cjose", "crypto"]),
     Room(0, "Native/CSQLite", .c, links: ["sqlite3"]),
     Room(0, "Native/CXXHash", .c),
-    Room(0, "Native/CKafka", .c, links: ["rdkafka"]),
+    Room(0, "Native/CKafka", .c, links: ["confluent-kafka"]),
     Room(0, "Native/CLibPQ", .c, links: ["pq"]),
     Room(0, "Native/CMariaDB", .c, links: ["mariadb", "zstd"]),
     Room(0, "Native/CWslay", .c, links: ["wslay", "crypto"]),
@@ -129,7 +129,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "Catalog", "Connectors",
     ]),
     Room(3, "Streams/LakeConnector", uses: [
-        "ObjectStore",
+        "ObjectStore", "ControlStore",
         "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "DuckDBKit", "Catalog", "IcebergWriter", "Connectors",
     ]),
     Room(3, "Streams/WebSocketConnector", uses: [
@@ -307,6 +307,7 @@ let cxxSettings: [CXXSetting] = [
 let unoptimized: [CXXSetting] = [.unsafeFlags(["-O0"], .when(configuration: .debug))]
 let linkPaths: [LinkerSetting] = [
     .unsafeFlags(deps.flatMap { ["-L\($0)/duckdb/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/duckdb/lib"] }),
+    .unsafeFlags(deps.flatMap { ["-L\($0)/kafka", "-Xlinker", "-rpath", "-Xlinker", "\($0)/kafka"] }),
     // Every edit ends with two links of the whole server, and lld takes a fraction of gold's time.
     .unsafeFlags(["-use-ld=lld"], .when(configuration: .debug)),
 ]
