@@ -90,7 +90,11 @@ extension Parser {
             return .administration(.alterTenant(name, options: try setOptions()))
         }
         if accept("source") { return .stream(try inStreams { (parser) throws(LeibrixError) in try parser.alterSource() }) }
-        if accept("sink") { return .stream(.pauseSink(try objectName("a sink"), isPaused: try pauseOrResume())) }
+        if accept("sink") {
+            let name = try objectName("a sink")
+            if isAt("set") { return .stream(.alterSink(name, try setOptions())) }
+            return .stream(.pauseSink(name, isPaused: try pauseOrResume()))
+        }
         if accept("mirror") {
             return .stream(.mirror(.pause(try objectName("a mirror"), isPaused: try pauseOrResume())))
         }

@@ -9,6 +9,8 @@ public enum StreamStatement: Sendable, Hashable {
     case alterSource(ObjectName, AlterSourceAction)
     /// ALTER SINK name PAUSE | RESUME
     case pauseSink(ObjectName, isPaused: Bool)
+    /// ALTER SINK name SET (option = value, …)
+    case alterSink(ObjectName, [StatementOption])
     /// RESTORE FROM CHECKPOINT n [FORCE]; `position` is the number's.
     case restore(checkpoint: Int, isForced: Bool, position: Int)
     /// REFRESH MATERIALIZED VIEW [CONCURRENTLY]
@@ -31,7 +33,7 @@ public enum StreamStatement: Sendable, Hashable {
         case .mirror(let statement): statement.tag
         case .drop(let drop): "DROP \(drop.kind.rawValue)"
         case .alterSource: "ALTER SOURCE"
-        case .pauseSink: "ALTER SINK"
+        case .pauseSink, .alterSink: "ALTER SINK"
         case .restore: "RESTORE"
         case .refreshView: "REFRESH MATERIALIZED VIEW"
         case .subscribe: "SUBSCRIBE"

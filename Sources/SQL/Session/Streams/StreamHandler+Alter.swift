@@ -39,6 +39,26 @@ extension StreamHandler {
 
     /// ALTER SINK name PAUSE | RESUME
     func setPaused(_ isPaused: Bool, sink name: SQLSyntax.ObjectName, _ host: StreamHost) async throws(LeibrixError) {
+        let object = try ownedSink(name, host)
+        try await host.pool.run { () throws(LeibrixError) in try host.setPaused(isPaused, sink: object) }
+    }
+
+    /// ALTER SINK name SET (option = value, …)
+    func alter(sink name: SQLSyntax.ObjectName, _ options: [StatementOption], _ parsed: ParsedQuery, _ host: StreamHost)
+        async throws(LeibrixError)
+    {
+        let (object, text, changes) = (try ownedSink(name, host), parsed.text.withoutSecrets, options.map(\.spec))
+        guard context.user.isAdministrator else {
+            throw LeibrixError(
+                .permissionDenied, "permission denied for options of a connector",
+                hint: "Ask an administrator: SHOW USERS lists them.", position: options[0].name.position)
+        }
+        try await host.pool.run { () throws(LeibrixError) in
+            try SinkOptions.change(changes, of: object, text: text, host)
+        }
+    }
+
+    private func ownedSink(_ name: SQLSyntax.ObjectName, _ host: StreamHost) throws(LeibrixError) -> StreamObject {
         let last = try context.names.streamName(name)
         guard let object = host.object(last.name), object.kind == .sink else {
             throw LeibrixError(
@@ -46,7 +66,7 @@ extension StreamHandler {
                 position: last.position)
         }
         try context.privileges.requireOwner(object.owner, "sink", object.name)
-        try await host.pool.run { () throws(LeibrixError) in try host.setPaused(isPaused, sink: object) }
+        return object
     }
 
     /// A view is kept up to date by itself; one that has lost its tables' changes begins anew.

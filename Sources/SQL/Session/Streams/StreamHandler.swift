@@ -80,6 +80,7 @@ struct StreamHandler: StatementWork {
         case .mirror(let mirror): return try await MirrorHandler(context).perform(mirror)
         case .alterSource(let name, let action): try await alter(name, action, parsed, host)
         case .pauseSink(let name, let isPaused): try await setPaused(isPaused, sink: name, host)
+        case .alterSink(let name, let options): try await alter(sink: name, options, parsed, host)
         case .refreshView(let name): return try await refresh(name, host)
         case .restore(let number, let isForced, let position): try await restore(number, isForced, position, host)
         case .subscribe, .explainState: throw LeibrixError(.internal, "this is no definition")

@@ -3,17 +3,27 @@ package import Columnar
 
 package enum JSONInference {
     /// Columns that hold all of the sample objects, in the order of first appearance.
-    package static func columns(of samples: [JSON]) -> [DataType.Field] {
+    package static func columns(of samples: [JSON], eventTime: String? = nil) -> [DataType.Field] {
+        var large: Set<String> = []
         var names: [String] = []
         var types: [String: DataType] = [:]
         for member in samples.flatMap({ $0.members ?? [] }) {
             let key = member.name.lowercased()
             if types[key] == nil { names.append(member.name) }
+            if case .integer(let number) = member.value, number.magnitude >= 1_000_000_000 { large.insert(key) }
             types[key] = common(types[key] ?? .null, type(of: member.value))
         }
         return names.map { name in
-            DataType.Field(name, types[name.lowercased()].flatMap { $0 == .null ? nil : $0 } ?? .varchar)
+            let key = name.lowercased()
+            let type = types[key].flatMap { $0 == .null ? nil : $0 } ?? .varchar
+            // JSON writes the amount 10.00 as 10, so whole samples do not show that a field is whole.
+            let isWhole = key == eventTime?.lowercased() || large.contains(key) || isIdentifier(name)
+            return DataType.Field(name, type == .bigInt && !isWhole ? .numeric : type)
         }
+    }
+
+    private static func isIdentifier(_ name: String) -> Bool {
+        name.lowercased() == "id" || name.lowercased().hasSuffix("_id") || name.hasSuffix("Id") || name.hasSuffix("ID")
     }
 
     private static func type(of value: JSON) -> DataType {

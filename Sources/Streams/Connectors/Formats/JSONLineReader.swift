@@ -2,7 +2,7 @@ internal import Base
 
 /// Walks over one record's bytes.
 struct JSONLineReader {
-    enum Kind { case null, word, number, string, nested }
+    typealias Kind = JSONToken.Kind
 
     private let bytes: [UInt8]
     private let start: Int

@@ -11,18 +11,25 @@ extension RecordDecoder {
         if reader.takes(UInt8(ascii: "}")) { return try reader.finish() }
         var expected = 0
         var unknown: Range<Int>?
+        var allUnknown: [ArraySlice<UInt8>] = []
         // By column, the first 64 of them.
         var seen: UInt64 = 0
         repeat {
             let start = reader.at
             let column = try column(&reader, bytes, expected)
             if let column { seen |= 1 << UInt64(column) } else if unknown == nil { unknown = start..<reader.at }
+            if column == nil, spelling != nil { allUnknown.append(bytes[start..<reader.at]) }
             try reader.expect(UInt8(ascii: ":"), "':'")
             if let column { expected = column + 1 }
             try value(&reader, bytes, column, builder)
         } while reader.takes(UInt8(ascii: ","))
         try reader.expect(UInt8(ascii: "}"), "'}'")
         try reader.finish()
+        if let spelling, !allUnknown.isEmpty {
+            let missing = fields.indices.prefix(64).filter { seen & (1 << UInt64($0)) == 0 }
+            guard let (member, column) = spelling.suspect(among: allUnknown, missing: missing) else { return }
+            return try passOver(member, missing: column)
+        }
         if let unknown { try passOver(bytes[unknown], missing: fields.indices.prefix(64).first { seen & (1 << UInt64($0)) == 0 }) }
     }
 
@@ -47,6 +54,17 @@ extension RecordDecoder {
         guard let column else { return }
         if kind == .string, hasEscapes {
             try reader.unescape(range, into: &scratch)
+        }
+        if let intercept {
+            let token = JSONToken(kind: kind, bytes: kind == .string && hasEscapes ? scratch[...] : bytes[range])
+            switch try intercept(column, token) {
+            case .standard: break
+            case .skip: return
+            case .value(let value):
+                do throws(Misfit) { return try builder.set(column, value) } catch {
+                    throw .misfit(error, fields[column], bytes[range])
+                }
+            }
         }
         do throws(Misfit) {
             switch kind {

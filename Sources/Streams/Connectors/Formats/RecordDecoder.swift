@@ -23,6 +23,10 @@ public final class RecordDecoder {
     var tracksLineEnds = false
     /// Whether JSON records are the elements of an array; nil until the input has told.
     var isArray: Bool?
+    /// Sees each JSON value of a column first, for a connector whose values have encodings of their own.
+    package var intercept: ((_ column: Int, JSONToken) throws(RecordFault) -> JSONToken.Reading)?
+    /// With this, an unknown member is refused only where it looks like a column that the record lacks.
+    package var spelling: MemberSpelling?
     var scratch: [UInt8] = []
     let names: ColumnNames
     var csv = CSVReading(RecordFormat.CSVStyle())

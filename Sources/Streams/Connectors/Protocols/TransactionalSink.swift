@@ -10,6 +10,13 @@ public import Columnar
 public protocol TransactionalSink: AnyObject {
     var batching: SinkBatching { get }
 
+    /// The columns by which rows are upserted and deleted; empty where rows are appended. Where the input has other
+    /// rows for a deleted key, the host adds them to the commit.
+    var key: [Int] { get }
+
+    /// What an operator should know although the sink goes on, such as rows that went to the dead letters.
+    var notice: String? { get }
+
     /// Connects, fences earlier writers with this identity, and returns the last epoch they committed. The identity
     /// is unique to the sink and survives restarts.
     func recover(identity: String) throws(LeibrixError) -> Int64?
@@ -24,6 +31,8 @@ public protocol TransactionalSink: AnyObject {
 }
 
 extension TransactionalSink {
+    public var key: [Int] { [] }
+    public var notice: String? { nil }
     public func resume(after epoch: Int64) throws(LeibrixError) {}
 }
 
@@ -42,7 +51,7 @@ public struct SinkRows {
     public func isDelete(_ row: Int) -> Bool { !weights.isEmpty && weights[row] < 0 }
 }
 
-/// A sink commits when `rowsMax` rows wait, when `intervalMS` has passed since its last commit, and at a checkpoint.
+/// A sink commits when `rowsMax` rows wait, when `intervalMS` has passed since its last commit, and at CHECKPOINT.
 public struct SinkBatching: Sendable {
     package static let options = ["commit_rows", "commit_interval"]
 

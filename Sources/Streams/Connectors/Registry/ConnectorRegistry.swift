@@ -158,7 +158,7 @@ public final class ConnectorRegistry: Sendable {
             .streamConnector, "there is no \(what) connector \(kind.uppercased())", hint: "There are: \(kinds.joined(separator: ", ")).", sqlState: "0A000")
     }
 
-    private static func fileName(_ name: String) -> String {
+    static func fileName(_ name: String) -> String {
         var result = ""
         for scalar in name.unicodeScalars { result += scalar == "/" || scalar == "." || scalar.value < 32 ? "_" : String(scalar) }
         return result

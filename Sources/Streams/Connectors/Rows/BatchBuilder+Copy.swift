@@ -24,4 +24,10 @@ extension BatchBuilder {
         }
         endRow()
     }
+
+    /// Overwrites a BIGINT of the row that was ended last.
+    package func replaceLast(_ column: Int, with value: Int64) {
+        precondition(count > 0 && columns[column].type == .bigInt)
+        columns[column].store(value, count - 1)
+    }
 }

@@ -40,7 +40,7 @@ extension PlanNode {
     fileprivate var hasValidity: Bool {
         switch kind {
         case .input: false
-        case .arrival(let child, let plan): plan.validity != nil || child.hasValidity
+        case .arrival(let child, let plan): plan.validity != nil || plan.isTime || child.hasValidity
         case .filter(let child, _), .project(let child, _), .group(let child, _, _), .window(let child, _, _, _), .top(let child, _), .lookup(let child, _), .over(let child, _):
             child.hasValidity
         case .union(let children): children.contains(where: \.hasValidity)

@@ -1,5 +1,5 @@
 // Each row with what a lookup has for its key when the row is worked on: a chunk's keys are asked in one call.
-// Nothing is kept, unless rows may be retracted: see LookupHistory.
+// Nothing is kept, unless rows may be retracted (LookupHistory) or the lookup is out of reach (WaitingInput).
 internal import Base
 internal import Columnar
 
@@ -18,6 +18,9 @@ final class LookupJoin: Operator {
     private var outRows = 0
     private var hasWeights = false
     private var mark = Int64.min
+    private var waiting: WaitingInput?
+    private var retryMicros = Int64.min
+    private static let retryPauseMicros: Int64 = 500_000
     private let arena = Arena()
 
     init(_ plan: LookupPlan, child: PlanNode, next: Operator) {
@@ -37,15 +40,62 @@ final class LookupJoin: Operator {
         super.init(plan.title, next: next)
     }
 
-    override var stateBytes: Int { history?.byteCount ?? 0 }
+    override var stateBytes: Int { (history?.byteCount ?? 0) + (waiting?.byteCount ?? 0) }
     override var stateKeys: Int { history?.count ?? 0 }
     override func save(_ writer: inout StateWriter) { history?.save(&writer) }
     override func load(_ reader: inout StateReader) throws(LeibrixError) { try history?.load(&reader) }
 
     override func push(_ chunk: Chunk) {
+        counts.rowsIn += chunk.count
+        if waiting == nil, process(chunk) { return }
+        if waiting == nil, let backlog = plan.definition.source.backlog {
+            waiting = WaitingInput(Array(out.kinds[..<leftCount]), backlog)
+        }
+        waiting?.append(chunk)
+        counts.buffered += chunk.count
+    }
+
+    override func advance(_ watermark: Int64) {
+        if let waiting { waiting.append(.watermark(watermark)) } else { super.advance(watermark) }
+    }
+
+    override func idle(_ isIdle: Bool) {
+        if let waiting { waiting.append(.idle(isIdle)) } else { super.idle(isIdle) }
+    }
+
+    override func finish() {
+        if let waiting { waiting.append(.finish) } else { super.finish() }
+    }
+
+    override func tick(_ now: Int64) {
+        if let waiting, now >= retryMicros {
+            retryMicros = now + Self.retryPauseMicros
+            if resume(waiting) { (self.waiting, retryMicros) = (nil, .min) }
+            super.settle()
+        }
+        super.tick(now)
+    }
+
+    /// Returns whether nothing is left.
+    private func resume(_ waiting: WaitingInput) -> Bool {
+        while let event = waiting.first {
+            switch event {
+            case .rows(let chunk, _):
+                guard process(chunk) else { return false }
+                counts.buffered -= chunk.count
+            case .watermark(let watermark): super.advance(watermark)
+            case .idle(let isIdle): super.idle(isIdle)
+            case .finish: super.finish()
+            }
+            waiting.removeFirst()
+        }
+        return true
+    }
+
+    /// Returns false, and changes nothing, where the rows have to wait for the lookup.
+    private func process(_ chunk: Chunk) -> Bool {
         history?.settle()
         program.run(chunk)
-        counts.rowsIn += chunk.count
         mark = chunk.mark
         for key in 0..<plan.keys.count { keys[key] = program.result(key) }
         var count = 0
@@ -58,12 +108,16 @@ final class LookupJoin: Operator {
         if count > 0 {
             do throws(LeibrixError) {
                 answer = try plan.definition.source.lookUp(asked.fill(keys, selection, count), columns: plan.columns)
-            } catch { isFailed = true }
+            } catch {
+                if error.code == .sourceUnavailable, plan.definition.source.backlog != nil { return false }
+                isFailed = true
+            }
             if !fits(answer, count) { isFailed = true }
         }
         if isFailed { counts.fail(count, HotPathError.lookupFailed.rawValue) }
         join(chunk, answer, count, isFailed)
         flush()
+        return true
     }
 
     private func isAsked(_ row: Int) -> Bool {

@@ -8,6 +8,14 @@ public protocol LookupSource: AnyObject, Sendable {
     /// The rows whose `columns` equal a row of `keys`, as they are now. `keys` has a column of the source's type for each of
     /// `columns`, in their order; it is valid during the call, its values are never NULL. An error fails the rows that asked (LDB-9008).
     func lookUp(_ keys: Batch, columns: [Int]) throws(LeibrixError) -> LookupAnswer
+
+    /// With a backlog, rows whose lookup fails with `sourceUnavailable` wait, and are asked for again at later ticks.
+    /// They are not part of a checkpoint: the caller must make none while the backlog has rows.
+    var backlog: LookupBacklog? { get }
+}
+
+extension LookupSource {
+    public var backlog: LookupBacklog? { nil }
 }
 
 /// What a lookup found.

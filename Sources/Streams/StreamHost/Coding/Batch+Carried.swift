@@ -61,7 +61,9 @@ extension Value {
         case .boolean, .integer, .unsigned, .hugeInt, .decimal: plainText ?? "null"
         case .double(let number) where number.isFinite: "\(number)"
         case .real(let number) where number.isFinite: "\(number)"
-        default: JSON.string(plainText ?? "").text()
+        // As DuckDB reads them back.
+        case .blob(let bytes): JSON.string(bytes.map { "\\x" + Value.hexadecimal([$0]) }.joined()).text()
+        default: JSON.string(plainText ?? shownText).text()
         }
     }
 }

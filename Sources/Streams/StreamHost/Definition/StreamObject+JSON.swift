@@ -18,7 +18,7 @@ extension StreamObject {
         add("failure", failure)
         if let backing { members.append(.init("backing", backing.json)) }
         if !rules.isEmpty { members.append(.init("rules", rules.json)) }
-        if table != nil { members.append(.init("copies_input", .bool(mayCopyInput))) }
+        if kind == .sink { members.append(.init("copies_input", .bool(mayCopyInput))) }
         add("emit", emit.map(Self.text))
         add("late", lateName)
         if let stateTTLMicros { members.append(.init("state_ttl", .integer(stateTTLMicros))) }
@@ -62,7 +62,7 @@ extension StreamObject {
         failure = json["failure"]?.string
         backing = json["backing"].flatMap(ViewBacking.init)
         rules = json["rules"].map(SourceRules.init) ?? SourceRules()
-        mayCopyInput = json["table"] == nil || json["copies_input"] == .bool(true)
+        mayCopyInput = kind != .sink || json["copies_input"] == .bool(true)
         if let written = json["meaning"] {
             guard let meaning = QueryMeaning(json: written) else { return nil }
             self.meaning = meaning

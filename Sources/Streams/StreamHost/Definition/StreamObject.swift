@@ -67,7 +67,7 @@ public struct StreamObject: Sendable, Hashable {
     public var format: String?
     /// schema and name
     public var table: [String]?
-    /// A sink into a table may keep a copy of its input. Those of earlier releases have none in their checkpoints.
+    /// A sink with a key may keep a copy of its input. Those of earlier releases have none in their checkpoints.
     var mayCopyInput = true
     /// ALTER SINK … PAUSE
     var isPaused = false

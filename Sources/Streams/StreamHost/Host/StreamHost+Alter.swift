@@ -71,7 +71,7 @@ extension StreamHost {
     }
 
     /// Changes what no row depends on.
-    private func amend(_ name: String, _ change: (inout StreamObject) -> Void) throws(LeibrixError) {
+    func amend(_ name: String, _ change: (inout StreamObject) -> Void) throws(LeibrixError) {
         try defining { () throws(LeibrixError) in
             guard var object = object(name) else { throw LeibrixError(.streamUndefined, "stream \"\(name)\" does not exist", hint: "SHOW STREAMS lists what there is.") }
             change(&object)

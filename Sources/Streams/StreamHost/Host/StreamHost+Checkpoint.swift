@@ -38,22 +38,26 @@ extension StreamHost {
     func checkpointIfChanged() {
         let isChanged = state.withLock { state in !state.isClosed && state.position != state.checkpoints.last?.position ?? 0 }
         guard isChanged else { return }
-        do throws(LeibrixError) { _ = try checkpoint() } catch {
+        do throws(LeibrixError) { _ = try defining(checkpointAlone) } catch {
             state.withLock { $0.checkpointError = error.message }
             Log.warning("streams.checkpoint", .text("error", error.message))
         }
     }
 
-    /// Writes a checkpoint and returns its number; 0 for a host without a directory. Blocks.
+    /// Has all sinks commit, writes a checkpoint and returns its number; 0 for a host without a directory. Blocks.
     @discardableResult
     public func checkpoint() throws(LeibrixError) -> Int {
-        try defining { () throws(LeibrixError) in try checkpointAlone() }
+        try defining { () throws(LeibrixError) in
+            try SinkRunner.draining(state.withLock { Array($0.sinks.values) }, checkpointAlone)
+        }
     }
 
     /// While nothing is defined.
     func checkpointAlone() throws(LeibrixError) -> Int {
         guard let store = checkpointStore, let directory = configuration.directory else { return 0 }
         try waitForFailingSinks()
+        try lookups.requireBacklog(atMost: 0)
+        var waitingRows = 0
         let begun = configuration.clock.monotonicNanos()
         let (logEnd, objects) = state.withLock { ($0.logEnd, $0.objects.values.flatMap(\.numbers)) }
         configuration.fault("checkpoint-begin")
@@ -62,10 +66,12 @@ extension StreamHost {
         let number = try engine.checkpoint(store) { capture in
             order.withLock { _ in
                 capture()
+                waitingRows = lookups.backlog.rows
                 following = state.withLock { $0.following }
             }
         }
         configuration.fault("checkpoint-engine")
+        if waitingRows > 0 { throw LookupRecorder.outage }
         // Before this checkpoint counts: it may hold the incomplete state of a stream that was stopped.
         try StreamMemory(self).dropStopped()
         // What the barrier saw is not after this; the views and sinks must have that much.
@@ -116,10 +122,13 @@ extension StreamHost {
         }
         for (name, view) in views { part(1, name) { view.save(to: &$0) } }
         for (name, object) in objects {
-            // The rows of a sink's own query are in its target by now, unless it is paused.
-            guard let buffer = buffers[object.isPaused ? object.hiddenStream : name] else { continue }
+            // The rows of a sink's own query are in its target by now, unless it is paused or its commit is not due.
+            let uncommitted = state.withLock { $0.sinks[name] }?.uncommitted
+            guard let buffer = buffers[object.isPaused || uncommitted != nil ? object.hiddenStream : name] else {
+                continue
+            }
             part(3, name) { bytes in
-                let saved = buffer.saved()
+                let saved = buffer.saved(from: uncommitted)
                 bytes.append(integer: UInt64(bitPattern: saved.lostThrough))
                 bytes.append(integer: UInt32(saved.rows.count))
                 for (page, rows) in saved.rows { BatchCoding.append(page.batch(rows, added: true), to: &bytes) }
@@ -164,7 +173,11 @@ extension StreamHost {
             } else if let buffer = buffers[stream] {
                 let (part, types) = (Array(bytes[start..<offset]), buffer.columns.map(\.type.carried))
                 do throws(LeibrixError) {
-                    if kind == 3 { try load(part, into: buffer, types: types) } else { try loadEntries(part, into: buffer, types: types) }
+                    if kind == 3 {
+                        try buffer.loadRows(part, types: types)
+                    } else {
+                        try buffer.loadEntries(part, types: types)
+                    }
                     skips[stream] = position
                 } catch { failures.append((name, error)) }
             }
@@ -174,35 +187,6 @@ extension StreamHost {
         }
         for (name, error) in failures { if let object = object(name), object.failure == nil { fail(object, error) } }
         return (skips, through)
-    }
-
-    /// Rows with their epochs and weights behind them.
-    private func load(_ bytes: [UInt8], into buffer: OutputBuffer, types: [DataType]) throws(LeibrixError) {
-        var offset = 0
-        buffer.load(lostThrough: Int64(bitPattern: try bytes.integer(UInt64.self, at: &offset)))
-        for _ in 0..<Int(try bytes.integer(UInt32.self, at: &offset)) {
-            let batch = try BatchCoding.read(bytes, at: &offset, types: types + [.bigInt, .integer])
-            let (epochs, weights) = (batch.columns[types.count], batch.columns[types.count + 1])
-            buffer.load(
-                batch.prefix(columnCount: types.count), position: { epochs.load($0, as: Int64.self) }, weight: { Int(weights.load($0, as: Int32.self)) })
-        }
-    }
-
-    /// One entry a record: position, whether there are weights, rows, weights.
-    private func loadEntries(_ bytes: [UInt8], into buffer: OutputBuffer, types: [DataType]) throws(LeibrixError) {
-        var offset = 0
-        buffer.load(lostThrough: Int64(bitPattern: try bytes.integer(UInt64.self, at: &offset)))
-        for _ in 0..<Int(try bytes.integer(UInt32.self, at: &offset)) {
-            let position = Int64(bitPattern: try bytes.integer(UInt64.self, at: &offset))
-            guard offset < bytes.count else { throw .damagedRows }
-            let isWeighted = bytes[offset] == 1
-            offset += 1
-            let batch = try BatchCoding.read(bytes, at: &offset, types: types)
-            let first = offset
-            if isWeighted { offset += batch.rowCount }
-            guard offset <= bytes.count else { throw .damagedRows }
-            buffer.load(batch, position: { _ in position }, weight: { isWeighted ? Int(Int8(bitPattern: bytes[first + $0])) : 1 })
-        }
     }
 }
 

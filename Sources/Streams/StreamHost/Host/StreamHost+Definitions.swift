@@ -26,6 +26,7 @@ extension StreamHost {
             _ = try explain(object)
         }
         try resolveInputs(of: &object)
+        if object.kind == .sink, object.table == nil { object.mayCopyInput = !SinkInput.hasUniqueKey(object, self) }
         let failed = self.object(object.name).flatMap { $0.staysUntilReplaced ? $0 : nil }
         defer { if let failed { state.withLock { $0.objects[failed.name] = $0.objects[failed.name] ?? failed } } }
         if !object.tables.isEmpty { return try createFollowing(object, orReplace: orReplace) }
@@ -209,7 +210,6 @@ extension StreamHost {
             state.roots[object.name.lowercased()] = object.tables.isEmpty ? inherited : inherited.union([object.number])
         }
         guard object.kind == .view else { return }
-        if engine.goesByClock(object.name) { state.withLock { _ = $0.timed.insert(object.name) } }
         guard engine.changes(of: object.name) != .upsert else {
             try drop(engineStream: object.name)
             throw LeibrixError(
@@ -256,6 +256,7 @@ extension StreamHost {
             if let lateName { _ = removeOutput(lateName) }
             throw error
         }
+        if engine.goesByClock(name) { state.withLock { _ = $0.timed.insert(name) } }
         let columns = try engine.columns(of: name)
         _ = try engine.subscribe(name, capture(addOutput(name, columns, from: position)))
     }
@@ -276,6 +277,7 @@ extension StreamHost {
     private func removeOutput(_ name: String) -> OutputBuffer? {
         state.withLock { state in
             state.outputs.removeValue(forKey: name)?.view = nil
+            state.timed.remove(name)
             state.views.removeValue(forKey: name)?.close()
             return state.buffers.removeValue(forKey: name)
         }
@@ -408,9 +410,6 @@ extension StreamHost {
         dropSources(object)
         dropLibrary(object)
         handlesVersion += 1
-        state.withLock { state in
-            state.handles[object.name] = nil
-            state.timed.remove(object.name)
-        }
+        state.withLock { $0.handles[object.name] = nil }
     }
 }

@@ -21,6 +21,7 @@ extension StreamHost {
             throw LeibrixError(.streamRejected, "a sink is too far behind", hint: "leibrix.sinks shows its backlog.")
         }
         try waitForSinks(mayReject: true)
+        try lookups.requireBacklog(atMost: StreamHostLimits.lookupBacklogRowsMax)
         let screen = SourceScreen(self, object)
         let batches = try screen.admit(batches.filter { $0.rowCount > 0 }, isFromConnector: !position.isEmpty)
         guard !batches.isEmpty || !position.isEmpty else { return state.withLock { $0.position } }
@@ -222,7 +223,7 @@ extension StreamHost {
                 return object.eventTime?.idleMicros != nil
             })
         }
-        let expires = expiringState && state.withLock { $0.hasStateTTL && !$0.isClosed }
+        let expires = expiringState && state.withLock { ($0.hasStateTTL || lookups.backlog.rows > 0) && !$0.isClosed }
         guard isWanted || expires, !isTicking.exchange(true, ordering: .acquiringAndReleasing) else { return }
         background.start { [weak self] in
             guard let self else { return }

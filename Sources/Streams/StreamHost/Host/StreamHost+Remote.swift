@@ -13,8 +13,9 @@ extension StreamHost {
         if object.kind == .source, object.columns.isEmpty, let kind = object.connector {
             var context = ConnectorContext()
             grant(&context)
-            let spec = ConnectorSpec(
+            var spec = ConnectorSpec(
                 name: object.name, kind: kind, options: object.options, format: object.format, columns: [])
+            spec.eventTime = object.eventTime?.column
             object.columns = try configuration.connectors.inferColumns(spec, context)
         }
         try create(object, orReplace: orReplace)

@@ -42,6 +42,7 @@ extension StreamHost {
         }
         var context = ConnectorContext()
         context.hasCheckpoints = true
+        context.deadLetterFolder = configuration.directory.map { $0 + "/bad/sinks" }
         context.isNew = !isRecovering
         context.hasChanges = changes != .append
         grant(&context)
@@ -50,7 +51,10 @@ extension StreamHost {
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: columns)
         let path = configuration.directory.map { "\($0)/host/sink-\(object.number).state" }
         if let sink = try configuration.connectors.makeTransactionalSink(spec, context) {
-            return TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
+            let writer = TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
+            writer.origin = (spec, context)
+            if !sink.key.isEmpty { writer.input = SinkInput(object, changes, self) }
+            return writer
         }
         let sink = try configuration.connectors.makeSink(spec, context)
         return ConnectorWriter(sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
@@ -107,5 +111,9 @@ extension StreamHost {
         }
     }
 
-    func sinkStatus(_ name: String) -> SinkStatus { state.withLock { $0.sinks[name] }?.status ?? SinkStatus() }
+    func sinkStatus(_ name: String) -> SinkStatus {
+        var status = state.withLock { $0.sinks[name] }?.status ?? SinkStatus()
+        status.error = status.error ?? status.notice
+        return status
+    }
 }

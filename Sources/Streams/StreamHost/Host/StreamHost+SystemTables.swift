@@ -121,6 +121,9 @@ extension StreamHost {
             let rows = failure.count == 1 ? "1 row has failed and was left out" : "\(failure.count) rows have failed and were left out"
             texts[stream] = "\(rows)\(reason.map { ", the last because \($0)" } ?? "") (\(failure.code ?? ""))"
         }
+        for made in report.operators where made.kind == "lookup join" && made.buffered > 0 {
+            texts[made.stream] = LookupRecorder.outage.message
+        }
         return texts
     }
 
@@ -206,4 +209,6 @@ struct SinkStatus {
     var position: Int64 = 0
     var rows = 0
     var error: String?
+    /// What the writer reports although it goes on.
+    var notice: String?
 }

@@ -75,7 +75,7 @@ public final class StreamHost: @unchecked Sendable {
         var lookupTables: [String: LookupTable] = [:]
         /// Whether some stream joins a lookup.
         var asksLookups = false
-        /// Views whose rows go by the clock alone.
+        /// Streams whose rows go by the clock alone.
         var timed: Set<String> = []
         /// Numbers of the objects that follow tables and that a stream reads in the end, its own included.
         var roots: [String: Set<Int64>] = [:]

@@ -39,6 +39,10 @@ public enum StreamHostLimits {
     static let expandedViewsMax = 64
     /// Rows of a lookup table with a key filter. Its keys are in memory while the filter is built.
     static let filterKeysMax = 2_000_000
+    /// Rows that may wait for lookup tables before pushes are refused.
+    static let lookupBacklogRowsMax = 100_000
+    /// A periodic checkpoint waits for a sink that commits at least this often. It saves the backlog of others.
+    static let awaitedCommitIntervalMS = 1_000
     /// Checkpoints kept beside the newest.
     static let checkpointsKept = 2
 }

@@ -4,7 +4,7 @@
 // follows from it is shown before it is durable. A record whose append fails ends the log, so the engine's lead is never seen.
 //
 //   kind 6: i64 micros · u8 kind of the record within · u32 bytes · the record · answers to the end
-//   an answer: u32 bytes · what was asked · u8 1 rows, 0 an error · u32 rows: i32 key's row · the rows as in BatchCoding, or text of the error
+//   an answer: u32 bytes · what was asked · u8 1 rows, 0 an error, 2 an outage · u32 rows: i32 key's row · the rows as in BatchCoding, or text of the error
 internal import Base
 internal import Columnar
 internal import StreamEngine
@@ -23,6 +23,18 @@ final class LookupRecorder: Sendable {
     }
 
     private let state = Lock(State())
+    let backlog = LookupBacklog()
+
+    /// Rows that wait for a lookup are only in the log, which a checkpoint would truncate.
+    func requireBacklog(atMost rows: Int) throws(LeibrixError) {
+        if backlog.rows > rows { throw Self.outage }
+    }
+
+    static var outage: LeibrixError {
+        LeibrixError(
+            .streamRejected, "rows wait for a lookup table that is out of reach",
+            hint: "leibrix.lookups shows its error. Try again when it is back, or drop the streams that join it.")
+    }
 
     func record(_ answer: Answer) { state.withLock { $0.recorded.append(answer) } }
 
@@ -63,6 +75,8 @@ final class RecordedLookup: LookupSource {
         self.recorder = recorder
     }
 
+    var backlog: LookupBacklog? { recorder.backlog }
+
     func lookUp(_ keys: Batch, columns wanted: [Int]) throws(LeibrixError) -> LookupAnswer {
         var asked: [UInt8] = []
         asked.append(text: name)
@@ -78,17 +92,20 @@ final class RecordedLookup: LookupSource {
             recorder.record(LookupRecorder.Answer(asked: asked, bytes: bytes))
             return answer
         } catch {
-            var bytes: [UInt8] = [0]
+            let isOutage = [.streamSourceFailed, .sourceUnavailable, .io].contains(error.code)
+            var bytes: [UInt8] = [isOutage ? 2 : 0]
             bytes.append(text: error.message)
             recorder.record(LookupRecorder.Answer(asked: asked, bytes: bytes))
-            throw error
+            throw isOutage ? LeibrixError(.sourceUnavailable, error.message) : error
         }
     }
 
     private func decoded(_ bytes: [UInt8]) throws(LeibrixError) -> LookupAnswer {
         guard let first = bytes.first else { throw .damagedRows }
         var offset = 1
-        guard first == 1 else { throw LeibrixError(.streamSourceFailed, try bytes.text(at: &offset)) }
+        guard first == 1 else {
+            throw LeibrixError(first == 2 ? .sourceUnavailable : .streamSourceFailed, try bytes.text(at: &offset))
+        }
         var keyRows: [Int32] = []
         for _ in 0..<Int(try bytes.integer(UInt32.self, at: &offset)) { keyRows.append(Int32(bitPattern: try bytes.integer(UInt32.self, at: &offset))) }
         return LookupAnswer(rows: try BatchCoding.read(bytes, at: &offset, types: columns.map(\.type)), keyRows: keyRows)

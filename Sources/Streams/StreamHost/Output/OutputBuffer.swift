@@ -302,16 +302,18 @@ final class OutputBuffer: Sendable {
 
     // MARK: what a checkpoint keeps
 
-    /// Durable rows that are retained, and from where on they are complete.
-    func saved() -> (lostThrough: Int64, durable: Int64, rows: [(page: RowPage, rows: Range<Int>)]) {
+    /// Durable rows that are retained, and from where on they are complete. `start` leaves out what a sole reader has.
+    func saved(from start: (cursor: Int, position: Int64)? = nil)
+        -> (lostThrough: Int64, durable: Int64, rows: [(page: RowPage, rows: Range<Int>)])
+    {
         state.withLock { state in
             var rows: [(RowPage, Range<Int>)] = []
-            var next = state.first
+            var next = max(state.first, start?.cursor ?? 0)
             while let slice = Self.slice(next, state) {
                 rows.append(slice)
                 next += slice.rows.count
             }
-            return (state.lostThrough, state.durable, rows)
+            return (max(state.lostThrough, start?.position ?? .min), state.durable, rows)
         }
     }
 

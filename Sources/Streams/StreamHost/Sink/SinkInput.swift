@@ -1,10 +1,14 @@
+internal import Base
 internal import Catalog
 internal import Columnar
+internal import Connectors
+internal import DuckDBKit
 internal import Platform
+internal import SQLPlanning
 internal import StreamEngine
 internal import TableEngine
 
-/// What a sink into a table knows of its input, which may have several rows for one key of the table.
+/// What a sink with a key knows of its input, which may have several rows for one key of the target.
 struct SinkInput {
     /// Whether a retraction names the very row that was added. Otherwise it only names the key.
     let retracts: Bool
@@ -26,6 +30,56 @@ struct SinkInput {
             state.views[sink.name] = copy
             return copy
         }
+    }
+
+    /// The input's rows for keys that these entries would delete at the target. The input may be ahead of the entries:
+    /// a row that is written early is written or retracted again later.
+    func remainingRows(after entries: [OutputEntry], key: [Int]) -> Batch? {
+        guard let rows, entries.contains(where: { !$0.weights.isEmpty }) else { return nil }
+        var changes = NetChanges<[Value], [Value]>()
+        for entry in entries {
+            for number in 0..<entry.batch.rowCount {
+                let row = entry.batch.row(number)
+                changes.add(row, key: key.map { row[$0] }, isDelete: entry.weight(number) < 0)
+            }
+        }
+        let deleted = changes.all.filter { $0.after == nil }.map { change in key.map { change.last[$0] } }
+        let found = rows.rows(withKeys: deleted, in: key)
+        return found.isEmpty ? nil : Batch.rows(found, rows.columns)
+    }
+
+    /// Whether a connector's sink selects plain columns of one table, and its key includes that table's primary key.
+    /// Then no key has two rows, and a copy of the input would only cost memory.
+    static func hasUniqueKey(_ sink: StreamObject, _ host: StreamHost) -> Bool {
+        guard sink.query != nil, sink.tables.count == 1, let query = try? host.parser.read(sink),
+            case .select(let select) = query.body, case .table(let name) = select.from.kind,
+            name.name == sink.tables[0].name, query.relations.count == 1,
+            let table = host.tables?.catalog.table(schema: sink.tables[0].schema, name: name.name),
+            let primaryKey = table.primaryKey,
+            case .string(let text)? =
+                (sink.options.first { $0.name == "primary_key" } ?? sink.options.first { $0.name == "key" })?.value
+        else { return false }
+        let key = text.split { $0 == "," || $0 == " " }.map(String.init)
+        let isPlain = select.list.allSatisfy { item in
+            switch item.kind {
+            case .star(let star): star.replaced.isEmpty && star.renamed.isEmpty && !star.isColumns
+            case .column(let names): item.alias == nil || item.alias == names.last
+            default: false
+            }
+        }
+        return isPlain
+            && table.columns.allSatisfy { !primaryKey.columns.contains($0.attributeNumber) || key.contains($0.name) }
+    }
+
+    /// The notice for a new sink that reads only the changes of a view, which has rows already.
+    static func skippedRows(of sink: StreamObject, _ host: StreamHost) -> LeibrixError? {
+        guard sink.kind == .sink, sink.query == nil, let name = sink.input,
+            let count = host.state.withLock({ $0.views[name] })?.rowCount, count > 0
+        else { return nil }
+        return LeibrixError(
+            .streamConnector,
+            "sink \"\(sink.name)\" writes only later changes of \"\(name)\", not the \(count) rows that it has now",
+            hint: "CREATE OR REPLACE SINK … AS SELECT * FROM \(sqlIdentifier(name)) INTO … writes those too.")
     }
 
     /// Whether a new sink copies a table into one with the same primary key: then no key has two rows.

@@ -21,6 +21,8 @@ final class SinkRunner: Sendable {
         var failure: LeibrixError?
         /// Until then a batching writer gets full batches only.
         var dueNanos: UInt64 = 0
+        /// Whether a checkpoint waits for its rows, whatever the commit interval.
+        var isDraining = false
     }
 
     /// Rows written at once.
@@ -127,10 +129,12 @@ final class SinkRunner: Sendable {
         guard let cursor = buffer.cursor(after: max(position, createdAt)) else {
             throw LeibrixError(.streamRejected, "rows behind epoch \(position) are gone", hint: "Drop the sink and make it again.")
         }
+        let notice = writer.notice
         state.withLock { state in
             state.isOpen = true
             state.cursor = cursor
             state.status.position = position
+            state.status.notice = notice
         }
         buffer.move(hold, to: cursor)
     }
@@ -149,10 +153,12 @@ final class SinkRunner: Sendable {
         }
         try writer.write(entries, through: last.position)
         let rows = entries.reduce(0) { $0 + $1.batch.rowCount }
+        let notice = writer.notice
         state.withLock { state in
             state.cursor = next
             state.status.position = last.position
             state.status.rows += rows
+            state.status.notice = notice
             state.dueNanos = clock.monotonicNanos() + UInt64(writer.batching?.intervalMS ?? 0) * 1_000_000
         }
         buffer.move(hold, to: next)
@@ -171,8 +177,26 @@ final class SinkRunner: Sendable {
         guard writer.batching != nil else { return isIdle && status.error == nil }
         let (cursor, isOpen) = state.withLock { ($0.cursor, $0.isOpen) }
         if isOpen, buffer.take(cursor, rowsMax: 1).entries.allSatisfy({ $0.position > position }) { return true }
+        if commitsRarely, state.withLock({ $0.isOpen && !$0.isDraining && $0.status.error == nil }) { return true }
         state.withLock { $0.dueNanos = 0 }
         return false
+    }
+
+    private var commitsRarely: Bool { writer.batching?.intervalMS ?? 0 > StreamHostLimits.awaitedCommitIntervalMS }
+
+    /// Where the rows begin that wait for the commit interval; nil without any. A checkpoint has to save them.
+    var uncommitted: (cursor: Int, position: Int64)? {
+        let (isOpen, cursor, position) = state.withLock { ($0.isOpen, $0.cursor, $0.status.position) }
+        return commitsRarely && isOpen && cursor < buffer.end ? (cursor, position) : nil
+    }
+
+    /// Runs a checkpoint that also waits for sinks whose commit is not due.
+    static func draining(_ sinks: [SinkRunner], _ checkpoint: () throws(LeibrixError) -> Int) throws(LeibrixError)
+        -> Int
+    {
+        for sink in sinks { sink.state.withLock { $0.isDraining = true } }
+        defer { for sink in sinks { sink.state.withLock { $0.isDraining = false } } }
+        return try checkpoint()
     }
 
     /// Whether the target is in another system and fails. Waiting for it would block DROP SINK, too.

@@ -19,6 +19,9 @@ protocol SinkWriter: AnyObject, Sendable {
     /// Rows that are collected for one write, unless a checkpoint comes first; nil: rows are written as they come.
     var preferredRows: Int? { get }
 
+    /// What an operator should know although the sink goes on.
+    var notice: String? { get }
+
     /// The server stops.
     func close()
 
@@ -28,6 +31,7 @@ protocol SinkWriter: AnyObject, Sendable {
 
 extension SinkWriter {
     var batching: SinkBatching? { nil }
+    var notice: String? { nil }
     func interrupt() {}
     var preferredRows: Int? { nil }
 }

@@ -4,13 +4,19 @@
 // - it has forgotten the epoch (Kafka expires offsets, Iceberg expires snapshots): resume at `committed`;
 // - its epoch is beyond `attempted`: this data directory is a restored copy whose epochs name other rows, so stop.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import Connectors
 internal import Platform
 internal import StreamEngine
 
 final class TransactionalWriter: SinkWriter, @unchecked Sendable {
-    private let sink: any TransactionalSink
+    /// What ALTER SINK may change: neither the target, nor the rows, nor when they are committed.
+    private static let alterable = [
+        "on_rejected", "message.max.bytes", "compaction", "expire_snapshots", "snapshot_retention", "snapshots_max",
+    ]
+
+    private var sink: any TransactionalSink
     private let types: [DataType]
     private let path: String?
     private let configuration: StreamHostConfiguration
@@ -19,11 +25,18 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     private var attempted: Int64?
     private var isConnected = false
     let batching: SinkBatching?
+    /// Set before the sink starts, where it has a key.
+    var input: SinkInput?
+    /// What the connector was made from. Set before the sink starts.
+    var origin: (spec: ConnectorSpec, context: ConnectorContext)?
+    private let newOptions = Lock<[SpecOption]?>(nil)
 
     init(_ sink: any TransactionalSink, types: [DataType], path: String?, _ configuration: StreamHostConfiguration) {
         (self.sink, self.types, self.path, self.configuration) = (sink, types, path, configuration)
         batching = sink.batching
     }
+
+    var notice: String? { sink.notice }
 
     func open() throws(LeibrixError) -> Int64? {
         if let path, Files.exists(path) {
@@ -39,8 +52,38 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
         return committed
     }
 
+    static func unalterable(_ option: SpecOption) -> LeibrixError {
+        LeibrixError(
+            .streamConfiguration, "option \"\(option.name)\" of this sink cannot be changed",
+            hint:
+                "Kafka, PostgreSQL and lake sinks can change, without variables: \(alterable.joined(separator: ", ")).",
+            position: option.position)
+    }
+
+    /// Throws what the connector refuses. Any thread.
+    func check(_ changes: [SpecOption], after options: [SpecOption]) throws(LeibrixError) {
+        for change in changes where !Self.alterable.contains(change.name) || change.value.shownText.contains("$") {
+            throw Self.unalterable(change)
+        }
+        _ = try makeSink(options.overridden(by: changes))
+    }
+
+    /// The next write connects again with them. Any thread.
+    func replaceOptions(_ options: [SpecOption]?) { newOptions.withLock { $0 = options } }
+
+    private func makeSink(_ options: [SpecOption]) throws(LeibrixError) -> (any TransactionalSink)? {
+        guard var (spec, context) = origin else { return nil }
+        (spec.options, context.isNew) = (options, false)
+        return try configuration.connectors.makeTransactionalSink(spec, context)
+    }
+
     private func recover() throws(LeibrixError) {
+        isConnected = false
         sink.close()
+        if let options = newOptions.withLock({ $0 }) {
+            sink = try makeSink(options) ?? sink
+            newOptions.withLock { if $0 == options { $0 = nil } }
+        }
         if let epoch = try sink.recover(identity: identity) {
             guard epoch <= attempted ?? 0 else {
                 throw LeibrixError(
@@ -55,17 +98,23 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     }
 
     func write(_ entries: [OutputEntry], through position: Int64) throws(LeibrixError) {
-        if !isConnected { try recover() }
+        if !isConnected || newOptions.withLock({ $0 != nil }) { try recover() }
         // A commit that reported an error may have happened.
         var rows: [SinkRows] = []
+        var unwritten: [OutputEntry] = []
         for whole in entries {
             let left = whole.rows.drop { whole.page.epoch($0) <= committed ?? .min }
             if left.isEmpty { continue }
             let entry = left == whole.rows ? whole : OutputEntry(whole.page, left)
             guard let batch = entry.batch.withDecimals(types) else { throw .notStreamed }
+            unwritten.append(entry)
             rows.append(SinkRows(batch, weights: entry.weights) { entry.page.epoch(left.lowerBound + $0) })
         }
         if rows.isEmpty { return }
+        if let remaining = input?.remainingRows(after: unwritten, key: sink.key) {
+            guard let batch = remaining.withDecimals(types) else { throw .notStreamed }
+            rows.append(SinkRows(batch, weights: []) { _ in position })
+        }
         attempted = max(position, attempted ?? 0)
         try save()
         configuration.fault("sink-prepared")
@@ -89,5 +138,11 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     func forget() {
         sink.close()
         if let path { try? configuration.disk.removeFile(path) }
+    }
+}
+
+extension [SpecOption] {
+    func overridden(by changes: [SpecOption]) -> [SpecOption] {
+        filter { old in !changes.contains { $0.name == old.name } } + changes
     }
 }

@@ -44,13 +44,15 @@ extension StreamObject {
     /// The constraint that each row breaks, by row.
     func violations(in batch: Batch) -> [Int: LeibrixError] {
         var found: [Int: LeibrixError] = [:]
+        // A delete event of Kafka may have nothing but the key.
+        let deleted = connector?.lowercased() == "kafka" ? columns.firstIndex { $0.name == "_deleted" } : nil
         for (field, column) in zip(columns, batch.columns) {
             let (isRequired, length) = (rules.required.contains(field.name), rules.lengths[field.name])
             guard isRequired || length != nil else { continue }
             let what = "column \"\(field.name)\" of source \"\(name)\""
             for row in 0..<batch.rowCount {
                 let value = column.value(at: row)
-                if isRequired, value.isNull {
+                if isRequired, value.isNull, deleted.map({ batch.columns[$0].value(at: row) }) != .boolean(true) {
                     found[row] = LeibrixError(
                         .invalidValue, "null value in \(what) violates not-null constraint", hint: "Give it a value.",
                         sqlState: "23502")

@@ -1,0 +1,21 @@
+package import Base
+package import Catalog
+internal import Platform
+
+/// ALTER SINK … SET
+package enum SinkOptions {
+    /// The options hold from the sink's next commit on. `text` is the statement, for SHOW CREATE. Blocks.
+    package static func change(_ changes: [SpecOption], of sink: StreamObject, text: String, _ host: StreamHost)
+        throws(LeibrixError)
+    {
+        guard let writer = host.state.withLock({ $0.sinks[sink.name] })?.writer as? TransactionalWriter else {
+            throw StreamHost.failure(of: sink) ?? TransactionalWriter.unalterable(changes[0])
+        }
+        try writer.check(changes, after: sink.options)
+        try host.amend(sink.name) { object in
+            object.options = object.options.overridden(by: changes)
+            object.text += ";\n" + text
+        }
+        writer.replaceOptions(host.object(sink.name)?.options)
+    }
+}
