@@ -113,6 +113,9 @@ final class LibPQConnection {
         }
     }
 
+    /// After an error that the server reported, makes the connection usable again.
+    func discardResults() throws(LeibrixError) { try results { _ in } }
+
     func putCopyData(_ bytes: [UInt8]) throws(LeibrixError) {
         let sent = unsafe bytes.withUnsafeBytes { unsafe PQputCopyData(handle, $0.baseAddress, Int32($0.count)) }
         guard sent == 1 else { throw lost }

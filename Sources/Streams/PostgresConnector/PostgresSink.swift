@@ -9,13 +9,22 @@ internal import DuckDBKit
 package enum PostgresSinks {
     package static func add(to registry: ConnectorRegistry) {
         for kind in ["postgres", "postgresql"] {
-            registry.addTransactionalSink(
-                kind, options: PostgresAddress.options + SinkBatching.options + ["table", "key"], PostgresSink.init)
+            let options = PostgresAddress.options + SinkBatching.options + SinkDeadLetters.options + ["table", "key"]
+            registry.addTransactionalSink(kind, options: options, PostgresSink.init)
         }
     }
 }
 
 final class PostgresSink: TransactionalSink {
+    /// A row of CSV for COPY, and where its values are.
+    private struct Line: Equatable {
+        var bytes: [UInt8]
+        let part: Int
+        let row: Int
+
+        static func == (left: Line, right: Line) -> Bool { left.bytes == right.bytes }
+    }
+
     private static let copyBytes = 256 << 10
 
     let batching: SinkBatching
@@ -23,8 +32,10 @@ final class PostgresSink: TransactionalSink {
     private let table: String
     private let epochTable: String
     private let names: [String]
-    private let key: [Int]
-    private var connection: LibPQConnection?
+    let key: [Int]
+    private let deadLetters: SinkDeadLetters?
+    private var session: (connection: LibPQConnection, target: PostgresTarget)?
+    private var replacement: String?
     private var identity = ""
     private var epoch: Int64 = 0
 
@@ -44,6 +55,7 @@ final class PostgresSink: TransactionalSink {
         names = spec.columns.map { sqlIdentifier($0.name) }
         key = try options.columns("key", among: spec.columns)
         batching = try SinkBatching(rowsMax: 65_536, intervalMS: 100).overridden(by: &options)
+        deadLetters = try SinkDeadLetters(spec, context, &options)
         if context.hasChanges, key.isEmpty {
             throw LeibrixError(
                 .streamConnector, "a POSTGRES sink of rows that change needs a key",
@@ -53,16 +65,7 @@ final class PostgresSink: TransactionalSink {
 
     private var list: String { names.joined(separator: ", ") }
 
-    private var merge: String {
-        let keys = key.map { names[$0] }.joined(separator: ", ")
-        let updates = names.indices.filter { !key.contains($0) }.map { "\(names[$0]) = excluded.\(names[$0])" }
-        return """
-            DELETE FROM \(table) WHERE (\(keys)) IN (SELECT \(keys) FROM leibrix_stage WHERE leibrix_deleted);
-            INSERT INTO \(table) (\(list)) OVERRIDING SYSTEM VALUE
-            SELECT \(list) FROM leibrix_stage WHERE NOT leibrix_deleted
-            ON CONFLICT (\(keys)) DO \(updates.isEmpty ? "NOTHING" : "UPDATE SET " + updates.joined(separator: ", "))
-            """
-    }
+    var notice: String? { deadLetters?.notice ?? replacement }
 
     func recover(identity: String) throws(LeibrixError) -> Int64? {
         let connection = try LibPQConnection(address)
@@ -73,8 +76,9 @@ final class PostgresSink: TransactionalSink {
             CREATE TEMP TABLE leibrix_stage ON COMMIT DELETE ROWS
             AS SELECT \(list), true AS leibrix_deleted FROM \(table) WITH NO DATA
             """)
+        let target = try PostgresTarget(table, names: names, key: key, connection)
         // Finds a missing unique index now, and not with the first row.
-        if !key.isEmpty { try connection.rows("BEGIN; \(merge); ROLLBACK") }
+        if !key.isEmpty { try connection.rows("BEGIN; \(target.merge); ROLLBACK") }
         if try connection.rows("SELECT to_regclass(\(sqlString(epochTable)))") == [[nil]] {
             try connection.rows("CREATE TABLE \(epochTable) (sink text PRIMARY KEY, epoch bigint NOT NULL)")
         }
@@ -84,40 +88,97 @@ final class PostgresSink: TransactionalSink {
             INSERT INTO \(epochTable) AS e VALUES (\(sqlString(identity)), 0)
             ON CONFLICT (sink) DO UPDATE SET epoch = e.epoch RETURNING epoch
             """)
-        (self.connection, self.identity, epoch) = (connection, identity, found.first?.first?.flatMap { Int64($0) } ?? 0)
+        (session, self.identity) = ((connection, target), identity)
+        epoch = found.first?.first?.flatMap { Int64($0) } ?? 0
         return epoch == 0 ? nil : epoch
     }
 
     func commit(_ parts: [SinkRows], epoch new: Int64) throws(LeibrixError) {
         let advance = "UPDATE \(epochTable) SET epoch = \(new) WHERE sink = \(sqlString(identity)) AND epoch = \(epoch)"
-        guard let connection, try connection.rows("BEGIN; \(advance) RETURNING 1").count == 1 else {
+        guard let (connection, target) = session, try connection.rows("BEGIN; \(advance) RETURNING 1").count == 1 else {
             throw LeibrixError(.streamRejected, "another writer has advanced the sink's epoch in \(epochTable)")
         }
+        deadLetters?.discard()
+        let lines = try lines(parts, target)
+        if let deadLetters {
+            try connection.rows("SET CONSTRAINTS ALL IMMEDIATE")
+            try writeAccepted(lines[...], connection, target) { line, error in
+                deadLetters.add(parts[line.part].batch.row(line.row), reason: error.message)
+            }
+            try deadLetters.write(epoch: new)
+        } else {
+            try write(lines[...], connection, target)
+        }
+        try connection.rows("COMMIT")
+        epoch = new
+    }
+
+    private func write(_ lines: ArraySlice<Line>, _ connection: LibPQConnection, _ target: PostgresTarget)
+        throws(LeibrixError)
+    {
         try connection.rows("COPY \(key.isEmpty ? "\(table) (\(list))" : "leibrix_stage") FROM STDIN (FORMAT csv)")
         var buffer: [UInt8] = []
-        for line in try lines(parts) {
-            buffer += line + [10]
+        for line in lines {
+            buffer += line.bytes + [10]
             if buffer.count >= Self.copyBytes { try connection.putCopyData(exchange(&buffer, with: [])) }
         }
         try connection.putCopyData(buffer)
         try connection.endCopy()
-        try connection.rows(key.isEmpty ? "COMMIT" : "\(merge); COMMIT")
-        epoch = new
+        if key.isEmpty { return }
+        guard let reinsert = target.reinsert else {
+            try connection.rows(target.merge)
+            return
+        }
+        let conflict = try attempt("merging", connection, catching: ["23505", "23P01"]) { () throws(LeibrixError) in
+            try connection.rows(target.merge)
+        }
+        if conflict != nil { try connection.rows("\(reinsert); \(target.merge)") }
     }
 
-    /// CSV. With a key: one line per key, which ends in whether it is deleted.
-    private func lines(_ parts: [SinkRows]) throws(LeibrixError) -> [[UInt8]] {
-        var appended: [[UInt8]] = []
-        var changes = NetChanges<[[UInt8]], [UInt8]>()
-        for part in parts {
+    /// The server does not say which row it rejects, so the lines are tried in halves until that row is alone.
+    private func writeAccepted(
+        _ lines: ArraySlice<Line>, _ connection: LibPQConnection, _ target: PostgresTarget,
+        reject: (Line, LeibrixError) -> Void
+    ) throws(LeibrixError) {
+        // Data exceptions, violated constraints, values too large for an index, and RAISE in a trigger.
+        let error = try attempt("writing", connection, catching: ["22", "23", "54000", "P0001"]) {
+            () throws(LeibrixError) in
+            try write(lines, connection, target)
+            if !key.isEmpty { try connection.rows("DELETE FROM leibrix_stage") }
+        }
+        guard let error else { return }
+        guard let first = lines.first else { throw error }
+        if lines.count == 1 { return reject(first, error) }
+        try writeAccepted(lines.prefix(lines.count / 2), connection, target, reject: reject)
+        try writeAccepted(lines.dropFirst(lines.count / 2), connection, target, reject: reject)
+    }
+
+    /// Runs `body` under a savepoint. An error whose SQLSTATE begins with one of `states` undoes it, and is returned.
+    private func attempt(
+        _ savepoint: String, _ connection: LibPQConnection, catching states: [String],
+        _ body: () throws(LeibrixError) -> Void
+    )
+        throws(LeibrixError) -> LeibrixError?
+    {
+        try connection.rows("SAVEPOINT \(savepoint)")
+        do throws(LeibrixError) { try body() } catch {
+            guard states.contains(where: error.sqlState.hasPrefix) else { throw error }
+            try connection.discardResults()
+            try connection.rows("ROLLBACK TO \(savepoint); RELEASE \(savepoint)")
+            return error
+        }
+        try connection.rows("RELEASE \(savepoint)")
+        return nil
+    }
+
+    /// With a key: one line per key, which ends in whether it is deleted.
+    private func lines(_ parts: [SinkRows], _ target: PostgresTarget) throws(LeibrixError) -> [Line] {
+        var appended: [Line] = []
+        var changes = NetChanges<[[UInt8]], Line>()
+        for (number, part) in parts.enumerated() {
             for row in 0..<part.batch.rowCount {
-                let fields = part.batch.row(row).map { $0.isNull ? [] : Array($0.shownText.enclosed(in: "\"").utf8) }
-                let line = Array(fields.joined(separator: ",".utf8))
-                if let null = key.first(where: { fields[$0].isEmpty }) {
-                    throw LeibrixError(
-                        .constraint, "key column \(names[null]) is NULL", hint: "Filter such rows out, or use coalesce."
-                    )
-                }
+                guard let fields = try fields(part.batch.row(row), target) else { continue }
+                let line = Line(bytes: Array(fields.joined(separator: ",".utf8)), part: number, row: row)
                 if key.isEmpty {
                     appended.append(line)
                 } else {
@@ -125,8 +186,33 @@ final class PostgresSink: TransactionalSink {
                 }
             }
         }
-        return appended + changes.all.map { ($0.after ?? $0.last) + Array(($0.after == nil ? ",t" : ",f").utf8) }
+        return appended
+            + changes.all.map { change in
+                var line = change.after ?? change.last
+                line.bytes += (change.after == nil ? ",t" : ",f").utf8
+                return line
+            }
     }
 
-    func close() { connection = nil }
+    /// nil for a row that has gone to the dead letters.
+    private func fields(_ row: [Value], _ target: PostgresTarget) throws(LeibrixError) -> [[UInt8]]? {
+        if let null = key.first(where: { row[$0].isNull }) {
+            let error = LeibrixError(
+                .constraint, "key column \(names[null]) is NULL", hint: "Filter such rows out, or use coalesce.")
+            guard let deadLetters else { throw error }
+            deadLetters.add(row, reason: error.message)
+            return nil
+        }
+        return row.indices.map { column in
+            if row[column].isNull { return [] }
+            var hadNUL = false
+            let text = target.columns[column].text(of: row[column], hadNUL: &hadNUL)
+            if hadNUL {
+                replacement = "PostgreSQL cannot store U+0000: column \(names[column]) has U+FFFD in its place"
+            }
+            return Array(text.enclosed(in: "\"").utf8)
+        }
+    }
+
+    func close() { session = nil }
 }

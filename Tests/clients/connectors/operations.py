@@ -170,6 +170,79 @@ with running:
         server.refuses(f"{create} (strategy = 'replicated', cache.filter = true)", "on-demand")
 
     @checked
+    def lookup_outage() -> None:
+        """rows wait while a lookup table is out of reach, also through a kill, and no window closes without them"""
+        postgres.execute("CREATE TABLE names AS SELECT 1 AS id, 'one' AS label, 1 AS price")
+        server.run(f"""CREATE LOOKUP TABLE names (id int, label text, PRIMARY KEY (id))
+                FROM POSTGRES ({postgres.options}, table = 'names') WITH (strategy = 'on-demand');
+            CREATE SOURCE asking (id int, note text, ts bigint, WATERMARK FOR ts);
+            CREATE MATERIALIZED VIEW answered AS SELECT min(note) AS note, min(label) AS label, count(*) AS n
+                FROM asking LEFT JOIN names USING (id) GROUP BY tumble(ts, INTERVAL '1 second')""")
+        postgres.stop()
+        server.run("""INSERT INTO asking VALUES (1, 'longer than twelve bytes', 0), (2, NULL, 1);
+            INSERT INTO asking VALUES (NULL, NULL, 5000)""")
+        server.reports("stream", "answered", "RUNNING", "wait for a lookup table")
+        server.refuses("CHECKPOINT", "wait for a lookup table")
+        server.restart()
+        postgres.start()
+        server.expect("TABLE answered", [("longer than twelve bytes", "one", 2)])
+        server.run("CHECKPOINT;\nDROP SOURCE asking CASCADE")
+
+    @checked
+    def arrival_windows() -> None:
+        """a window of PROCTIME() closes on a quiet source"""
+        server.run("""CREATE SOURCE quiet (id int);\nCREATE TABLE counted (n bigint);
+            CREATE SINK counting AS SELECT count(*) AS n FROM quiet
+                GROUP BY tumble(PROCTIME(), INTERVAL '100 milliseconds') INTO TABLE counted;
+            INSERT INTO quiet VALUES (1)""")
+        server.expect("TABLE counted", [(1,)])
+        server.execute("DROP SOURCE quiet CASCADE")
+
+    @checked
+    def keyed_sinks() -> None:
+        """a PostgreSQL sink keeps a shared key, writes arrays and U+0000, swaps unique values, and sets rows aside"""
+        shape = "(k int, e text, tags text[], raw bytea[], spans interval[], ns numeric[]"
+        postgres.execute(f"CREATE TABLE kept {shape}, own serial, PRIMARY KEY (k), UNIQUE (e), CHECK (k < 9))")
+        postgres.execute("CREATE TABLE child (k int REFERENCES kept)")
+        server.run(f"""CREATE TABLE kept {shape});
+            CREATE SINK keeping FROM kept
+                INTO POSTGRES ({postgres.options}, table = 'kept', key = 'k')""")
+        query = "SELECT k, e, tags, raw, spans, ns FROM kept WHERE k < 9 ORDER BY k"
+        server.execute("INSERT INTO kept (k, e) VALUES (1, 'first')")
+        server.execute(r"""INSERT INTO kept VALUES (1, 'a', ARRAY['x,"\', NULL, 'NULL'], ARRAY['\x00ff41'::bytea],
+            ARRAY[interval '1 day'], ARRAY[1234567890123456789.5])""")
+        server.execute("INSERT INTO kept (k, e) VALUES (2, 'b'), (9, 'rejected')")
+        server.reports("sink", "keeping", "RETRYING", "violates check constraint")
+        server.refuses("ALTER SINK keeping SET (key = 'e')", "cannot be changed")
+        server.refuses("ALTER SINK keeping SET (on_rejected = 'skip')", "dead_letter")
+        server.execute("ALTER SINK keeping SET (on_rejected = 'dead_letter')")
+        server.reports("sink", "keeping", "RUNNING", "violates check constraint")
+        server.execute("CHECKPOINT")
+        server.restart()
+        server.reports("sink", "keeping", "RUNNING", "rejected rows are in")
+        postgres.execute("INSERT INTO child VALUES (1)")
+        own = postgres.rows("SELECT own FROM kept ORDER BY k")
+        for sql in "DELETE FROM kept WHERE e = 'first'", "UPDATE kept SET e = translate(e, 'ab', 'ba') WHERE k < 9":
+            server.execute(sql)
+        eventually(lambda: postgres.rows(query), server.rows(query))
+        equal(postgres.rows("SELECT own FROM kept ORDER BY k"), own)
+        postgres.execute("CREATE TABLE texts (s text, j jsonb)")
+        with open(f"{FOLDER}/nul.json", "w") as file:
+            file.write(r'{"s": "a\u0000", "j": ["\u0000", "\\u0000"]}' + "\n")
+        server.run(f"""CREATE SOURCE nul (s text, j json)
+                FROM FILES (path = '{file.name}', wait_for_readers = 1) FORMAT JSON;
+            CREATE SINK texts FROM nul INTO POSTGRES ({postgres.options}, table = 'texts')""")
+        server.reports("sink", "texts", "RUNNING", "U+FFFD")
+        equal(postgres.rows("TABLE texts"), [("a\ufffd", ["\ufffd", r"\u0000"])])
+        notices, client = [], server.connect()
+        client.add_notice_handler(lambda notice: notices.append(notice.message_primary))
+        client.execute("CREATE MATERIALIZED VIEW present AS SELECT k, spans FROM kept")
+        equal(*(server.rows(f"SELECT k, spans FROM {name} ORDER BY k") for name in ("present", "kept")))
+        client.execute(f"CREATE SINK later FROM present INTO POSTGRES ({postgres.options}, table = 'kept', key = 'k')")
+        assert "not the 3 rows" in notices[-1], notices
+        server.run("DROP TABLE kept CASCADE;\nDROP SOURCE nul CASCADE")
+
+    @checked
     def fresh_filter() -> None:
         """a key that is added after the filter was built is found once the TTL has passed"""
         with open(f"{FOLDER}/items.csv", "w", buffering=1) as file:
