@@ -20,11 +20,15 @@ package indirect enum AvroSchema: Sendable {
         package var aliases: [String]
         package var schema: AvroSchema
         package var defaultValue: JSON?
+        /// The name that Kafka Connect gives the type, such as io.debezium.time.Date.
+        package var connectName: String?
     }
 
-    /// Throws `invalidValue` for what is no schema, and for a record that contains itself.
-    package init(_ json: JSON) throws(LeibrixError) {
+    /// Throws `invalidValue` for what is no schema, and for a record that contains itself. `references` define
+    /// names that the schema uses, each after those that it uses itself.
+    package init(_ json: JSON, references: [JSON] = []) throws(LeibrixError) {
         var parser = Parser()
+        for reference in references { _ = try parser.parse(reference, namespace: "") }
         self = try parser.parse(json, namespace: "")
     }
 
@@ -113,7 +117,11 @@ package indirect enum AvroSchema: Sendable {
                     guard let name = field["name"]?.string else { throw invalid("a field has no name") }
                     let aliases = field["aliases"]?.array?.compactMap(\.string) ?? []
                     let schema = try parse(field["type"], namespace: namespace)
-                    fields.append(Field(name: name, aliases: aliases, schema: schema, defaultValue: field["default"]))
+                    let branches = field["type"].map { $0.array ?? [$0] } ?? []
+                    fields.append(
+                        Field(
+                            name: name, aliases: aliases, schema: schema, defaultValue: field["default"],
+                            connectName: branches.compactMap { $0["connect.name"]?.string }.first))
                 }
                 return .record(fields)
             default: return try parse(json["type"], namespace: namespace)

@@ -26,6 +26,12 @@ enum KafkaLimits {
     static let transactionMS: Int32 = 20_000
     /// Between two looks for new partitions.
     static let discoveryNanos: UInt64 = 2_000_000_000
+    /// How long brokers may disagree about a topic before it counts as deleted: librdkafka's own allowance.
+    static let topicTimeoutMS = 30_000
+    /// Between two reports of offsets to a consumer group.
+    static let reportNanos: UInt64 = 1_000_000_000
+    /// Schemas that one schema refers to, directly or not.
+    static let referencesMax = 100
     static let sampleRecords = 1_000
     static let cachedSchemasMax = 1_024
 }

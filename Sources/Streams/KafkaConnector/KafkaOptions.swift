@@ -30,7 +30,10 @@ struct KafkaOptions {
     let envelope: Envelope
     let format: Format
     let checkPlace: PlaceCheck?
-    var properties = ["client.id": "leibrix", "socket.keepalive.enable": "true", "socket.nagle.disable": "true"]
+    var properties = [
+        "client.id": "leibrix", "socket.keepalive.enable": "true", "socket.nagle.disable": "true",
+        "enable.metrics.push": "false",
+    ]
 
     init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ options: inout OptionReader) throws(LeibrixError) {
         let brokers = options.has("bootstrap.servers") ? "bootstrap.servers" : "brokers"

@@ -1,13 +1,16 @@
 """The Kafka source and sink, judged by confluent-kafka and fastavro. usage: kafka.py LEIBRIX FOLDER [CHECK...]"""
+import base64
 import datetime as dt
 import decimal
 import http.server
 import io
 import json
+import signal
 import threading
 import uuid
 
 from check import done, equal
+from kafka_faults import FaultyCluster, scram_messages
 from peers import KILLS, Broker, Leibrix, checked, eventually, running
 
 # isort: split
@@ -25,7 +28,10 @@ class Registry(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         parts = self.path.split("/")
         found = [s for n, (subject, s) in enumerate(schemas) if subject == parts[2] or str(n) == parts[3]]
-        self.answer(*((200, {"schema": json.dumps(found[-1])}) if found else (404, {"error_code": 40403})))
+        if not found:
+            return self.answer(404, {"error_code": 40403})
+        uses = [{"name": name, "subject": name, "version": 1} for name in found[-1].get("uses", [])]
+        self.answer(200, {"schema": json.dumps(found[-1]), "references": uses})
 
     def do_POST(self):
         schema = json.loads(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["schema"])
@@ -201,6 +207,141 @@ with running:
         server.execute("DROP TABLE stock CASCADE")
 
     @story
+    def encodings():
+        """epoch numbers fill timestamps, optional fields may vary, and an inferred whole number may get a fraction"""
+        options = topic("loose")
+        produce("loose", [{"id": 1, "amount": 10, "ts": 1767225600000, "label": "a"}])
+        source("guessed", options, "")
+        source("loose", options, "(id int, ts timestamp, label text)")
+        source("exact", options + ", epoch_unit = 'milliseconds'", "(id int, ts timestamp)")
+        produce("loose", [{"id": 2, "amount": 10.5, "ts": 1767225600.5, "extra": 1}, {"id": 3, "lable": "b", "ts": 5}])
+        year = dt.datetime(2026, 1, 1)
+        wanted = [(1, year, "a"), (2, year.replace(microsecond=500000), None)]
+        server.expect("SELECT * FROM loose_rows ORDER BY 1", wanted)
+        server.expect("SELECT bad_records FROM leibrix.sources WHERE source = 'loose'", [(1,)])
+        server.expect("SELECT ts FROM exact_rows WHERE id = 3", [(dt.datetime(1970, 1, 1, microsecond=5000),)])
+        produce("loose", [{"id": 4, "amount": 10.5}])
+        server.expect("SELECT amount FROM guessed_rows WHERE id IN (1, 4) ORDER BY id", [(10,), (10.5,)])
+
+    @story
+    def debezium():
+        """Debezium's default encodings are decoded; an event that would leave a stale row stops the source"""
+        fields = [{"field": "price", "name": "org.apache.kafka.connect.data.Decimal", "parameters": {"scale": "2"}},
+                  {"field": "born", "name": "io.debezium.time.MicroTimestamp"},
+                  {"field": "day", "name": "io.debezium.time.Date"}, {"field": "at", "name": "io.debezium.time.Time"},
+                  {"field": "any", "name": "io.debezium.data.VariableScaleDecimal"}]
+        row = {"id": 1, "note": "long", "price": "/4A=", "born": -1, "day": 1, "at": 1000, "raw": "AP8=",
+               "any": {"scale": 1, "value": "Dw=="}}
+        unchanged = {**row, "note": "__debezium_unavailable_value"}
+
+        def events(*payloads):
+            schema = {"fields": [{"field": "after", "fields": fields}]}
+            produce("changes", [{"schema": schema, "payload": payload} for payload in payloads])
+
+        columns = """(id int, note text NOT NULL, price numeric(9, 2), born timestamp, day date, at time, raw bytea,
+            "any" numeric, _deleted boolean)"""
+        source("changes", topic("changes") + ", envelope = 'debezium'", columns)
+        events({"op": "u", "before": row, "after": unchanged}, {"op": "d", "before": {"id": 2, "note": None}},
+               {"op": "u", "after": unchanged}, {"op": "t"}, {"op": "c", "after": {"id": 3, "note": ""}})
+        server.reports("source", "changes", "FAILED", 'offset 2: an update lacks the value of "note"')
+        wanted = (1, "long", decimal.Decimal("-1.28"), dt.datetime(1969, 12, 31, 23, 59, 59, 999999),
+                  dt.date(1970, 1, 2), dt.time(0, 0, 1), b"\0\xff", 1.5, False)
+        equal(server.rows("SELECT * FROM changes_rows ORDER BY 1"), [wanted, (2, *[None] * 7, True)])
+        server.execute("ALTER SOURCE changes SET (on_data_loss = 'continue')")
+        has("changes", 1, 2, 3)
+        server.reports("source", "changes", "IDLE", "truncated")
+
+    @story
+    def references():
+        """Avro schemas may refer to others, and carry Debezium's types; one that cannot be read stops the source"""
+        when = {"type": "long", "connect.name": "io.debezium.time.MicroTimestamp"}
+        register("Row", {"type": "record", "name": "Row", "fields": [{"name": "ts", "type": when}]})
+        envelope = {"type": "record", "name": "e", "fields": [{"name": "after", "type": "Row"}], "uses": ["Row"]}
+        recursive = {"type": "record", "name": "n", "fields": [{"name": "after", "type": ["null", "n"]}]}
+        options = topic("referring") + REGISTRY + ", envelope = 'debezium'"
+        produce("referring", [register("referring-value", envelope).to_bytes(5, "big") + b"\2"])
+        source("referring", options, "", "AVRO", "SELECT ts FROM {}")
+        server.expect("TABLE referring_rows", [(dt.datetime(1970, 1, 1, microsecond=1),)])
+        produce("referring", [register("referring-value", recursive).to_bytes(5, "big") + b"\0"])
+        server.reports("source", "referring", "FAILED", "recursive")
+
+    @story
+    def moved_keys():
+        """a key's newest event wins after it has moved to another partition, and offsets reach a consumer group"""
+        latest = """SELECT n FROM (SELECT *, row_number() OVER (PARTITION BY id ORDER BY _offset DESC) AS r FROM {})
+            WHERE r = 1"""
+        options = topic("moved", 2) + ", envelope = 'upsert', group.id = 'watched'"
+        for n in 1, 2, 3, 4:
+            produce("moved", [{"id": 1, "n": n}], partition=int(n < 4), timestamp=YEAR_2100_MS + n)
+        source("moved", options, "(id int, n int, _offset bigint, _deleted boolean)", query=latest)
+        server.expect("TABLE moved_rows", [(4,)])
+        server.restart()
+        produce("moved", [{"id": 1, "n": 5}])
+        server.expect("TABLE moved_rows", [(5,)])
+        watcher = Consumer({**settings, "group.id": "watched"})
+        eventually(lambda: [p.offset for p in watcher.committed([TopicPartition("moved", n) for n in (0, 1)])], [2, 3])
+        watcher.close()
+
+    @story
+    def backlog():
+        """no row is late in a backlog that builds up after the source has caught up"""
+        window = "SELECT count(*) AS n FROM {} GROUP BY tumble(ts, INTERVAL '1 second')"
+        source("frozen", topic("frozen", 3), "(ts bigint, WATERMARK FOR ts)", query=window)
+        server.reports("source", "frozen", "IDLE")
+        server.process.send_signal(signal.SIGSTOP)
+        for partition in range(3):
+            produce("frozen", [{"ts": n * 20} for n in range(partition, 9000, 3)], partition)
+        produce("frozen", [{"ts": 9_999_999}])
+        server.process.send_signal(signal.SIGCONT)
+        server.expect("SELECT sum(n) FROM frozen_rows", [(9000,)])
+
+    @story
+    def large_messages():
+        """a row over 1 MB is sent, or goes to the dead letters where it is over the sink's limit"""
+        server.run(f"""CREATE SOURCE large (s text);
+            CREATE SINK whole FROM large INTO KAFKA ({topic("whole")});
+            CREATE SINK limited FROM large INTO KAFKA ({topic("limited")}, on_rejected = 'dead_letter');
+            INSERT INTO large VALUES (repeat('x', 1010000)), ('y');\nCHECKPOINT""")
+        equal([[len(value["s"]) for value in values(name)] for name in ("whole", "limited")], [[1010000, 1], [1]])
+        server.reports("sink", "limited", "RUNNING", "1 rejected row")
+
+    @story
+    def faulty_brokers():
+        """stale metadata and a partition without a leader stop nothing; a missing right fails CREATE SINK"""
+        with FaultyCluster("t", partitions=2) as cluster:
+            options = f"brokers = '{cluster.address}', topic = 't'"
+            source("shaken", options + ", retry_max = '200ms', breaker_failures = 1000")
+            cluster.produce(0, '{"id": 1}')
+            has("shaken", 1)
+            server.execute("ALTER SOURCE shaken PAUSE")
+            cluster.set_unknown(True)
+            server.execute("ALTER SOURCE shaken RESUME")
+            server.reports("source", "shaken", "RETRYING", "does not know the topic")
+            server.execute("ALTER SOURCE shaken PAUSE")
+            cluster.set_unknown(False)
+            cluster.produce(1, '{"id": 2}')
+            cluster.produce(0, '{"id": 3}')
+            cluster.set_leader(0, -1)
+            server.execute("ALTER SOURCE shaken RESUME")
+            has("shaken", 1, 2)
+            cluster.set_leader(0, 1)
+            has("shaken", 1, 2, 3)
+            cluster.deny_next_offset_commit()
+            server.refuses(f"CREATE SINK denied FROM shaken INTO KAFKA ({options})", "authorization failed")
+            server.execute("DROP SOURCE shaken CASCADE")
+
+    @story
+    def scram():
+        """SCRAM's last message repeats the server's nonce exactly, which Kafka 4 requires"""
+        with scram_messages("theirs") as (address, messages):
+            server.execute(f"""CREATE SOURCE secure (id int) FROM KAFKA (brokers = '{address}', topic = 't',
+                security.protocol = 'sasl_plaintext', sasl.mechanism = 'scram-sha-256', sasl.username = 'u',
+                sasl.password = 'p')""")
+            eventually(lambda: len(messages) >= 2)
+        first, last = (dict(part.split("=", 1) for part in text.split(",") if "=" in part) for text in messages[:2])
+        equal((last["r"], base64.b64decode(last["c"])), (first["r"] + "theirs", b"n,,"))
+
+    @story
     def positions():
         """start positions; nothing is skipped by a pause or in an added partition; aborted records stay hidden"""
         options = topic("starts")
@@ -231,7 +372,7 @@ with running:
     def losses():
         """expired offsets, and a deleted or recreated topic, stop the source with the reason"""
         for name in "expired", "recreated", "deleted":
-            source(name, topic(name))
+            source(name, topic(name) + ", topic_timeout = '1ms'")
             produce(name, ids(0))
             has(name, 0)
         server.run("ALTER SOURCE expired PAUSE;\nALTER SOURCE recreated PAUSE")

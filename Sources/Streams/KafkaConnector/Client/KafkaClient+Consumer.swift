@@ -1,4 +1,4 @@
-// Partitions are fetched directly, each into its own queue. No consumer group takes part.
+// Partitions are fetched directly, each into its own queue. No consumer group assigns them.
 internal import Base
 internal import CKafka
 
@@ -66,11 +66,49 @@ extension KafkaClient {
 
     /// The offsets that the partition holds.
     func offsets(of partition: Int32) throws(LeibrixError) -> Range<Int64> {
-        // The protocol's times for the two ends. rd_kafka_query_watermark_offsets ignores its timeout in version 2.0.
+        // The protocol's times for the two ends.
         guard let low = try offset(of: partition, atMS: -2), let high = try offset(of: partition, atMS: -1) else {
             throw unavailable("partition \(partition) has no offsets yet")
         }
         return low..<max(low, high)
+    }
+
+    /// The end of each of the first partitions, with one request a broker.
+    func ends(count: Int) throws(LeibrixError) -> [Int64] {
+        let list = unsafe makeList([Int64](repeating: -1, count: count))
+        defer { unsafe rd_kafka_topic_partition_list_destroy(list) }
+        try check(unsafe rd_kafka_offsets_for_times(handle, list, KafkaLimits.requestMS))
+        var ends = [Int64](repeating: 0, count: count)
+        for index in 0..<count {
+            try check(unsafe list.pointee.elems[index].err)
+            let (partition, offset) = unsafe (list.pointee.elems[index].partition, list.pointee.elems[index].offset)
+            ends[Int(partition)] = offset
+        }
+        return ends
+    }
+
+    /// Starts a commit of each partition's offset to the client's group, which it does not join.
+    func startCommit(_ offsets: [Int64]) throws(LeibrixError) {
+        if unsafe replies == nil { unsafe replies = rd_kafka_queue_new(handle) }
+        let list = unsafe makeList(offsets)
+        defer { unsafe rd_kafka_topic_partition_list_destroy(list) }
+        try check(unsafe rd_kafka_commit_queue(handle, list, replies, nil, nil))
+    }
+
+    /// Whether that commit has succeeded. Throws where it has failed.
+    func hasCommitted() throws(LeibrixError) -> Bool {
+        guard let replies = unsafe replies, let event = unsafe rd_kafka_queue_poll(replies, 0) else { return false }
+        defer { unsafe rd_kafka_event_destroy(event) }
+        try check(unsafe rd_kafka_event_error(event))
+        return true
+    }
+
+    private func makeList(_ offsets: [Int64]) -> UnsafeMutablePointer<rd_kafka_topic_partition_list_t> {
+        let list = unsafe rd_kafka_topic_partition_list_new(Int32(offsets.count))!
+        for (partition, offset) in offsets.enumerated() {
+            unsafe rd_kafka_topic_partition_list_add(list, topicName, Int32(partition)).pointee.offset = offset
+        }
+        return unsafe list
     }
 
     /// The partition's end as of the last fetch, without a request.

@@ -29,6 +29,8 @@ final class KafkaClient {
     let topicName: String
     /// By partition. With the library's default queues, destroying the handle hangs once the topic is deleted.
     var queues: [Int32: OpaquePointer] = unsafe [:]
+    /// Answers to offset commits.
+    var replies: OpaquePointer?
     private let callbacks: Callbacks
 
     init(_ options: KafkaOptions, isProducer: Bool = false, _ properties: [String: String] = [:]) throws(LeibrixError) {
@@ -66,6 +68,7 @@ final class KafkaClient {
             unsafe rd_kafka_consume_stop(topic, entry.key)
             unsafe rd_kafka_queue_destroy(entry.value)
         }
+        if let replies = unsafe replies { unsafe rd_kafka_queue_destroy(replies) }
         unsafe rd_kafka_topic_destroy(topic)
         unsafe rd_kafka_destroy_flags(handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE)
     }
@@ -103,7 +106,10 @@ final class KafkaClient {
     }
 
     /// nil where the topic does not exist.
-    func partitionCount() throws(LeibrixError) -> Int32? {
+    func partitionCount() throws(LeibrixError) -> Int32? { try partitions()?.count }
+
+    /// The same, with the partitions that have no leader now.
+    func partitions() throws(LeibrixError) -> (count: Int32, leaderless: Set<Int32>)? {
         // Events pile up unless they are served.
         unsafe rd_kafka_poll(handle, 0)
         var metadata: UnsafePointer<rd_kafka_metadata_t>?
@@ -117,7 +123,12 @@ final class KafkaClient {
             throw LeibrixError(
                 .limitExceeded, "topic \"\(topicName)\" has over \(KafkaLimits.partitionsMax) partitions")
         }
-        return count
+        var leaderless: Set<Int32> = []
+        for index in 0..<Int(count) {
+            let (id, leader) = unsafe (found.topics[0].partitions[index].id, found.topics[0].partitions[index].leader)
+            if leader < 0 { leaderless.insert(id) }
+        }
+        return (count, leaderless)
     }
 
     var missingTopic: LeibrixError {

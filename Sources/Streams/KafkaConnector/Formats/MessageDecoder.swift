@@ -1,5 +1,6 @@
 internal import Avro
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import Connectors
 
@@ -25,16 +26,27 @@ final class MessageDecoder {
         }
     }
 
+    /// Why a record gives no row.
+    struct Rejection {
+        var record: BadRecord
+        /// Whether the record is sound, so that rows would be missing or stale without it.
+        var losesData: Bool
+    }
+
+    static let options = ["unknown"] + EncodedValues.options
+
     let builder: BatchBuilder
     /// The builder's column for each of the source's.
     let order: [Int]
     private let options: KafkaOptions
     private let metadata: [Metadata]
-    private let text: RecordDecoder
+    private let json: JSONRowReader
+    private let encodings: EncodedValues
+    private var text: RecordDecoder { json.text }
     private var avro: (key: AvroRowReader, value: AvroRowReader)?
     private var value: [UInt8] = []
 
-    init(_ options: KafkaOptions, _ columns: [DataType.Field], ignoresUnknown: Bool) throws(LeibrixError) {
+    init(_ options: KafkaOptions, _ columns: [DataType.Field], _ reader: inout OptionReader) throws(LeibrixError) {
         try BatchBuilder.checkRead(columns)
         self.options = options
         let payload = columns.filter { Metadata(rawValue: $0.name) == nil }
@@ -43,7 +55,11 @@ final class MessageDecoder {
         order = columns.compactMap(all.firstIndex)
         builder = try BatchBuilder(all.map(\.type), capacity: KafkaLimits.partitionRows)
         let format: RecordFormat = if case .text(let format) = options.format { format } else { .json }
-        text = try RecordDecoder(format, payload, ignoresUnknown: ignoresUnknown)
+        let spelling = reader.has("unknown") ? nil : MemberSpelling(payload)
+        let text = try RecordDecoder(format, payload, ignoresUnknown: try reader.ignoresUnknown())
+        text.spelling = spelling
+        encodings = try EncodedValues(&reader, isDebezium: options.envelope == .debezium)
+        json = JSONRowReader(text, encodings, isDebezium: options.envelope == .debezium)
         for (kind, column) in zip(metadata, all[payload.count...]) where !kind.types.contains(column.type) {
             throw LeibrixError(
                 .streamSchema, "column \"\(column.name)\" cannot be \(column.type)",
@@ -56,64 +72,55 @@ final class MessageDecoder {
         }
     }
 
+    var notice: String? { text.spelling?.notice }
+
     /// Discards unfinished rows and asks the registry for the latest schema.
     func open() throws(LeibrixError) {
         _ = builder.take()
         guard case .avro(let registry) = options.format else { return }
         avro = (
-            AvroRowReader(text.fields, latest: []),
-            AvroRowReader(text.fields, latest: try KafkaInference.fields(registry, options))
+            AvroRowReader(text.fields, latest: [], encodings),
+            AvroRowReader(text.fields, latest: try KafkaInference.fields(registry, options), encodings)
         )
     }
 
-    /// Adds at most one row. Returns a record that gives none through its own fault; throws where the registry fails.
-    func decode(_ record: KafkaRecord) throws(LeibrixError) -> BadRecord? {
+    /// Adds at most one row. Throws where the registry fails.
+    func decode(_ record: KafkaRecord) throws(LeibrixError) -> Rejection? {
         let hasValue = record.copyValue(to: &value)
         // Debezium follows each delete event with a tombstone, for compaction.
         if !hasValue, options.envelope == .debezium { return nil }
         builder.beginRow()
         let reason: String
+        var losesData = false
         do {
             let isDelete = hasValue ? try readValue() : try readTombstone(record)
             try readMetadata(record, isDelete: isDelete)
             builder.endRow()
             return nil
         } catch let error as LeibrixError {
-            guard error.code == .invalidValue else { throw error }
-            reason = error.message
+            guard error.code == .invalidValue || error.code == .streamSchema else { throw error }
+            (reason, losesData) = (error.message, error.code == .streamSchema)
+        } catch let event as IncompleteEvent {
+            (reason, losesData) = (event.reason, true)
         } catch {
             reason = (error as? RecordFault)?.reason ?? "the key or timestamp does not fit its column"
         }
         let place = "partition \(record.partition), offset \(record.offset)"
-        return BadRecord(reason: reason, place: place, raw: Array(value.prefix(ConnectorLimits.recordBytesMax)))
+        let raw = Array(value.prefix(ConnectorLimits.recordBytesMax))
+        return Rejection(record: BadRecord(reason: reason, place: place, raw: raw), losesData: losesData)
     }
 
     /// Returns whether the record is a delete.
     private func readValue() throws -> Bool {
-        var isDelete = false
-        if case .avro(let registry) = options.format {
-            var row = try registry.decode(value)
-            if options.envelope == .debezium, case .structure(let fields) = row {
-                (row, isDelete) = try Self.image { name in fields.first { $0.name == name && !$0.value.isNull }?.value }
-            }
-            try avro?.value.read(row, into: builder)
+        if case .avro(let registry) = options.format, let reader = avro?.value {
+            let (row, schema) = try registry.decode(value)
+            if options.envelope == .debezium { return try reader.read(event: row, schema, into: builder) }
+            try reader.read(row, schema.fields, into: builder)
         } else {
-            var row = value.indices
-            if options.envelope == .debezium {
-                var members = try RecordDecoder.members(value, row)
-                if let payload = members["payload"] { members = try RecordDecoder.members(value, payload) }
-                (row, isDelete) = try Self.image { members[$0] }
-            }
-            try text.decode(message: value, row, into: builder)
+            if options.envelope == .debezium { return try json.read(event: value, into: builder) }
+            try text.decode(message: value, value.indices, into: builder)
         }
-        return isDelete
-    }
-
-    /// The row of a Debezium event, and whether it is deleted.
-    private static func image<Row>(_ member: (String) -> Row?) throws -> (Row, Bool) {
-        if let after = member("after") { return (after, false) }
-        if let before = member("before") { return (before, true) }
-        throw RecordFault("the event has neither \"before\" nor \"after\"")
+        return false
     }
 
     /// A tombstone's columns come from its key, unless the source identifies rows by `_key`.
@@ -123,7 +130,8 @@ final class MessageDecoder {
         }
         if metadata.contains(.key) { return true }
         if case .avro(let registry) = options.format {
-            try avro?.key.read(try registry.decode(key), into: builder)
+            let (row, schema) = try registry.decode(key)
+            try avro?.key.read(row, schema.fields, into: builder)
         } else {
             try text.decode(message: key, key.indices, into: builder)
         }

@@ -16,12 +16,16 @@ final class KafkaSink: TransactionalSink {
         let values: MessageEncoder
     }
 
-    static let options = ["key", "headers", "compression"] + SinkBatching.options
+    static let options =
+        ["key", "headers", "compression", "message.max.bytes"] + SinkBatching.options + SinkDeadLetters.options
 
     let batching: SinkBatching
     private let options: KafkaOptions
     private let columns: [DataType.Field]
-    private let key: [Int]
+    private let messageKey: [Int]
+    private let messageBytesMax: Int64
+    private let deadLetters: SinkDeadLetters?
+    private var hasCheckedAccess: Bool
     private let headers: [Int]
     private let compression: Compression
     private let buffer: ConnectorMemory.Reservation
@@ -31,11 +35,19 @@ final class KafkaSink: TransactionalSink {
         options = try KafkaOptions(spec, context, &reader)
         columns = spec.columns
         buffer = try context.reserveBuffer(KafkaLimits.bufferBytes, for: spec)
-        key = try reader.columns("key", among: columns)
+        messageKey = try reader.columns("key", among: columns)
         headers = try reader.columns("headers", among: columns)
         compression = try reader.choice("compression", default: .lz4)
         batching = try SinkBatching(rowsMax: 65_536, intervalMS: 100).overridden(by: &reader)
-        if options.envelope == .append ? context.hasChanges : key.isEmpty {
+        deadLetters = try SinkDeadLetters(spec, context, &reader)
+        // The broker's refusal fails a whole transaction, so dead letters need a limit here: by default Kafka's own.
+        let bytesMax = Int64(buffer.bytes) - 1_024
+        messageBytesMax =
+            min(
+                try reader.integer("message.max.bytes", in: 1_000...1_000_000_000)
+                    ?? (deadLetters == nil ? .max : 1_000_000), bytesMax)
+        hasCheckedAccess = !context.isNew
+        if options.envelope == .append ? context.hasChanges : messageKey.isEmpty {
             throw LeibrixError(
                 .streamConnector, "a KAFKA sink of rows that change needs an envelope and a key",
                 hint: "Say envelope = 'upsert' or 'debezium', and key = 'column, …'.")
@@ -47,6 +59,9 @@ final class KafkaSink: TransactionalSink {
         }
     }
 
+    var key: [Int] { options.envelope == .append ? [] : messageKey }
+    var notice: String? { deadLetters?.notice }
+
     func recover(identity: String) throws(LeibrixError) -> Int64? {
         let consumer = try KafkaClient(options, ["group.id": identity, "enable.auto.commit": "false"])
         guard try consumer.partitionCount() != nil else { throw consumer.missingTopic }
@@ -55,14 +70,17 @@ final class KafkaSink: TransactionalSink {
             [
                 "transactional.id": identity, "compression.codec": compression.rawValue,
                 "queue.buffering.max.kbytes": String(buffer.bytes >> 10),
+                "message.max.bytes": String(messageBytesMax),
                 "message.timeout.ms": String(KafkaLimits.transactionMS),
                 // A key goes to the partition that Java's producer would choose.
                 "partitioner": "murmur2_random",
             ])
         try client.initTransactions()
+        if !hasCheckedAccess { try client.checkOffsetAccess(group: identity) }
+        hasCheckedAccess = true
         producer = Producer(
             client: client, group: identity,
-            keys: key.isEmpty ? nil : try MessageEncoder(options, part: "key", key, of: columns),
+            keys: messageKey.isEmpty ? nil : try MessageEncoder(options, part: "key", messageKey, of: columns),
             values: try MessageEncoder(options, part: "value", Array(columns.indices), of: columns))
         // Only now is the last transaction of an earlier producer decided.
         return try consumer.committedOffset()
@@ -70,6 +88,7 @@ final class KafkaSink: TransactionalSink {
 
     func commit(_ parts: [SinkRows], epoch: Int64) throws(LeibrixError) {
         guard let producer else { throw LeibrixError(.internal, "the sink is not connected") }
+        deadLetters?.discard()
         try producer.client.beginTransaction()
         var changes = NetChanges<[UInt8]?, KafkaMessage>()
         for part in parts {
@@ -80,7 +99,7 @@ final class KafkaSink: TransactionalSink {
                     message.headers[columns[column].name] = part.batch.columns[column].value(at: row).shownText
                 }
                 if options.envelope == .append {
-                    try producer.client.produce(message)
+                    try produce(message, producer.client)
                 } else {
                     changes.add(message, key: message.key, isDelete: part.isDelete(row))
                 }
@@ -91,9 +110,19 @@ final class KafkaSink: TransactionalSink {
             message.value =
                 options.envelope == .upsert
                 ? change.after?.value : Self.debezium(change.before?.value, change.after?.value)
-            if change.before != nil || change.after != nil { try producer.client.produce(message) }
+            if change.before != nil || change.after != nil { try produce(message, producer.client) }
         }
+        try deadLetters?.write(epoch: epoch)
         try producer.client.commitTransaction(offset: epoch, group: producer.group)
+    }
+
+    private func produce(_ message: KafkaMessage, _ client: KafkaClient) throws(LeibrixError) {
+        if try client.produce(message) { return }
+        let reason = "a message of \(message.value?.count ?? 0) bytes is over message.max.bytes (\(messageBytesMax))"
+        guard let deadLetters else {
+            throw LeibrixError(.limitExceeded, reason, hint: "on_rejected = 'dead_letter' sets such rows aside.")
+        }
+        deadLetters.add(raw: message.value ?? [], reason: reason)
     }
 
     private static func debezium(_ before: [UInt8]?, _ after: [UInt8]?) -> [UInt8] {

@@ -12,8 +12,11 @@ enum KafkaInference {
         let options = try KafkaOptions(spec, context, &reader)
         let columns: [DataType.Field] =
             switch options.format {
-            case .avro(let registry): try fields(registry, options).map { DataType.Field($0.name, $0.schema.dataType) }
-            case .text(.json): JSONInference.columns(of: try samples(options))
+            case .avro(let registry):
+                try fields(registry, options).map {
+                    DataType.Field($0.name, ConnectType(name: $0.connectName)?.dataType ?? $0.schema.dataType)
+                }
+            case .text(.json): try jsonColumns(options, eventTime: spec.eventTime)
             case .text: []
             }
         guard !columns.isEmpty else {
@@ -33,6 +36,18 @@ enum KafkaInference {
         return options.envelope == .debezium ? fields.first { $0.name == "after" }?.schema.fields ?? [] : fields
     }
 
+    private static func jsonColumns(_ options: KafkaOptions, eventTime: String?) throws(LeibrixError) -> [DataType
+        .Field]
+    {
+        let messages = try samples(options)
+        guard options.envelope == .debezium else { return JSONInference.columns(of: messages, eventTime: eventTime) }
+        let rows = messages.map { ($0["payload"] ?? $0)["after"] ?? .null }
+        let known = ConnectType.fields(ofEvent: messages.last?["schema"])
+        return JSONInference.columns(of: rows, eventTime: eventTime).map { column in
+            DataType.Field(column.name, known.first { $0.name == column.name }?.type.dataType ?? column.type)
+        }
+    }
+
     private static func samples(_ options: KafkaOptions) throws(LeibrixError) -> [JSON] {
         let client = try KafkaClient.consumer(options, partitions: 1, bufferBytes: 0)
         guard let count = try client.partitionCount() else { throw client.missingTopic }
@@ -44,7 +59,7 @@ enum KafkaInference {
                 let json = try? JSON.parse(utf8: bytes)
             else { return }
             bytesLeft -= bytes.count
-            samples.append(options.envelope == .debezium ? (json["payload"] ?? json)["after"] ?? .null : json)
+            samples.append(json)
         }
         for partition in 0..<count where recordsLeft > 0 {
             let offsets = try client.offsets(of: partition)

@@ -1,8 +1,8 @@
 // Reads every partition of a topic. Offsets are the source's position, so they are logged with the rows.
 //
-// With a watermark, partitions are merged by event time: a row leaves only when every partition with a backlog has
-// a later one waiting. The source's watermark therefore never passes that of such a partition, however unevenly the
-// broker serves them. A partition that is read to its end holds nobody back.
+// With a watermark, partitions are merged by event time, and change events otherwise by their records' timestamps. A
+// row leaves only when every partition with a backlog has a later one waiting, however unevenly the broker serves
+// them. Which partitions have a backlog is asked after the row was fetched: an answer from before may be minutes old.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -17,7 +17,7 @@ final class KafkaSource: SourceConnector {
     }
     private enum DataLoss: String, CaseIterable { case fail, `continue` }
 
-    static let options = ["start", "on_data_loss", "unknown", "buffer"]
+    static let options = ["start", "on_data_loss", "buffer", "topic_timeout", "group.id"] + MessageDecoder.options
 
     let schema: [DataType.Field]
     private let options: KafkaOptions
@@ -28,6 +28,13 @@ final class KafkaSource: SourceConnector {
     private let output: BatchBuilder
     /// Among the decoder's columns.
     private let timeColumn: Int?
+    /// `_offset` of change events without `_partition`. It has to order a key's events also where the key has moved to
+    /// another partition, so it is raised above that of the row before.
+    private let sequenceColumn: Int?
+    private var sequence: Int64 = -1
+    private let topicTimeoutNanos: UInt64
+    private var missingSinceNanos: UInt64?
+    private var reporter: OffsetReporter?
     private let clock: Clock
     private var client: KafkaClient?
     private var readers: [PartitionReader] = []
@@ -36,17 +43,28 @@ final class KafkaSource: SourceConnector {
     private var discoveryDue: UInt64 = 0
     private var turn = 0
     private var notice: String?
+    private var hasReportedSpelling = false
 
     init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ runner: RunnerSettings, _ reader: inout OptionReader)
         throws(LeibrixError)
     {
         (schema, clock) = (spec.columns, context.clock)
-        options = try KafkaOptions(spec, context, &reader)
+        var options = try KafkaOptions(spec, context, &reader)
+        if reader.has("group.id") {
+            let group = try reader.required("group.id", of: "KAFKA", example: "leibrix")
+            options.properties["group.id"] = group
+            reporter = OffsetReporter(group: group)
+        }
+        self.options = options
+        let hasPartition = spec.columns.contains { $0.name == "_partition" }
+        sequenceColumn =
+            options.envelope == .append || hasPartition ? nil : spec.columns.firstIndex { $0.name == "_offset" }
+        let timeoutMS = try RunnerSettings.milliseconds("topic_timeout", &reader) ?? KafkaLimits.topicTimeoutMS
+        topicTimeoutNanos = UInt64(timeoutMS) * 1_000_000
         start = try Self.start(&reader)
         onDataLoss = try reader.choice("on_data_loss", default: .fail)
         buffer = try context.reserveBuffer(KafkaLimits.bufferBytes, requested: try reader.size("buffer"), for: spec)
-        let decoder = try MessageDecoder(
-            options, schema, ignoresUnknown: try reader.ignoresUnknown())
+        let decoder = try MessageDecoder(options, schema, &reader)
         self.decoder = decoder
         output = try BatchBuilder(schema.map(\.type), capacity: runner.batchRows)
         timeColumn = schema.firstIndex {
@@ -66,7 +84,8 @@ final class KafkaSource: SourceConnector {
     }
 
     func open() throws(LeibrixError) {
-        (positions, discoveryDue) = ([], 0)
+        (positions, discoveryDue, sequence) = ([], 0, -1)
+        reporter?.reset()
         _ = output.take()
         try decoder.open()
         let count = try KafkaClient(options).partitionCount() ?? 1
@@ -75,14 +94,20 @@ final class KafkaSource: SourceConnector {
 
     func close() { (client, readers) = (nil, []) }
 
-    func position() -> String { ([options.topic] + positions.map(\.text)).joined(separator: " ") }
+    func position() -> String {
+        ([options.topic] + positions.map(\.text) + (sequence < 0 ? [] : ["#\(sequence)"])).joined(separator: " ")
+    }
 
     func restore(_ position: String) throws(LeibrixError) {
-        let words = position.split(separator: " ")
+        var words = position.split(separator: " ")
+        if let last = words.last, last.hasPrefix("#"), let number = Int64(last.dropFirst()) {
+            (sequence, words) = (number, words.dropLast())
+        }
         guard words.first == options.topic[...] else {
             return try dataLost("the saved offsets belong to topic \"\(words.first ?? "")\"")
         }
         positions = try words.dropFirst().map { (word) throws(LeibrixError) in try PartitionPosition(word) }
+        if sequenceColumn != nil { sequence = max(sequence, positions.map(\.lastOffset).max() ?? -1) }
     }
 
     var lag: Int64? {
@@ -92,15 +117,25 @@ final class KafkaSource: SourceConnector {
 
     func poll(_ rowsMax: Int) throws(LeibrixError) -> SourcePoll {
         guard let client else { return .idle }
-        if clock.monotonicNanos() >= discoveryDue { try discoverPartitions(client) }
+        let now = clock.monotonicNanos()
+        if now >= discoveryDue { try discoverPartitions(client, now: now) }
+        // The rows of the last poll are durable by now.
+        notice = reporter?.report(positions.map(\.next), to: client, now: now) ?? notice
         for reader in readers where reader.isEmpty { try refill(reader, client) }
         var bad: [BadRecord] = []
         var badBytes = 0
-        for _ in 0..<rowsMax {
+        for taken in 0..<rowsMax {
             guard !output.isFull, badBytes < ConnectorLimits.recordBytesMax, let reader = try nextReader(client) else {
                 break
             }
-            if let record = reader.takeHead(into: output, order: decoder.order) {
+            if onDataLoss == .fail, let record = reader.headLoss {
+                // The rows before it are pushed first.
+                if taken > 0 { break }
+                throw LeibrixError(
+                    .streamSourceFailed, "Kafka topic \"\(options.topic)\", \(record.place): \(record.reason)",
+                    hint: "ALTER SOURCE … SET (on_data_loss = 'continue') sends such records to the dead letters.")
+            }
+            if let record = takeHead(of: reader) {
                 bad.append(record)
                 badBytes += record.raw.count
             }
@@ -109,35 +144,55 @@ final class KafkaSource: SourceConnector {
                 try refill(reader, client)
             }
         }
+        if !hasReportedSpelling, notice == nil, let text = decoder.notice {
+            (notice, hasReportedSpelling) = (text, true)
+        }
         let reached = readers.map(\.position)
-        if reached == positions, output.count == 0 { return .idle }
+        if reached == positions, output.count == 0, notice == nil { return .idle }
         positions = reached
         return .rows(SourceRows(output.take(), bad: bad, notice: notice.take()))
     }
+
+    private func takeHead(of reader: PartitionReader) -> BadRecord? {
+        let count = output.count
+        let bad = reader.takeHead(into: output, order: decoder.order)
+        if let sequenceColumn, output.count > count {
+            sequence = max(sequence + 1, reader.position.lastOffset)
+            output.replaceLast(sequenceColumn, with: sequence)
+        }
+        return bad
+    }
+
+    private var isOrdered: Bool { timeColumn != nil || options.envelope != .append }
 
     /// The partition whose next record is due; nil where the poll has to end.
     private func nextReader(_ client: KafkaClient) throws(LeibrixError) -> PartitionReader? {
         if readers.count == 1, !readers[0].isEmpty { return readers[0] }
         var earliest: (reader: PartitionReader, time: Int64)?
+        var hasEmpty = false
         for step in readers.indices {
             let reader = readers[(turn + step) % readers.count]
-            if reader.isEmpty, !reader.isCaughtUp, output.count == 0 {
+            if reader.isEmpty, reader.isStarted, !reader.isCaughtUp || reader.isBehind, output.count == 0 {
                 // A fetcher whose queue was full sleeps for up to a second, unless a request wakes it.
-                _ = try client.offset(of: reader.partition, atMS: -1)
+                if let end = try client.offset(of: reader.partition, atMS: -1) { reader.shorten(to: end) }
                 try refill(reader, client, waitMS: 50)
             }
             if reader.isEmpty {
-                if timeColumn != nil, !reader.isCaughtUp { return nil }
+                if reader.isBehind { return nil }
+                hasEmpty = true
                 continue
             }
-            guard let timeColumn else { return reader }
-            let time = reader.headTime(column: timeColumn)
+            guard isOrdered else { return reader }
+            let time = timeColumn.map(reader.headTime) ?? reader.headTimestampMS
             if time <= earliest?.time ?? .max { earliest = (reader, time) }
         }
-        return earliest?.reader
+        guard hasEmpty, earliest?.reader.isHeadUnchecked == true else { return earliest?.reader }
+        for (reader, end) in zip(readers, try client.ends(count: readers.count)) { reader.checked(end: end) }
+        return try nextReader(client)
     }
 
     private func refill(_ reader: PartitionReader, _ client: KafkaClient, waitMS: Int32 = 0) throws(LeibrixError) {
+        guard reader.isStarted else { return }
         try reader.refill(client, decoder, waitMS: waitMS)
         if reader.isReplaced {
             throw LeibrixError(
@@ -147,19 +202,50 @@ final class KafkaSource: SourceConnector {
         }
     }
 
-    private func discoverPartitions(_ client: KafkaClient) throws(LeibrixError) {
-        guard let count = try client.partitionCount(), count >= readers.count else {
+    private func discoverPartitions(_ client: KafkaClient, now: UInt64) throws(LeibrixError) {
+        let found = try client.partitions()
+        discoveryDue = now + KafkaLimits.discoveryNanos
+        if found?.count ?? 0 < positions.count {
+            // Brokers learn of a topic and its partitions at different times, so one answer proves nothing.
+            let since = missingSinceNanos ?? now
+            missingSinceNanos = since
+            if now - since < topicTimeoutNanos {
+                guard readers.isEmpty else { return }
+                throw client.unavailable("the broker does not know the topic, or not all of its partitions")
+            }
+        } else {
+            missingSinceNanos = nil
+        }
+        guard let (count, leaderless) = found, count >= readers.count else {
             if !positions.isEmpty { try dataLost("it was deleted") }
             throw client.missingTopic
         }
         if count < positions.count { try dataLost("it was recreated with fewer partitions") }
-        for partition in Int32(readers.count)..<count {
-            let offsets = try client.offsets(of: partition)
-            let position = try resumePosition(of: partition, holding: offsets, client)
-            try client.start(partition, at: offsets.contains(position.lastOffset) ? position.lastOffset : position.next)
-            readers.append(PartitionReader(partition, at: position))
+        for partition in 0..<count where partition >= readers.count || !readers[Int(partition)].isStarted {
+            guard let reader = try makeReader(partition, hasLeader: !leaderless.contains(partition), client) else {
+                break
+            }
+            if partition < readers.count { readers[Int(partition)] = reader } else { readers.append(reader) }
         }
-        discoveryDue = clock.monotonicNanos() + KafkaLimits.discoveryNanos
+    }
+
+    /// nil for an added partition that has no leader yet.
+    private func makeReader(_ partition: Int32, hasLeader: Bool, _ client: KafkaClient) throws(LeibrixError)
+        -> PartitionReader?
+    {
+        guard hasLeader else {
+            // The others must wait where its rows would be late, or its start is not known yet.
+            if isOrdered || positions.isEmpty { throw client.unavailable("partition \(partition) has no leader") }
+            notice = "partition \(partition) had no leader, and is read from when it has one"
+            guard partition < positions.count else { return nil }
+            let reader = PartitionReader(partition, at: positions[Int(partition)])
+            reader.isStarted = false
+            return reader
+        }
+        let offsets = try client.offsets(of: partition)
+        let position = try resumePosition(of: partition, holding: offsets, client)
+        try client.start(partition, at: offsets.contains(position.lastOffset) ? position.lastOffset : position.next)
+        return PartitionReader(partition, at: position)
     }
 
     private func resumePosition(of partition: Int32, holding offsets: Range<Int64>, _ client: KafkaClient)

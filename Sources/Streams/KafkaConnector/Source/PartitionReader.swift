@@ -26,7 +26,7 @@ final class PartitionReader {
     private struct Entry {
         var position: PartitionPosition
         var row: Int?
-        var bad: BadRecord?
+        var rejection: MessageDecoder.Rejection?
     }
 
     let partition: Int32
@@ -35,6 +35,10 @@ final class PartitionReader {
     private(set) var isCaughtUp = false
     /// Whether the record at the saved offset is not the one that was read there.
     private(set) var isReplaced = false
+    /// False until the partition has had a leader.
+    var isStarted = true
+    /// The partition's end when the ends of all were last asked for together.
+    private var checkedEnd: Int64 = 0
     private var entries: [Entry] = []
     private var head = 0
     private var batch: Batch?
@@ -42,6 +46,23 @@ final class PartitionReader {
     init(_ partition: Int32, at position: PartitionPosition) { (self.partition, self.position) = (partition, position) }
 
     var isEmpty: Bool { head == entries.count }
+
+    /// Whether records are unread that were there at the last check.
+    var isBehind: Bool { position.next < checkedEnd }
+
+    /// Whether the next row came after the last check, so that other partitions may have earlier ones by now.
+    var isHeadUnchecked: Bool { entries[head].row != nil && entries[head].position.next > checkedEnd }
+
+    /// Everything that is decoded was fetched before the check.
+    func checked(end: Int64) { checkedEnd = max(end, entries.last?.position.next ?? 0) }
+
+    /// A log that was truncated must not be waited for.
+    func shorten(to end: Int64) { checkedEnd = min(checkedEnd, end) }
+
+    /// The next record, if rows would be missing or stale without it.
+    var headLoss: BadRecord? { entries[head].rejection.flatMap { $0.losesData ? $0.record : nil } }
+
+    var headTimestampMS: Int64 { entries[head].row == nil ? .min : entries[head].position.lastTimestampMS }
 
     /// Decodes what has been fetched. Only when it is empty.
     func refill(_ client: KafkaClient, _ decoder: MessageDecoder, waitMS: Int32) throws(LeibrixError) {
@@ -60,11 +81,12 @@ final class PartitionReader {
                     return
                 }
                 let row = decoder.builder.count
-                let bad = try decoder.decode(record)
-                badBytes += bad?.raw.count ?? 0
+                let rejection = try decoder.decode(record)
+                badBytes += rejection?.record.raw.count ?? 0
                 let after = PartitionPosition(
                     next: record.offset &+ 1, lastOffset: record.offset, lastTimestampMS: record.timestampMS)
-                entries.append(Entry(position: after, row: decoder.builder.count > row ? row : nil, bad: bad))
+                entries.append(
+                    Entry(position: after, row: decoder.builder.count > row ? row : nil, rejection: rejection))
             }
             switch fetched {
             case .record: isCaughtUp = false
@@ -91,6 +113,6 @@ final class PartitionReader {
         head += 1
         position = entry.position
         if let row = entry.row, let batch { output.append(row: row, of: batch, order: order) }
-        return entry.bad
+        return entry.rejection?.record
     }
 }
