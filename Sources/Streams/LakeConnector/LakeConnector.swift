@@ -11,24 +11,30 @@ package enum LakeConnector {
         (defaults.batchRows, defaults.pollMS) = (2_048, 1_000)
         for kind in ["iceberg", "delta"] {
             let names = ["path"] + S3Client.options + (kind == "iceberg" ? RESTCatalog.options : [])
+            let sourceNames = names + LakeSource.options + (kind == "iceberg" ? ["catalog"] : [])
             let infer: ConnectorRegistry.InferColumns = { (spec, context, options) throws(LeibrixError) in
                 let table = try makeTable(spec, context, &options, extensions)
                 try table.requireExisting()
                 return table.columns.map { DataType.Field($0.name, $0.type ?? .json) }
             }
-            registry.addSource(kind, options: names + LakeSource.options, defaults: defaults, infer: infer) {
+            registry.addSource(kind, options: sourceNames, defaults: defaults, infer: infer) {
                 (spec, context, _, options) throws(LeibrixError) in
                 try LakeSource(try makeTable(spec, context, &options, extensions), spec, &options)
             }
-            registry.addTransactionalSink(kind, options: names + SinkBatching.options) {
+            registry.addTransactionalSink(kind, options: names + LakeSink.options) {
                 (spec, context, options) throws(LeibrixError) in
-                try LakeSink(try makeTable(spec, context, &options, extensions), spec, context, &options)
+                // Beside `secret`, `key` is the access key of S3.
+                let isRowKey = !options.has("secret") && !options.has("primary_key") && options.has("key")
+                let key = try options.columns(isRowKey ? "key" : "primary_key", among: spec.columns)
+                let table = try makeTable(spec, context, &options, extensions, isSink: true)
+                return try LakeSink(table, key: key, spec, context, &options)
             }
         }
     }
 
     private static func makeTable(
-        _ spec: ConnectorSpec, _ context: ConnectorContext, _ options: inout OptionReader, _ extensions: String
+        _ spec: ConnectorSpec, _ context: ConnectorContext, _ options: inout OptionReader, _ extensions: String,
+        isSink: Bool = false
     ) throws(LeibrixError) -> any LakeTable {
         let kind = spec.kind.uppercased()
         guard spec.format?.lowercased() ?? "parquet" == "parquet" else {
@@ -39,6 +45,8 @@ package enum LakeConnector {
             memory: try context.reserveBuffer(LakeStorage.memoryBytes, for: spec))
         if kind == "ICEBERG", options.has("uri") { return IcebergTable(try RESTCatalog(&options), storage) }
         let path = try storage.resolve(try options.required("path", of: kind, example: "s3://bucket/sales/orders"))
-        return kind == "DELTA" ? DeltaTable(path, storage) : IcebergTable(FolderCatalog(path, storage), storage)
+        if kind == "DELTA" { return DeltaTable(path, storage) }
+        let owner = isSink ? ManagingCatalog.ignored : try ManagingCatalog(&options, isNew: context.isNew)
+        return IcebergTable(FolderCatalog(path, storage, owner), storage)
     }
 }

@@ -75,7 +75,7 @@ final class LakeSource: SourceConnector {
                 let count = min(rowsMax, batch.rowCount)
                 if count < batch.rowCount { unread = batch.slice(count..<batch.rowCount) }
                 position.row += count
-                return .rows(SourceRows(batch.slice(0..<count)))
+                return .rows(SourceRows(batch.slice(0..<count), notice: table.readNotice))
             }
             result = nil
             (position.file, position.row) = (position.file + 1, 0)
@@ -99,25 +99,51 @@ final class LakeSource: SourceConnector {
         return (version, (files ?? []).sorted { $0.path < $1.path })
     }
 
-    /// Columns are found by field id where there are ids. One that is newer than the file is NULL.
     private func read(_ file: LakeFile, from row: Int) throws(LeibrixError) -> QueryResult {
         let (path, known) = (sqlString(try table.storage.resolve(file.path)), table.columns)
-        let stored = try table.storage.objects("SELECT name, field_id FROM parquet_schema(\(path)) OFFSET 1")
+        let stored = Self.topLevel(
+            try table.storage.objects("SELECT name, field_id, num_children FROM parquet_schema(\(path))"))
         let list = try schema.map { (column) throws(LeibrixError) in
             guard let source = known.first(where: { $0.name.lowercased() == column.name.lowercased() }) else {
                 throw LeibrixError(.streamSchema, "\(table.location) has no column \"\(column.name)\"")
             }
-            let found = stored.first { field in
-                guard let wanted = source.fieldID, let id = field["field_id"]?.integer else {
-                    return field["name"]?.string == source.name
-                }
-                return id == wanted
-            }
-            let constant = file.constants[source.name]?.string.flatMap { $0.isEmpty ? nil : sqlString($0) }
-            return "CAST(\(constant ?? found?["name"]?.string.map(sqlIdentifier) ?? "NULL") AS \(column.type))"
+            return "CAST(\(try expression(for: source, in: file, stored)) AS \(column.type))"
         }
         let sql =
             "SELECT \(list.joined(separator: ", ")) FROM read_parquet(\(path), hive_partitioning = false) OFFSET \(row)"
         return try table.storage.connection().query(sql, streaming: true)
     }
+
+    /// The root's children in Parquet's schema, which lists nested fields depth first.
+    private static func topLevel(_ elements: [JSON]) -> [JSON] {
+        var nestedLeft: Int64 = 0
+        return elements.dropFirst().filter { element in
+            defer { nestedLeft = max(nestedLeft - 1, 0) + (element["num_children"]?.integer ?? 0) }
+            return nestedLeft == 0
+        }
+    }
+
+    /// In the order of Iceberg's "Column Projection": field id, partition value, name mapping, initial default, NULL.
+    private func expression(for column: LakeColumn, in file: LakeFile, _ stored: [JSON]) throws(LeibrixError) -> String
+    {
+        func name(_ field: JSON) -> String { sqlIdentifier(field["name"]?.string ?? "") }
+        if let id = column.fieldID, let field = stored.first(where: { $0["field_id"]?.integer == Int64(id) }) {
+            return name(field)
+        }
+        if let constant = file.constants[column.name] {
+            // Delta writes NULL as an empty text.
+            return constant.isNull || constant == "" && column.fieldID == nil ? "NULL" : Self.literal(constant)
+        }
+        let unnumbered = stored.filter { column.fieldID == nil || $0["field_id"]?.integer == nil }
+        if column.wasRenamed, column.mappedNames == nil, !unnumbered.isEmpty {
+            throw table.unreadable(
+                "\(file.path) has no field ids, \"\(column.name)\" was renamed, and no name mapping says how")
+        }
+        let names = column.mappedNames ?? [column.name]
+        if let field = unnumbered.first(where: { names.contains($0["name"]?.string ?? "") }) { return name(field) }
+        guard let value = column.initialDefault, !value.isNull else { return "NULL" }
+        return column.type == .blob ? "unhex(\(Self.literal(value)))" : Self.literal(value)
+    }
+
+    private static func literal(_ value: JSON) -> String { sqlString(value.string ?? value.text()) }
 }

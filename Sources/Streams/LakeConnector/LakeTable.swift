@@ -13,22 +13,38 @@ protocol LakeTable: AnyObject {
     var columns: [LakeColumn] { get }
     /// Why plain Parquet files must not be appended.
     var writeObstacle: String? { get }
+    /// What a source cannot be sure of.
+    var readNotice: String? { get }
+    /// Whether the table's properties ask for compaction and expiry, as those of a table that a sink created do.
+    var isMaintained: Bool { get }
 
     /// false where the table does not exist.
     func refresh() throws(LeibrixError) -> Bool
     /// Does nothing where somebody else was faster.
-    func create(_ columns: [DataType.Field]) throws(LeibrixError)
+    func create(for writer: LakeWriter) throws(LeibrixError)
 
     func files(at version: Int64) throws(LeibrixError) -> [LakeFile]
     /// The commit that follows an earlier version. `files` is nil where it deletes or updates rows.
     func commit(after version: Int64) throws(LeibrixError) -> (version: Int64, files: [LakeFile]?)
 
+    /// How new files with these columns have to be partitioned; nil where a sink cannot do that.
+    func partitionSpec(for schema: TableSchema) -> PartitionSpec?
     func epoch(of writer: String) -> Int64?
-    /// Commits on top of `version`; false where another commit came first.
-    func append(_ data: IcebergAppend, writer: String, epoch: Int64) throws(LeibrixError) -> Bool
+    /// Whether the table certainly lacks that commit, and has not merely forgotten it.
+    func hasLost(epoch: Int64, of writer: String) -> Bool
+    /// Commits on top of `version`; false where another commit came first. With `replaced` files no row changes.
+    func commit(_ files: [DataFile], replacing replaced: [DataFile], by writer: LakeWriter, epoch: Int64)
+        throws(LeibrixError) -> Bool
+
+    /// The writer's live files that may be compacted now.
+    func ownFiles(of writer: LakeWriter) throws(LeibrixError) -> OwnFiles
+    /// Writes a checkpoint where the format has them, and removes the writer's expired versions and their files.
+    func cleanUp(for writer: LakeWriter) throws(LeibrixError)
 }
 
 extension LakeTable {
+    static var maintenanceProperty: String { "leibrix.maintenance" }
+
     func requireExisting() throws(LeibrixError) {
         guard try refresh() else {
             throw LeibrixError(.sourceUnavailable, "the lake table does not exist", hint: "Check its path or name.")
@@ -44,7 +60,7 @@ extension LakeTable {
 
 struct LakeFile {
     var path: String
-    /// Partition values that the file itself lacks, by column.
+    /// Partition values that the file itself may lack, by column.
     var constants: JSON = [:]
 }
 
@@ -54,6 +70,11 @@ struct LakeColumn: Equatable {
     var type: DataType?
     var isRequired: Bool
     var fieldID: Int?
+    /// The table's name mapping: what files without field ids call the column. nil without a mapping.
+    var mappedNames: [String]?
+    var wasRenamed = false
+    /// The value in files that are older than the column.
+    var initialDefault: JSON?
 
     /// Both formats write decimal(p, s); `names` has their other types.
     static func type(_ json: JSON?, names: [String: DataType]) -> DataType? {

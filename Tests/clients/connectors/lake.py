@@ -1,15 +1,17 @@
 """Iceberg and Delta sinks and sources, judged by pyiceberg and deltalake. usage: lake.py LEIBRIX FOLDER [CHECK...]"""
 import datetime as dt
 import decimal
+import glob
 import json
 import os
 import shutil
 
 import boto3
 import pyarrow as pa
+import pyarrow.parquet as pq
 from check import done, equal
 from deltalake import DeltaTable, write_deltalake
-from peers import FOLDER, WEED, Leibrix, ObjectStore, checked, eventually, running
+from peers import FOLDER, KILLS, WEED, Leibrix, ObjectStore, checked, eventually, running
 from pyiceberg.catalog.rest import RestCatalog
 from pyiceberg.catalog.sql import SqlCatalog
 from pyiceberg.table import StaticTable
@@ -19,6 +21,9 @@ TYPED = {
     "date '2026-01-02'": dt.date(2026, 1, 2), "timestamp '2026-01-02 03:00'": dt.datetime(2026, 1, 2, 3),
     "timestamptz '2026-01-02 03:00Z'": dt.datetime(2026, 1, 2, 3, tzinfo=dt.UTC), "7::smallint": 7,
 }
+
+
+COMMITS = int(os.environ.get("TEST_COMMITS", "70"))
 
 
 def ids(*numbers, **more):
@@ -51,6 +56,27 @@ def reaches_dataset(kind, table, count):
         CHECKPOINT""")
     server.expect("SELECT count(*) FROM served", [(count + 1,)])
     server.execute("DROP DATASET served")
+
+
+def commit_each(sinks, statements):
+    """Runs statements, each of which becomes one commit of every sink."""
+    for sql in statements:
+        server.execute(sql)
+        eventually(lambda: server.rows(f"SELECT max(backlog_rows) FROM leibrix.sinks WHERE sink IN {sinks}"), [(0,)],
+                   pause=0.01)
+
+
+def count_files(pattern):
+    return len(glob.glob(f"{FOLDER}/{pattern}"))
+
+
+def served(kind, folder, table, options=""):
+    """The rows that a dataset loads."""
+    server.run(f"""CREATE CATALOG once WITH (type = '{kind}', uri = 'file://{FOLDER}/{folder}');
+        CREATE DATASET loaded FROM once.{table} WITH (fallback = false{options});\nREFRESH DATASET loaded""")
+    rows = server.rows("SELECT * FROM loaded ORDER BY 1")
+    server.run("DROP DATASET loaded;\nDROP CATALOG once")
+    return rows
 
 
 with running:
@@ -93,6 +119,148 @@ with running:
             equal(DeltaTable(f"{FOLDER}/shared_delta").to_pyarrow_table().num_rows, count)
         follow("shared", f"ICEBERG (path = '{FOLDER}/shared_iceberg')")
         server.expect("SELECT count(*), sum(id) FROM shared_rows", [(24, 42)])
+
+    @checked
+    def upkeep():
+        """tables stay small through many commits and kills, and the sink leaves other writers' files alone"""
+        iceberg, delta = f"{FOLDER}/kept/ns/i", f"{FOLDER}/kept/d"
+        options = "commit_rows = 1" + (", snapshots_max = 5" if COMMITS < 1000 else "")
+        columns = "id, ts, id / 2::float8 AS x, 'text ' || id AS s, (id / 4.0)::numeric(9, 2) AS n"
+        server.run(f"""CREATE SOURCE many (id int, ts timestamp);
+            CREATE SINK i AS SELECT {columns} FROM many INTO ICEBERG (path = '{iceberg}', {options});
+            CREATE SINK d AS SELECT {columns}, ts::date AS day FROM many
+                INTO DELTA (path = '{delta}', partition_by = 'day', {options})""")
+        insert = "INSERT INTO many VALUES ({0}, timestamp '2026-01-01 00:00:00.000001' + {1} * interval '1 day')".format
+        for part in range(KILLS + 1):
+            numbers = range(part * COMMITS // (KILLS + 1), (part + 1) * COMMITS // (KILLS + 1))
+            commit_each("('i', 'd')", [insert(n, 2 * n // COMMITS) for n in numbers])
+            server.restart()
+        table = StaticTable.from_metadata(iceberg)
+        wanted = list(range(COMMITS))
+        for rows in table.scan().to_arrow(), DeltaTable(delta).to_pyarrow_table():
+            equal(sorted(rows["id"].to_pylist()), wanted)
+        for kind, name in ("iceberg", "ns.i"), ("delta", "d"):
+            equal([row[0] for row in served(kind, "kept", name, ", time_column = 'ts', granularity = 'day'")], wanted)
+        equal(server.rows("SELECT state, error FROM leibrix.sinks WHERE sink IN ('i', 'd')"), [("RUNNING", None)] * 2)
+        equal(str(table.spec().fields[0].transform), "day")
+        equal(list(table.scan("ts > '2026-01-02T00:00:01'").plan_files()), [])
+        found = DeltaTable(delta).to_pyarrow_table(filters=[("x", "=", 1.5), ("s", "=", "text 3")])
+        equal(found["id"].to_pylist(), [3])
+        assert pa.table(DeltaTable(delta).get_add_actions(flatten=True))["max.ts"].null_count == 0
+        limit = 5 if COMMITS < 1000 else 560
+        assert len(table.snapshots()) <= limit + 1 and len(list(table.scan().plan_files())) < min(COMMITS / 3, 100)
+        for snapshot in table.snapshots()[:6]:
+            table.scan(snapshot_id=snapshot.snapshot_id).to_arrow()
+        for pattern, more in {"ns/i/data/*": 30, "ns/i/metadata/*": 80, "d/data/*": 55, "d/_delta_log/*": 45}.items():
+            assert count_files(f"kept/{pattern}") <= 2 * limit + more, (pattern, count_files(f"kept/{pattern}"))
+        for pattern in f"{iceberg}/metadata/*", f"{delta}/_delta_log/*":
+            assert sum(map(os.path.getsize, glob.glob(pattern))) < 50e6
+        server.execute("DROP SOURCE many CASCADE")
+
+    @checked
+    def other_writers():
+        """expiry keeps tags and others' files; a commit that is lost, or a catalog's fork, stops the sink"""
+        iceberg, delta = f"{FOLDER}/mixed/i", f"{FOLDER}/mixed/d"
+        write_deltalake(delta, ids(-1), configuration={"delta.checkpointInterval": "4"})
+        options = "commit_rows = 1, compaction = true, snapshots_max = 1"
+        server.run(f"""CREATE SOURCE mixed (id int);
+            CREATE SINK i FROM mixed INTO ICEBERG (path = '{iceberg}', {options});
+            CREATE SINK d FROM mixed INTO DELTA (path = '{delta}', {options})""")
+        commit_each("('i', 'd')", ["INSERT INTO mixed VALUES (0)"])
+        with open(f"{iceberg}/metadata/v2.metadata.json") as file:
+            metadata = json.load(file)
+        metadata["refs"]["tagged"] = {"type": "tag", "snapshot-id": metadata["current-snapshot-id"]}
+        with open(f"{iceberg}/metadata/v3.metadata.json", "w") as file:
+            json.dump(metadata, file)
+        commit_each("('i', 'd')", [f"INSERT INTO mixed VALUES ({n})" for n in range(1, 26)])
+        table = StaticTable.from_metadata(iceberg)
+        equal((len(table.snapshots()), table.scan().use_ref("tagged").to_arrow()), (2, ids(0)))
+        equal(DeltaTable(delta, version=0).to_pyarrow_table(), ids(-1))
+        equal(DeltaTable(delta).to_pyarrow_table().sort_by("id"), ids(*range(-1, 26)))
+        assert count_files("mixed/d/data/*") < 20
+        for path in glob.glob(f"{delta}/_delta_log/*checkpoint*"):
+            os.remove(path)
+        with open(max(glob.glob(f"{delta}/_delta_log/*.json")), "w") as file:
+            json.dump({"commitInfo": {"operation": "OPTIMIZE"}}, file)
+        shutil.copy(table.metadata_location, f"{iceberg}/metadata/00001-fork.metadata.json")
+        server.execute("INSERT INTO mixed VALUES (99)")
+        server.reports("sink", "d", "RETRYING", "has lost the sink")
+        server.reports("sink", "i", "RETRYING", "belongs to a catalog")
+        server.execute("DROP SOURCE mixed CASCADE")
+
+    @checked
+    def upserts():
+        """an Iceberg sink with a key follows a table's updates and deletes, through compactions"""
+        server.run(f"""CREATE TABLE stock (id int PRIMARY KEY, n int);
+            INSERT INTO stock SELECT g, 0 FROM generate_series(1, 500) g;
+            CREATE SINK u FROM stock
+                INTO ICEBERG (path = '{FOLDER}/keyed/ns/t', key = 'id', commit_rows = 1, snapshots_max = 2)""")
+        changes = ["UPDATE stock SET n = {0} WHERE id <= 2", "DELETE FROM stock WHERE id IN (2, 100 + {0})",
+                   "INSERT INTO stock VALUES (2, {0}), (1000 + {0}, 0)"]
+        for n in range(1, 37):
+            server.execute(changes[n % 3].format(n))
+        server.expect("SELECT rows FROM leibrix.sinks WHERE sink = 'u'", [(500 + 12 * 8,)])
+        equal(served("iceberg", "keyed", "ns.t"), server.rows("SELECT * FROM stock ORDER BY 1"))
+        server.reports("sink", "u", "RUNNING")
+        assert count_files("keyed/ns/t/data/*") < 50, count_files("keyed/ns/t/data/*")
+        server.execute("DROP TABLE stock CASCADE")
+
+    @checked
+    def intervals():
+        """a periodic checkpoint does not make a sink commit, and keeps its rows through a kill"""
+        path, newest = f"{FOLDER}/rare", "SELECT coalesce(max(epoch), 0) FROM leibrix.checkpoints"
+        server.run(f"""CREATE SOURCE rare (id int);
+            CREATE SINK r FROM rare INTO DELTA (path = '{path}', commit_interval = '1 hour');
+            INSERT INTO rare VALUES (1);\nCHECKPOINT;\nINSERT INTO rare VALUES (2)""")
+        before = server.rows(newest)
+        eventually(lambda: server.rows(newest) != before)
+        server.execute("INSERT INTO rare VALUES (3)")
+        equal(DeltaTable(path).to_pyarrow_table(), ids(1))
+        server.restart()
+        server.run("CHECKPOINT;\nDROP SOURCE rare CASCADE")
+        equal(DeltaTable(path).to_pyarrow_table().sort_by("id"), ids(1, 2, 3))
+
+    @checked
+    def long_log():
+        """a dataset loads a Delta table whose log has no checkpoint"""
+        path = f"{FOLDER}/long/t"
+        write_deltalake(path, ids(1))
+        (add,) = [line for line in open(f"{path}/_delta_log/{0:020}.json") if '"add"' in line]
+        name = json.loads(add)["add"]["path"]
+        for version in range(1, 3 * COMMITS):
+            os.link(f"{path}/{name}", f"{path}/{version}.parquet")
+            with open(f"{path}/_delta_log/{version:020}.json", "w") as commit:
+                commit.write(add.replace(name, f"{version}.parquet"))
+        equal(served("delta", "long", "t"), [(1,)] * 3 * COMMITS)
+
+    @checked
+    def imported_files():
+        """an Iceberg source follows name mappings, partition values and defaults, and only commits that succeeded"""
+        catalog = SqlCatalog("c", uri=f"sqlite:///{FOLDER}/imports.db", warehouse=f"file://{FOLDER}/imports")
+        catalog.create_namespace("ns")
+        table = catalog.create_table("ns.t", ids(1, a="", region="").schema)
+        table.update_spec().add_identity("region").commit()
+        pq.write_table(ids(1, a="x", region="eu"), f"{FOLDER}/imported.parquet")
+        table.add_files([f"{FOLDER}/imported.parquet"])
+        pq.write_table(ids(1, a="x"), f"{FOLDER}/imported.parquet")
+        table.update_schema().rename_column("a", "b").add_column("late", table.schema().fields[0].field_type).commit()
+        committed = table.metadata_location.removeprefix("file://")
+        table.append(ids(666, b="", region=""))
+        with catalog.engine.begin() as database:
+            database.exec_driver_sql("UPDATE iceberg_tables SET metadata_location = ?", (f"file://{committed}",))
+        with open(committed) as file:
+            text = file.read().replace('"name":"late",', '"name":"late","initial-default":7,')
+        with open(committed, "w") as file:
+            file.write(text)
+        connector = f"ICEBERG (path = '{table.location()}')"
+        follow("imported", connector)
+        server.expect("TABLE imported_rows", [(1, "x", "eu", 7)])
+        server.execute("DROP SOURCE imported CASCADE")
+        os.rename(f"{FOLDER}/imports.db", f"{FOLDER}/imports.moved")
+        server.refuses(f"CREATE SOURCE imported FROM {connector}", "belongs to a catalog")
+        follow("imported", connector, ", catalog = 'none'")
+        server.reports("source", "imported", "IDLE", "may be read")
+        server.execute("DROP SOURCE imported CASCADE")
 
     @checked
     def sources():
@@ -152,6 +320,14 @@ with running:
         server.run("INSERT INTO fed VALUES (-1);\nCHECKPOINT")
         equal(table.refresh().scan().to_arrow().num_rows, count + 2)
         server.expect("SELECT count(*) FROM back_rows", [(count + 2,)])
+        server.run(f"""CREATE SOURCE brief (id int);
+            CREATE SINK i FROM brief
+                INTO ICEBERG (uri = '{uri}', table = 'ns.u', {keys}, commit_rows = 1, snapshots_max = 2);
+            CREATE SINK d FROM brief INTO DELTA (path = 's3://lake/u', {keys}, commit_rows = 1, snapshots_max = 2)""")
+        commit_each("('i', 'd')", [f"INSERT INTO brief VALUES ({n})" for n in range(22)])
+        equal(server.rows("SELECT error FROM leibrix.sinks WHERE reads = 'brief'"), [(None,)] * 2)
+        table, log = catalog.load_table("ns.u"), DeltaTable("s3://lake/u", storage_options=options)
+        equal((len(table.snapshots()), table.scan().to_arrow().num_rows, log.to_pyarrow_table().num_rows), (2, 22, 22))
         server.refuses(f"CREATE SOURCE s FROM DELTA (path = 's3://lake/t', {keys.replace('testtest', 'x')})", "403")
 
     @checked

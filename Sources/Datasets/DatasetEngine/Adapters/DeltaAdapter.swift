@@ -7,6 +7,9 @@ internal import DuckDBKit
 internal import Platform
 
 struct DeltaAdapter: SourceAdapter {
+    /// delta_scan opens the commits behind the last checkpoint on so many threads that the loader's memory runs out.
+    private static let scannedTailMax: Int64 = 100
+
     let catalog: CatalogSpec
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
@@ -92,7 +95,8 @@ struct DeltaAdapter: SourceAdapter {
                 .notSupported, "the Delta table \(poll.location) has features that are not read at Azure",
                 hint: "Among them are variant columns and column mapping by id.")
         }
-        let avoidsScan = isAzure || log.schema.type?.hasVoid == true
+        let hasLongTail = log.tailLength > Self.scannedTailMax && reader != nil && !log.schema.isMappedByID
+        let avoidsScan = isAzure || hasLongTail || log.schema.type?.hasVoid == true
         let relation = (avoidsScan ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,

@@ -16,6 +16,8 @@ struct DeltaLog {
     private(set) var schema = DeltaSchema()
     private(set) var readerVersion: Int64 = 1
     private(set) var readerFeatures: [String] = []
+    /// Commits that no checkpoint covers.
+    private(set) var tailLength: Int64 = 0
 
     init(folder: String) { self.folder = folder }
 
@@ -28,6 +30,7 @@ struct DeltaLog {
             first = checkpoint.version + 1
         }
         guard first <= version else { return }
+        tailLength = version - first + 1
         for number in first...version {
             let text = try SourceFiles.read("\(folder)/\(padded(Int(number), 20)).json", connection)
             try apply(lines: text)

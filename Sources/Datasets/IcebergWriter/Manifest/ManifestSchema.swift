@@ -44,13 +44,21 @@ enum ManifestSchema {
                 map("column_sizes", 108, key: 117, value: 118, "long"), map("value_counts", 109, key: 119, value: 120, "long"),
                 map("null_value_counts", 110, key: 121, value: 122, "long"),
                 map("lower_bounds", 125, key: 126, value: 127, "bytes"), map("upper_bounds", 128, key: 129, value: 130, "bytes"),
+                optional("equality_ids", 135, ["type": "array", "element-id": 136, "items": "int"]),
                 optional("sort_order_id", 140, "int"),
             ],
         ]
     }
 
     static func partition(_ spec: PartitionSpec) -> JSON {
-        let fields: [JSON] = spec.name.map { [optional($0, PartitionSpec.firstFieldID, "int")] } ?? []
+        let fields = [spec.field].compactMap(\.self).map { field in
+            // Avro allows few characters in a name, and readers go by the id.
+            let name = String(field.name.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" })
+            let isDate = field.transform == .day || field.transform == .identity
+            return optional(
+                name.first?.isNumber == true ? "_" + name : name, field.id,
+                isDate ? ["type": "int", "logicalType": "date"] : "int")
+        }
         return ["type": "record", "name": "r102", "fields": .array(fields)]
     }
 

@@ -30,7 +30,7 @@ struct TableMetadata {
     }
 
     private var snapshot: JSON {
-        let files = String(manifest.files.count)
+        let files = String(manifest.entries.count)
         let rows = String(manifest.rows)
         let bytes = String(manifest.bytes)
         return [

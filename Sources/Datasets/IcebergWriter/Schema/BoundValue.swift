@@ -15,6 +15,12 @@ enum BoundValue {
         case .tinyInt, .smallInt, .integer: Int32(text).map { littleEndian($0) }
         case .bigInt: Int64(text).map { littleEndian($0) }
         case .date: days(text).map { littleEndian(Int32($0)) }
+        case .timestamp, .timestampTZ: micros(text).map { littleEndian($0) }
+        // Zero has two signs, and readers order them.
+        case .double:
+            Double(text).flatMap { $0.isNaN ? nil : littleEndian(($0 == 0 ? isUpper ? 0.0 : -0.0 : $0).bitPattern) }
+        case .real:
+            Float(text).flatMap { $0.isNaN ? nil : littleEndian(($0 == 0 ? isUpper ? 0.0 : -0.0 : $0).bitPattern) }
         case .decimal(_, let scale): unscaled(text, scale: Int(scale)).map(shortest)
         case .varchar: string(text, isUpper: isUpper)
         default: nil
@@ -29,6 +35,17 @@ enum BoundValue {
         let parts = text.split(separator: "-").compactMap { Int($0) }
         guard parts.count == 3, !text.hasPrefix("-") else { return nil }
         return CivilDate(year: parts[0], month: parts[1], day: parts[2]).daysSinceEpoch
+    }
+
+    /// Of "2026-01-02 03:04:05.5", which may end in +00.
+    static func micros(_ text: String) -> Int64? {
+        let words = (text.hasSuffix("+00") ? text.dropLast(3) : text[...]).split(separator: " ")
+        guard words.count == 2, words[0].count == 10, let days = days(String(words[0])) else { return nil }
+        let clock = words[1].split(separator: ":")
+        guard clock.count == 3, let hours = Int(clock[0]), let minutes = Int(clock[1]),
+            let micros = unscaled(String(clock[2]), scale: 6)
+        else { return nil }
+        return Int64((days * 24 + hours) * 60 + minutes) * 60_000_000 + Int64(micros)
     }
 
     /// "-1.5" at scale 2 is -150.

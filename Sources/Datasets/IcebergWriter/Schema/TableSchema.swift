@@ -27,6 +27,15 @@ public struct TableSchema: Sendable, Hashable {
         self.fields = fields
     }
 
+    /// With the ids of an existing table.
+    package init(_ columns: [DataType.Field], ids: [Int]) throws(LeibrixError) {
+        fields = zip(try TableSchema(columns).fields, ids).map {
+            Field(id: $1, name: $0.name, type: $0.type, icebergType: $0.icebergType)
+        }
+    }
+
+    package init(fields: [Field]) { self.fields = fields }
+
     public func field(_ name: String) -> Field? { fields.first { $0.name == name } }
 
     /// Iceberg v2's primitive types ("Schemas and Data Types").
@@ -49,7 +58,7 @@ public struct TableSchema: Sendable, Hashable {
         }
     }
 
-    var json: JSON {
+    package var json: JSON {
         [
             "type": "struct", "schema-id": 0,
             "fields": .array(

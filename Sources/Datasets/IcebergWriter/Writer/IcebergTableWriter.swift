@@ -54,12 +54,16 @@ public struct IcebergTableWriter: Sendable {
         let declared = isPartitioned ? spec : .none
         let uuid = Self.uuid()
         let snapshotID = Int64(Random.integer(UInt64.self) >> 2)
-        let manifest = Manifest(schema: schema, spec: declared, snapshotID: snapshotID, files: files)
+        let entries = files.map { ManifestEntry(.added, snapshotID: snapshotID, sequence: 1, file: $0) }
+        let manifest = Manifest(schema: schema, spec: declared, entries: entries)
         let manifestPath = "\(location)/metadata/\(uuid)-m0.avro"
         let listPath = "\(location)/metadata/snap-\(snapshotID)-0-\(uuid).avro"
         let encoded = manifest.encoded()
         try Files.replace(manifestPath, with: encoded)
-        try Files.replace(listPath, with: manifest.list(path: manifestPath, length: encoded.count, sequence: 1))
+        let described = manifest.described(
+            path: manifestPath, length: encoded.count, snapshotID: snapshotID, sequence: 1)
+        try Files.replace(
+            listPath, with: ManifestFile.list([described], snapshotID: snapshotID, parentID: nil, sequence: 1))
         let metadata = TableMetadata(
             uuid: Self.uuid(), location: location, schema: schema, spec: declared, snapshotID: snapshotID, sequence: 1,
             timestampMS: nowMS, manifestList: listPath, manifest: manifest)
@@ -70,7 +74,7 @@ public struct IcebergTableWriter: Sendable {
     }
 
     /// RFC 9562's version 4.
-    static func uuid() -> String {
+    package static func uuid() -> String {
         var bytes = Random.bytes(16)
         bytes[6] = bytes[6] & 0x0F | 0x40
         bytes[8] = bytes[8] & 0x3F | 0x80

@@ -21,18 +21,25 @@ final class DeltaTable: LakeTable {
     let storage: LakeStorage
     let location: String
     private(set) var version: Int64 = -1
-    private var metadata = JSON.null
+    private(set) var metadata = JSON.null
     private var features = JSON.null
+    let readNotice: String? = nil
+    /// The version at which the next checkpoint is due.
+    var checkpointDue: Int64 = 0
+    /// Kept from a compaction to the checkpoint that follows it.
+    var replayed: DeltaState?
     private var epochs: [String: Int64] = [:]
     private var newest: [JSON]?
 
     init(_ location: String, _ storage: LakeStorage) { (self.location, self.storage) = (location, storage) }
 
-    private var log: String { location + "/_delta_log" }
-    private func path(of version: Int64) -> String { "\(log)/\(padded(Int(version), 20)).json" }
+    var log: String { location + "/_delta_log" }
+    func path(of version: Int64) -> String { "\(log)/\(padded(Int(version), 20)).json" }
     private var fields: [JSON] { (try? JSON.parse(metadata["schemaString"]?.string ?? ""))?["fields"]?.array ?? [] }
 
     var identity: String { metadata["id"]?.string ?? "" }
+
+    var isMaintained: Bool { metadata["configuration"]?[Self.maintenanceProperty] == "true" }
 
     var columns: [LakeColumn] {
         fields.map {
@@ -43,10 +50,23 @@ final class DeltaTable: LakeTable {
     }
 
     var writeObstacle: String? {
-        if metadata["partitionColumns"]?.array?.isEmpty == false { return "it is partitioned" }
         let constraints = metadata["configuration"]?.members?.filter { $0.name.hasPrefix("delta.constraints.") } ?? []
         let rules = fields.flatMap { $0["metadata"]?.members ?? [] }.filter { $0.name.hasPrefix("delta.") }
         return (constraints + rules).first.map { "it uses \($0.name)" } ?? obstacle("writerFeatures")
+    }
+
+    var checkpointInterval: Int64 {
+        let asked = metadata["configuration"]?["delta.checkpointInterval"]?.string.flatMap { Int32($0) }
+        return asked.map { Int64(max($0, 1)) } ?? LakeLimits.checkpointInterval
+    }
+
+    func partitionSpec(for schema: TableSchema) -> PartitionSpec? {
+        let names = metadata["partitionColumns"]?.array ?? []
+        if names.isEmpty { return PartitionSpec.none }
+        guard names.count == 1, let source = schema.field(names[0].string ?? ""), source.type == .date else {
+            return nil
+        }
+        return PartitionSpec(PartitionSpec.Field(.identity, of: source))
     }
 
     private func obstacle(_ list: String) -> String? {
@@ -59,8 +79,9 @@ final class DeltaTable: LakeTable {
     func refresh() throws(LeibrixError) -> Bool {
         // The log may have been cleaned up or replaced since the last look.
         if try actions(of: max(version, 0)) != newest || newest == nil {
-            (epochs, newest) = ([:], nil)
+            (epochs, newest, replayed) = ([:], nil, nil)
             version = try readCheckpoint(atMost: .max, kinds: "metaData|protocol|txn", apply)
+            checkpointDue = max(version, 0) + checkpointInterval
             if version >= 0 { newest = try actions(of: version) }
         }
         while let actions = try actions(of: version + 1) {
@@ -76,7 +97,7 @@ final class DeltaTable: LakeTable {
         if let writer = action["txn"]?["appId"]?.string { epochs[writer] = action["txn"]?["version"]?.integer }
     }
 
-    private func actions(of version: Int64) throws(LeibrixError) -> [JSON]? {
+    func actions(of version: Int64) throws(LeibrixError) -> [JSON]? {
         try storage.read(path(of: version))?.split(separator: 10).map { (line) throws(LeibrixError) in
             try JSON.parse(utf8: Array(line))
         }
@@ -90,7 +111,8 @@ final class DeltaTable: LakeTable {
     }
 
     /// Reads the newest complete checkpoint, N.checkpoint[.PART.PARTS].parquet, and returns N; -1 without one.
-    private func readCheckpoint(atMost limit: Int64, kinds: String, _ apply: (JSON) -> Void) throws(LeibrixError)
+    private func readCheckpoint(atMost limit: Int64, kinds: String, actionsMax: Int? = nil, _ apply: (JSON) -> Void)
+        throws(LeibrixError)
         -> Int64
     {
         let names = try storage.names(in: log, matching: "*.checkpoint*.parquet").map { $0.parts(between: ".") }.filter
@@ -108,20 +130,37 @@ final class DeltaTable: LakeTable {
                 sqlString(try storage.resolve(log + "/" + part.joined(separator: "."))), "COLUMNS('^(\(kinds))$')"
             )
             let query = "SELECT \(wanted) FROM read_parquet(\(file)) WHERE concat(*\(wanted)) <> ''"
+            if let actionsMax,
+                let count = try storage.objects("SELECT count(*) AS n FROM read_parquet(\(file))").first?["n"]?.integer,
+                count * key[1] > actionsMax
+            {
+                throw LeibrixError(
+                    .limitExceeded, "its checkpoint has over \(actionsMax) actions",
+                    hint: "Maintain it with your lake's tools.")
+            }
             for action in try storage.objects(query) { apply(action) }
         }
         return key[0]
     }
 
     func files(at version: Int64) throws(LeibrixError) -> [LakeFile] {
-        var live: [String: JSON] = [:]
-        func add(_ action: JSON) { if let path = action["add"]?["path"]?.string { live[path] = action["add"] } }
-        for number in try readCheckpoint(atMost: version, kinds: "add", add) + 1..<version + 1 {
-            let actions = try requiredActions(of: number)
-            for path in actions.compactMap({ $0["remove"]?["path"]?.string }) { live[path] = .none }
-            for action in actions { add(action) }
+        try replay(to: version, kinds: "add").live.values.map(file)
+    }
+
+    /// Goes on from `start`, or from the actions of these kinds in the newest checkpoint.
+    func replay(to version: Int64, kinds: String, from start: DeltaState? = nil, actionsMax: Int? = nil)
+        throws(LeibrixError) -> DeltaState
+    {
+        var state = start ?? DeltaState()
+        if start == nil {
+            var actions: [JSON] = []
+            let number = try readCheckpoint(atMost: version, kinds: kinds, actionsMax: actionsMax) {
+                actions.append($0)
+            }
+            state.apply(actions, of: number)
         }
-        return try live.values.map(file)
+        while state.version < version { state.apply(try requiredActions(of: state.version + 1), of: state.version + 1) }
+        return state
     }
 
     func commit(after version: Int64) throws(LeibrixError) -> (version: Int64, files: [LakeFile]?) {
@@ -139,7 +178,8 @@ final class DeltaTable: LakeTable {
             path: Place.isWhole(path) ? path : location + "/" + path, constants: add["partitionValues"] ?? [:])
     }
 
-    func create(_ columns: [DataType.Field]) throws(LeibrixError) {
+    func create(for writer: LakeWriter) throws(LeibrixError) {
+        let columns = writer.schema.fields
         guard try storage.names(in: log, matching: "*.json").isEmpty else { return }
         let fields: [JSON] = columns.map { column in
             let type = Self.types.first { $0.value == column.type }?.key ?? "\(column.type)".lowercased()
@@ -154,32 +194,56 @@ final class DeltaTable: LakeTable {
             ]
         }
         let metadata: JSON = [
-            "id": .string(IcebergAppend.makeUUID()), "format": ["provider": "parquet", "options": [:]],
-            "schemaString": .string(schema.text()), "partitionColumns": [], "configuration": [:], "createdTime": .nowMS,
+            "id": .string(IcebergTableWriter.uuid()), "format": ["provider": "parquet", "options": [:]],
+            "schemaString": .string(schema.text()), "createdTime": .nowMS,
+            "partitionColumns": .array(writer.spec.field.map { [.string($0.name)] } ?? []),
+            "configuration": [Self.maintenanceProperty: "true"],
         ]
         try storage.createFolder(log)
-        _ = try write("CREATE TABLE", [["protocol": needs], ["metaData": metadata]])
+        _ = try write("CREATE TABLE", [["protocol": needs], ["metaData": metadata]], by: writer)
     }
 
     func epoch(of writer: String) -> Int64? { epochs[writer] }
 
-    func append(_ data: IcebergAppend, writer: String, epoch: Int64) throws(LeibrixError) -> Bool {
-        let adds = data.files.map { file -> JSON in
-            let add: JSON = [
-                "path": .string(String(file.path.dropFirst(location.count + 1))), "partitionValues": [:],
-                "size": .integer(Int64(file.bytes)),
-                "modificationTime": .nowMS, "dataChange": true, "stats": .string(#"{"numRecords":\#(file.rows)}"#),
-            ]
-            return ["add": add]
-        }
-        return try write(
-            "STREAMING UPDATE",
-            adds + [["txn": ["appId": .string(writer), "version": .integer(epoch), "lastUpdated": .nowMS]]])
+    func hasLost(epoch: Int64, of writer: String) -> Bool {
+        epochs[writer].map { $0 < epoch }
+            ?? (metadata["configuration"]?["delta.setTransactionRetentionDuration"] == .none)
     }
 
-    private func write(_ operation: JSON, _ actions: [JSON]) throws(LeibrixError) -> Bool {
+    func commit(_ files: [DataFile], replacing replaced: [DataFile], by writer: LakeWriter, epoch: Int64)
+        throws(LeibrixError) -> Bool
+    {
+        let isAppend = replaced.isEmpty
+        func action(_ file: DataFile) -> JSON {
+            let day = JSON.optional(file.partition.map { CivilDate(daysSinceEpoch: $0).iso })
+            return [
+                "path": .string(String(file.path.dropFirst(location.count + 1))), "size": .integer(Int64(file.bytes)),
+                "partitionValues": writer.spec.field.map { [$0.name: day] } ?? [:], "dataChange": .bool(isAppend),
+            ]
+        }
+        let removal: JSON = [
+            "deletionTimestamp": .nowMS, "extendedFileMetadata": true,
+            "tags": [DeltaState.removalTag: .string("\(version + 1)")],
+        ]
+        var actions: [JSON] = replaced.map { ["remove": action($0).merging(removal)] }
+        for file in files {
+            let stats = DeltaStatistics.text(of: file, writer.schema.fields.filter { $0 != writer.spec.field?.source })
+            actions.append(["add": action(file).merging(["modificationTime": .nowMS, "stats": .string(stats)])])
+        }
+        if isAppend {
+            actions.append([
+                "txn": ["appId": .string(writer.identity), "version": .integer(epoch), "lastUpdated": .nowMS]
+            ])
+        }
+        return try write(isAppend ? "STREAMING UPDATE" : "OPTIMIZE", actions, by: writer)
+    }
+
+    private func write(_ operation: JSON, _ actions: [JSON], by writer: LakeWriter) throws(LeibrixError) -> Bool {
         let information: JSON = [
-            "commitInfo": ["timestamp": .nowMS, "operation": operation, "isBlindAppend": true, "engineInfo": "Leibrix"]
+            "commitInfo": [
+                "timestamp": .nowMS, "operation": operation, "isBlindAppend": .bool(operation != "OPTIMIZE"),
+                "engineInfo": "Leibrix", "leibrixSink": .string(writer.identity),
+            ]
         ]
         return try storage.write(path(of: version + 1), ([information] + actions).flatMap { ($0.text() + "\n").utf8 })
     }

@@ -1,5 +1,4 @@
-// The main branch of an Iceberg table. A sink's commit is a fast append: one new manifest, and a manifest list that
-// also names all of the parent's. The sink's epoch is in the snapshot's summary.
+// The main branch of an Iceberg table, as sources and sinks read it. A sink's epoch is in its snapshots' summaries.
 internal import Base
 internal import Columnar
 internal import IcebergWriter
@@ -7,14 +6,17 @@ internal import IcebergWriter
 /// Where a table's current metadata is, and how it is replaced atomically.
 protocol IcebergCatalog: AnyObject {
     var writeObstacle: String? { get }
+    var readNotice: String? { get }
     func load() throws(LeibrixError) -> JSON?
-    func create(schema: JSON) throws(LeibrixError)
+    func create(for writer: LakeWriter, properties: JSON) throws(LeibrixError)
     /// Makes the snapshot current; false where its parent no longer is.
-    func commit(_ snapshot: JSON, onto metadata: JSON) throws(LeibrixError) -> Bool
+    func commit(_ snapshot: JSON, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool
+    /// false where the table has changed since `metadata`.
+    func remove(snapshots ids: Set<Int64>, from metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool
 }
 
 final class IcebergTable: LakeTable {
-    private static let noSnapshot: Int64 = -1
+    static let noSnapshot: Int64 = -1
     private static let types: [String: DataType] = [
         "boolean": .boolean, "int": .integer, "long": .bigInt, "float": .real, "double": .double, "string": .varchar,
         "binary": .blob,
@@ -22,32 +24,65 @@ final class IcebergTable: LakeTable {
     ]
 
     let storage: LakeStorage
-    private let catalog: any IcebergCatalog
-    private var metadata = JSON.null
+    let catalog: any IcebergCatalog
+    let manifests: ManifestCache
+    private(set) var metadata = JSON.null
     /// The current snapshot and its ancestors, newest first.
-    private var history: [JSON] = []
+    private(set) var history: [JSON] = []
 
-    init(_ catalog: any IcebergCatalog, _ storage: LakeStorage) { (self.catalog, self.storage) = (catalog, storage) }
+    init(_ catalog: any IcebergCatalog, _ storage: LakeStorage) {
+        (self.catalog, self.storage, manifests) = (catalog, storage, ManifestCache(storage))
+    }
 
     var location: String { metadata["location"]?.string ?? "" }
     var identity: String { metadata["table-uuid"]?.string ?? "" }
     var version: Int64 { metadata["current-snapshot-id"]?.integer ?? Self.noSnapshot }
 
+    var isMaintained: Bool { metadata["properties"]?[Self.maintenanceProperty] == "true" }
+    var readNotice: String? { catalog.readNotice }
+
     var columns: [LakeColumn] {
-        let schema =
-            metadata["schemas"]?.array?.first { $0["schema-id"] == metadata["current-schema-id"] } ?? metadata["schema"]
-        return (schema?["fields"]?.array ?? []).map {
-            LakeColumn(
-                name: $0["name"]?.string ?? "", type: LakeColumn.type($0["type"], names: Self.types),
-                isRequired: $0["required"]?.bool == true, fieldID: $0["id"]?.integer.map(Int.init))
+        let schemas = metadata["schemas"]?.array ?? []
+        let schema = schemas.first { $0["schema-id"] == metadata["current-schema-id"] } ?? metadata["schema"]
+        let everyField = schemas.flatMap { $0["fields"]?.array ?? [] }
+        let mapping = metadata["properties"]?["schema.name-mapping.default"]?.string.flatMap {
+            (try? JSON.parse($0))?.array
+        }
+        return (schema?["fields"]?.array ?? []).map { field in
+            let mapped = mapping.map {
+                $0.first { $0["field-id"] == field["id"] }?["names"]?.array?.compactMap(\.string) ?? []
+            }
+            return LakeColumn(
+                name: field["name"]?.string ?? "", type: LakeColumn.type(field["type"], names: Self.types),
+                isRequired: field["required"]?.bool == true, fieldID: field["id"]?.integer.map(Int.init),
+                mappedNames: mapped,
+                wasRenamed: everyField.contains { $0["id"] == field["id"] && $0["name"] != field["name"] },
+                initialDefault: field["initial-default"])
         }
     }
 
     var writeObstacle: String? {
-        if metadata["format-version"]?.integer != 2 { return "it is not in format version 2" }
-        let isPartitioned = metadata["partition-specs"]?.array?.contains { $0["fields"]?.array?.isEmpty == false }
-        return isPartitioned == true || metadata["default-spec-id"]?.integer != 0
-            ? "it is partitioned" : catalog.writeObstacle
+        metadata["format-version"]?.integer == 2 ? catalog.writeObstacle : "it is not in format version 2"
+    }
+
+    private func partitionFields(ofSpec id: JSON?) -> [JSON] {
+        let spec = metadata["partition-specs"]?.array?.first { $0["spec-id"] == id }
+        return (spec?["fields"] ?? metadata["partition-spec"])?.array ?? []
+    }
+
+    func partitionSpec(for schema: TableSchema) -> PartitionSpec? {
+        let (id, fields) = (
+            Int(metadata["default-spec-id"]?.integer ?? 0), partitionFields(ofSpec: metadata["default-spec-id"])
+        )
+        guard let only = fields.first else { return PartitionSpec(nil, id: id) }
+        guard fields.count == 1, let transform = only["transform"]?.string.flatMap(PartitionSpec.Transform.init),
+            let source = schema.fields.first(where: { Int64($0.id) == only["source-id"]?.integer }),
+            transform.applies(to: source.type)
+        else { return nil }
+        var field = PartitionSpec.Field(transform, of: source)
+        field.name = only["name"]?.string ?? field.name
+        field.id = only["field-id"]?.integer.map(Int.init) ?? field.id
+        return PartitionSpec(field, id: id)
     }
 
     func refresh() throws(LeibrixError) -> Bool {
@@ -68,27 +103,35 @@ final class IcebergTable: LakeTable {
         snapshot["parent-snapshot-id"]?.integer ?? (snapshot["sequence-number"]?.integer ?? 0 <= 1 ? noSnapshot : nil)
     }
 
-    func create(_ columns: [DataType.Field]) throws(LeibrixError) {
-        try catalog.create(schema: try IcebergAppend.schema(columns))
+    func create(for writer: LakeWriter) throws(LeibrixError) {
+        try catalog.create(for: writer, properties: [Self.maintenanceProperty: "true"])
     }
 
     private func avro(_ path: JSON?, _ list: String) throws(LeibrixError) -> [JSON] {
         try storage.objects("SELECT \(list) FROM read_avro(\(sqlString(try storage.resolve(path?.string ?? ""))))")
     }
 
-    private func manifests(_ snapshot: JSON) throws(LeibrixError) -> [JSON] {
-        try avro(snapshot["manifest-list"], "* EXCLUDE (partitions)")
-    }
-
     /// An entry's status is 0 for existing, 1 for added and 2 for deleted.
     private func files(of snapshot: JSON, addedOnly: Bool) throws(LeibrixError) -> [LakeFile] {
         var files: [LakeFile] = []
-        for manifest in try manifests(snapshot)
+        let columns = columns
+        for manifest in try avro(snapshot["manifest-list"], "* EXCLUDE (partitions)")
         where !addedOnly || manifest["added_snapshot_id"] == snapshot["snapshot-id"] {
-            for entry in try avro(manifest["manifest_path"], "status, data_file.file_path")
+            // By their place in the partition structure, since Avro may spell their names otherwise.
+            let identities = partitionFields(ofSpec: manifest["partition_spec_id"]).map { field in
+                columns.first {
+                    field["transform"] == "identity" && $0.fieldID.map(Int64.init) == field["source-id"]?.integer
+                }?.name
+            }
+            let list =
+                "status, data_file.file_path" + (identities.contains { $0 != nil } ? ", data_file.partition" : "")
+            for entry in try avro(manifest["manifest_path"], list)
             where addedOnly ? entry["status"] == 1 : entry["status"] != 2 {
                 guard manifest["content"]?.integer ?? 0 == 0 else { throw unreadable("it has delete files") }
-                files.append(LakeFile(path: entry["file_path"]?.string ?? ""))
+                let constants = zip(identities, entry["partition"]?.members ?? []).compactMap { name, member in
+                    name.map { JSON.Member($0, member.value) }
+                }
+                files.append(LakeFile(path: entry["file_path"]?.string ?? "", constants: .object(constants)))
             }
         }
         return files
@@ -115,45 +158,24 @@ final class IcebergTable: LakeTable {
         }
     }
 
+    static func writer(of snapshot: JSON) -> String? { snapshot["summary"]?["leibrix.sink"]?.string }
+
+    private static func epoch(of snapshot: JSON?) -> Int64? {
+        snapshot?["summary"]?["leibrix.epoch"]?.string.flatMap { Int64($0) }
+    }
+
     func epoch(of writer: String) -> Int64? {
-        history.first { $0["summary"]?["leibrix.sink"]?.string == writer }?["summary"]?["leibrix.epoch"]?.string.flatMap
-        { Int64($0) }
+        if let last = history.first(where: { Self.writer(of: $0) == writer }) { return Self.epoch(of: last) }
+        // Another sink has expired its own snapshots between that one and the history.
+        let oldest = history.last?["sequence-number"]?.integer ?? 0
+        return (metadata["snapshots"]?.array ?? [])
+            .filter { Self.writer(of: $0) == writer && $0["sequence-number"]?.integer ?? 0 < oldest }
+            .compactMap { Self.epoch(of: $0) }.max()
     }
 
-    func append(_ data: IcebergAppend, writer: String, epoch: Int64) throws(LeibrixError) -> Bool {
-        let sequence = (metadata["last-sequence-number"]?.integer ?? 0) &+ 1
-        let (folder, manifest) = (try storage.resolve(location) + "/metadata", data.encodedManifest)
-        let manifestPath = "\(folder)/\(data.uuid)-m0.avro"
-        let listPath = "\(folder)/snap-\(data.snapshotID)-0-\(IcebergAppend.makeUUID()).avro"
-        let list = try data.manifestList(
-            path: manifestPath, length: manifest.count, sequence: sequence,
-            earlier: try history.first.map(manifests) ?? [])
-        try storage.write(manifestPath, manifest, replacing: true)
-        try storage.write(listPath, list, replacing: true)
-        var snapshot: JSON = [
-            "snapshot-id": .integer(data.snapshotID), "sequence-number": .integer(sequence), "timestamp-ms": .nowMS,
-            "manifest-list": .string(listPath), "schema-id": metadata["current-schema-id"] ?? 0,
-            "summary": totals(data).merging([
-                "operation": "append", "leibrix.sink": .string(writer), "leibrix.epoch": .string("\(epoch)"),
-            ]),
-        ]
-        if !history.isEmpty { snapshot = snapshot.merging(["parent-snapshot-id": .integer(version)]) }
-        return try catalog.commit(snapshot, onto: metadata)
-    }
-
-    private func totals(_ data: IcebergAppend) -> JSON {
-        let added: KeyValuePairs = [
-            "data-files": data.files.count, "records": data.files.reduce(0) { $0 + $1.rows },
-            "files-size": data.files.reduce(0) { $0 + $1.bytes },
-            "delete-files": 0, "position-deletes": 0, "equality-deletes": 0,
-        ]
-        var members: [JSON.Member] = []
-        for (name, count) in added {
-            if count > 0 { members.append(.init("added-" + name, .string("\(count)"))) }
-            let before = history.isEmpty ? 0 : history[0]["summary"]?["total-" + name]?.string.flatMap { Int($0) }
-            if let before { members.append(.init("total-" + name, .string("\(before &+ count)"))) }
-        }
-        return .object(members)
+    func hasLost(epoch: Int64, of writer: String) -> Bool {
+        if let found = Self.epoch(of: history.first { Self.writer(of: $0) == writer }) { return found < epoch }
+        return history.last.map { Self.parent($0) == Self.noSnapshot } ?? true
     }
 }
 

@@ -2,12 +2,14 @@ internal import Base
 internal import Catalog
 internal import Connectors
 internal import HTTPClient
+internal import IcebergWriter
 
 /// A table of an Iceberg REST catalog.
 final class RESTCatalog: IcebergCatalog {
     static let options = ["uri", "table", "warehouse", "token"]
 
     let writeObstacle: String? = nil
+    let readNotice: String? = nil
     private let service: HTTPService
     private let namespace: [String]
     private let name: String
@@ -39,23 +41,35 @@ final class RESTCatalog: IcebergCatalog {
 
     func load() throws(LeibrixError) -> JSON? { try request(try tablePath(), expected: 404)?["metadata"] }
 
-    func create(schema: JSON) throws(LeibrixError) {
-        _ = try request(
-            try tablesPath(), post: ["name": .string(name), "schema": schema, "properties": ["format-version": "2"]],
-            expected: 409)
+    func create(for writer: LakeWriter, properties: JSON) throws(LeibrixError) {
+        let table: JSON = [
+            "name": .string(name), "schema": writer.schema.json, "partition-spec": writer.spec.json,
+            "properties": properties.merging(["format-version": "2"]),
+        ]
+        _ = try request(try tablesPath(), post: table, expected: 409)
     }
 
-    func commit(_ snapshot: JSON, onto metadata: JSON) throws(LeibrixError) -> Bool {
-        let requirements: JSON = [
-            ["type": "assert-table-uuid", "uuid": metadata["table-uuid"] ?? .null],
-            ["type": "assert-ref-snapshot-id", "ref": "main", "snapshot-id": snapshot["parent-snapshot-id"] ?? .null],
-        ]
+    func commit(_ snapshot: JSON, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool {
         let main: JSON = [
             "action": "set-snapshot-ref", "ref-name": "main", "type": "branch",
             "snapshot-id": snapshot["snapshot-id"] ?? .null,
         ]
         let updates: JSON = [
             ["action": "add-snapshot", "snapshot": snapshot], (metadata["refs"]?["main"] ?? [:]).merging(main),
+        ]
+        return try update(metadata, updates)
+    }
+
+    func remove(snapshots ids: Set<Int64>, from metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool {
+        try update(metadata, [["action": "remove-snapshots", "snapshot-ids": .array(ids.sorted().map(JSON.integer))]])
+    }
+
+    /// false where the main branch has moved on.
+    private func update(_ metadata: JSON, _ updates: JSON) throws(LeibrixError) -> Bool {
+        let current = metadata["current-snapshot-id"]?.integer.flatMap { $0 == -1 ? nil : $0 }
+        let requirements: JSON = [
+            ["type": "assert-table-uuid", "uuid": metadata["table-uuid"] ?? .null],
+            ["type": "assert-ref-snapshot-id", "ref": "main", "snapshot-id": .optional(current)],
         ]
         return try request(try tablePath(), post: ["requirements": requirements, "updates": updates], expected: 409)
             != .none

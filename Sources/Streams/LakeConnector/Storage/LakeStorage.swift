@@ -62,8 +62,7 @@ final class LakeStorage {
             return try s3.request(
                 "PUT", path, fields: replacing ? [] : ["If-None-Match: *"], body: bytes, expected: [409, 412]) != nil
         }
-        let temporary =
-            path.parts(between: "/").dropLast().map { "/" + $0 }.joined() + "/." + Value.hexadecimal(Random.bytes(8))
+        let temporary = Self.temporaryPath(beside: path)
         try Files.replace(temporary, with: bytes)
         defer { try? Files.remove(temporary) }
         if replacing {
@@ -74,6 +73,36 @@ final class LakeStorage {
         }
         try Files.syncDirectory(of: path)
         return true
+    }
+
+    /// A file that is gone already is no error.
+    func remove(_ location: String) throws(LeibrixError) {
+        let path = try resolve(location)
+        if let s3 = client(for: path) {
+            _ = try s3.request("DELETE", path, expected: [204, 404])
+        } else if Files.exists(path) {
+            try Files.remove(path)
+        }
+    }
+
+    /// Writes a query's rows as a Parquet file that readers see whole or not at all.
+    func writeParquet(_ query: String, to location: String) throws(LeibrixError) {
+        let path = try resolve(location)
+        let target = client(for: path) == nil ? Self.temporaryPath(beside: path) : path
+        try connection().execute("COPY (\(query)) TO \(sqlString(target)) (FORMAT parquet)")
+        guard target != path else { return }
+        try File(target, .write).sync()
+        try Files.move(target, to: path)
+        try Files.syncDirectory(of: path)
+    }
+
+    private static func temporaryPath(beside path: String) -> String {
+        path.parts(between: "/").dropLast().map { "/" + $0 }.joined() + "/." + Value.hexadecimal(Random.bytes(8))
+    }
+
+    /// Each record of an Avro file as a structure.
+    func avroRecords(_ location: String) throws(LeibrixError) -> [Value] {
+        try connection().rows("SELECT r FROM read_avro(\(sqlString(try resolve(location)))) r").map { $0[0] }
     }
 
     func createFolder(_ location: String) throws(LeibrixError) {
