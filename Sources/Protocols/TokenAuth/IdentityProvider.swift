@@ -48,10 +48,12 @@ public final class IdentityProvider: Sendable {
                 let credentials = Self.escaped(client) + ":" + Self.escaped(clientSecret)
                 fields.append("Authorization: Basic " + Base64.encode(Array(credentials.utf8)))
             }
-            let form = [
-                "grant_type": "authorization_code", "client_id": client, "code": code, "code_verifier": verifier,
+            var form = [
+                "grant_type": "authorization_code", "code": code, "code_verifier": verifier,
                 "redirect_uri": redirectURI,
             ]
+            // Beside the header it would be a second set of credentials, which Okta refuses.
+            if clientSecret == nil { form["client_id"] = client }
             let body = form.map { "\($0.key)=\(Self.escaped($0.value))" }.joined(separator: "&")
             let response = try discover("token_endpoint").request("POST", fields: fields, body: body)
             guard let token = try JSON.parse(utf8: response)["id_token"]?.string else {

@@ -216,6 +216,9 @@ def catalog():
     equal(fetch("GetTables", None, None, "x' OR true --"), [])
     equal(fetch("GetXdbcTypeInfo", 3)[0][:6], ("numeric", 3, 38, None, None, ["precision", "scale"]))
     assert "ILIKE" in dict(fetch("GetSqlInfo"))[508]
+    equal([dict(fetch("GetSqlInfo"))[number] for number in (549, 562)], [0, 2])
+    metadata = describe("StatementQuery", "SELECT 1.5::numeric(9, 2)").schema[0].metadata
+    equal(metadata, {b"ARROW:FLIGHT:SQL:PRECISION": b"9", b"ARROW:FLIGHT:SQL:SCALE": b"2"})
 
 
 @checked

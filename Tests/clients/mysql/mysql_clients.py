@@ -197,6 +197,16 @@ def jdbc():
     equal(lines[3:], ["id", "PRIMARY", "kinds kind", "child", "SELECT", "", "-10.50 2024-02-29", "true"])
 
 
+@checked
+def driver_statements():
+    """what Connector/NET and Connector/J ask when they connect or list the schema"""
+    equal(rows("SELECT TIMEDIFF(NOW(), UTC_TIMESTAMP())"), [("00:00:00",)])
+    equal(rows("SELECT TIMEDIFF('2024-01-01 00:00:00', '2024-01-02 05:00:00'), TIMEDIFF('10:00:00', '09:30:00')"),
+          [("-29:00:00", "00:30:00")])
+    equal(rows("SELECT PARAMETER_NAME FROM information_schema.PARAMETERS"), [])
+    assert ("SELECT",) in rows("SELECT WORD FROM INFORMATION_SCHEMA.KEYWORDS WHERE RESERVED = 1 ORDER BY WORD")
+
+
 def dataset_rights():
     """a right to some columns of a dataset"""
     Path(server.folder, "lake").mkdir()

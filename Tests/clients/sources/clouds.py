@@ -63,6 +63,8 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
     PLACES = f"buckets = ['s3://lake/mine'], hosts = ['{store.address}', '{rest.address}']"
     MINE = {"type": "files", "uri": "s3://lake/mine"}
 
+    tls, os.environ["CURL_CA_INFO"] = cloud.self_signed(folder)
+
     with Server(program, f"{folder}/first") as server:
         @checked
         def _():
@@ -148,6 +150,32 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
 
         @checked
         def _():
+            """vended keys are renewed before they expire, while a load runs"""
+            expiry = {"s3.session-token-expires-at-ms": "1"}
+            first = {"s3.access-key-id": "second", "s3.secret-access-key": cloud.KEYS["second"]}
+            vending, renewed = cloud.RESTCatalog(tables, config=first | expiry), []
+            table = tables.create_table("ns.slow", ids(0).schema, location="s3://lake/slow")
+            for _ in range(3):
+                table.append(ids(1))
+
+            class Slow(cloud.Recorder):
+                """Holds the first data file back until the catalog has been asked again."""
+
+                def answer(self, request):
+                    if request.path.endswith(".parquet") and not renewed:
+                        vending.config, asked = VENDED | expiry, len(vending.requests)
+                        cloud.until(lambda: len(vending.requests) >= asked + 2, seconds=20)
+                        renewed.append(True)
+                    return super().answer(request)
+
+            slow = Slow()
+            name = load(server, catalog(server, type="iceberg", uri=vending.uri, endpoint=slow.uri) + ".ns.slow")
+            assert count(server, name) == 3 and renewed and slow.requests[-1].key == "vended"
+            server.execute(f"DROP DATASET {name}")
+            tables.drop_table("ns.slow")
+
+        @checked
+        def _():
             """Glue and S3 Tables get valid signatures"""
             arn = "arn:aws:s3tables:us-east-1:123456789012:bucket/b"
             services = ("glue", "123", "catalogs/123"), ("s3tables", arn, arn.replace("/", "%2F"))
@@ -182,6 +210,8 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
             refused(server, f"CREATE CATALOG x WITH {option_list(**options, account_key='d3Jvbmc=')}")
             equal(size(server, "t", **options, account_key=azure.KEY), 3)
             equal(size(server, "changes", **options, account_key=azure.KEY), 4)
+            options["endpoint"] = cloud.AzureBlobs(f"{folder}/azure", tls).uri + "/account"
+            equal(size(server, "t", **options, account_key=azure.KEY), 3)
 
     del os.environ["AWS_SESSION_TOKEN"]
     os.environ.update(AWS_SHARED_CREDENTIALS_FILE=f"{folder}/credentials", AWS_CONFIG_FILE=f"{folder}/config")

@@ -10,6 +10,7 @@ import os
 import pathlib
 import re
 import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -57,6 +58,15 @@ def listens(port):
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
+def self_signed(folder):
+    """A server's TLS context, and its certificate's path."""
+    command = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run(f"{command} -keyout key.pem -out cert.pem".split(), cwd=folder, check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(f"{folder}/cert.pem", f"{folder}/key.pem")
+    return context, f"{folder}/cert.pem"
+
+
 class Seaweed:
     """S3 that checks signatures, and an Iceberg REST catalog. The ports are free: the namespace is the test's own."""
     S3, REST = 8333, 8181
@@ -90,7 +100,7 @@ class Seaweed:
 class Service:
     """An HTTP server that records its requests. `answer` returns status, headers and body, or None to hang up."""
 
-    def __init__(self):
+    def __init__(self, tls=None):
         service, self.requests = self, []
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -115,7 +125,9 @@ class Service:
 
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.address = f"127.0.0.1:{server.server_port}"
-        self.uri = f"http://{self.address}"
+        self.uri = f"{'https' if tls else 'http'}://{self.address}"
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
@@ -200,8 +212,8 @@ class AzureBlobs(Service):
     SIGNED = ("Content-Encoding Content-Language Content-Length Content-MD5 Content-Type Date If-Modified-Since "
               "If-Match If-None-Match If-Unmodified-Since Range").split()
 
-    def __init__(self, folder):
-        super().__init__()
+    def __init__(self, folder, tls=None):
+        super().__init__(tls)
         self.folder = pathlib.Path(folder)
 
     def signature(self, request):

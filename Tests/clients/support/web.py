@@ -94,9 +94,18 @@ class Issuer(http.server.ThreadingHTTPServer):
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             issuer = self.server
-            discovery = {"issuer": issuer.url, "jwks_uri": f"{issuer.url}/keys"}
+            discovery = {"issuer": issuer.url, "jwks_uri": f"{issuer.url}/keys", "token_endpoint": issuer.url + "/t"}
             body = json.dumps(issuer.key_set() if self.path == "/keys" else discovery).encode()
             self.send_response_only(503 if issuer.is_down else 200)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        def do_POST(self):
+            """Like Okta, refuses a client that names itself both in the header and in the form."""
+            form = self.rfile.read(int(self.headers["Content-Length"]))
+            body = json.dumps({"id_token": self.server.token(aud="console")}).encode()
+            self.send_response_only(401 if ("Authorization" in self.headers) == (b"client_id=" in form) else 200)
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)

@@ -188,4 +188,14 @@ def _():
         assert result.returncode != 0 and reason in result.stderr, result.stderr
 
 
+@checked
+def _():
+    """sign-in names the client once: in the header with a secret, and in the form without"""
+    pathlib.Path(folder, "secret").write_text("secret")
+    for more in [], ["--jwt-client-secret-file", f"{folder}/secret"]:
+        with Server(program, f"{folder}/sign-in", *issuer.flags, "--jwt-client-id", "console", *more) as server:
+            request = {"code": "c", "code_verifier": "v", "redirect_uri": "http://127.0.0.1/"}
+            equal(list(Client(server)("POST", "/auth/sso", request).json()), ["token"])
+
+
 done()

@@ -100,9 +100,23 @@ struct RESTAdapter: SourceAdapter {
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        let metadata = poll.response?["metadata"] ?? .null
-        let location = metadata["location"]?.string ?? ""
-        let vended = catalog["access_delegation"] == "none" ? nil : poll.response
+        try installCredentials(of: poll.response, connection)
+        let path = try IcebergAdapter.copy(poll.response?["metadata"] ?? .null, connection)
+        // A snapshot that is named is read with its own schema.
+        let copy = SourcePoll(mark: poll.mark, snapshotID: poll.hasNewerSchema ? nil : poll.snapshotID, location: path)
+        return try IcebergAdapter(catalog: catalog).describe(table, copy, for: use, connection)
+    }
+
+    /// Asks the catalog for the table again, and returns its answer.
+    func renewCredentials(_ table: [String], _ connection: Connection) throws(LeibrixError) -> JSON {
+        let response = try loadTable(qualified(table))
+        try installCredentials(of: response, connection)
+        return response
+    }
+
+    private func installCredentials(of response: JSON?, _ connection: Connection) throws(LeibrixError) {
+        let location = response?["metadata"]?["location"]?.string ?? ""
+        let vended = catalog["access_delegation"] == "none" ? nil : response
         let store = try ObjectStore(catalog, lakes).applying(vended?["config"])
         // Of several prefixes that a file has, the longest counts.
         let credentials = (vended?["credentials"]?.array ?? [])
@@ -111,10 +125,5 @@ struct RESTAdapter: SourceAdapter {
         let own = credentials.last { (location + "/").hasPrefix($0.prefix) }?.store ?? store
         try own.install(at: location, connection)
         for (prefix, store) in credentials { try store.install(at: prefix, isDefault: false, connection) }
-
-        let path = try IcebergAdapter.copy(metadata, connection)
-        // A snapshot that is named is read with its own schema.
-        let copy = SourcePoll(mark: poll.mark, snapshotID: poll.hasNewerSchema ? nil : poll.snapshotID, location: path)
-        return try IcebergAdapter(catalog: catalog).describe(table, copy, for: use, connection)
     }
 }

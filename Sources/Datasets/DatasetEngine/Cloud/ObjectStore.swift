@@ -91,6 +91,8 @@ struct ObjectStore {
             try install(at: kind == .s3 ? "gs://" : "s3://", isDefault: false, connection)
         }
         try context.load([kind == .azure ? "azure" : "httpfs"], for: catalog, connection)
+        // The default transport looks for certificates only where Red Hat keeps them.
+        if kind == .azure { try connection.execute("SET GLOBAL azure_transport_option_type = 'curl'") }
         let parameters = try parameters(kind)
         let path = Self.withoutScheme(place).prefix { !"*?[{".contains($0) }
         context.hasSecrets.store(true, ordering: .relaxed)

@@ -19,6 +19,8 @@ struct LoadWork {
             let ready = request["ready"]?.all({ EpochRecord(json: $0) })
         else { throw LoaderService.unknown(request) }
         let poll = try adapter.poll(table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, connection)
+        let renewal = CredentialRenewal(adapter, table, poll, service.database)
+        defer { renewal?.stop() }
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
         var found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
         if let remote = found.remote { found.relation = try remote.copy(of: record.spec, nowMS: nowMS, connection) }

@@ -74,7 +74,7 @@ final class LoaderDatabase: Sendable {
         return made
     }
 
-    private func sharedDatabase(of tenant: String) throws(LeibrixError) -> Database {
+    func sharedDatabase(of tenant: String) throws(LeibrixError) -> Database {
         let found = instances.withLock { instances in
             DatasetEngine.caught { () throws(LeibrixError) in
                 if let known = instances.shared[tenant] { return known }

@@ -56,20 +56,26 @@ enum ServerInfo {
         530: "procedure",
         531: "database",
         532: .bool(true),  // the catalog comes first in a name
+        556: .bool(true),  // the largest row includes blobs
         563: .bool(true),  // transactions
         572: .bool(true),  // batch updates
         573: .bool(true),  // savepoints
     ]
 
+    /// Drivers read these as 64-bit numbers: 541 to 561 are maxima, where 0 means none or unknown, and 562 is the
+    /// default isolation level, READ COMMITTED.
+    private static let bigints: [Int64: JSON] = Dictionary(
+        uniqueKeysWithValues: (Int64(541)...562).filter { $0 != 556 }.map { ($0, JSON.integer($0 == 562 ? 2 : 0)) })
+
     /// All rows where none is asked for.
     static func rows(_ wanted: Set<UInt64>, version: String) -> [[JSON]] {
-        let all = values.merging([1: .string(version)]) { $1 }.sorted { $0.key < $1.key }
+        let all = values.merging(bigints) { $1 }.merging([1: .string(version)]) { $1 }.sorted { $0.key < $1.key }
         return all.filter { wanted.isEmpty || wanted.contains(UInt64($0.key)) }.map { number, value in
             let member: Int64 =
                 switch value {
                 case .string: 0
                 case .bool: 1
-                case .integer: 3
+                case .integer: bigints[number] == .none ? 3 : 2
                 default: 4
                 }
             return [.integer(number), .array([.integer(member), value])]

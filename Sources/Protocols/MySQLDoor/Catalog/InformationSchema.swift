@@ -82,6 +82,14 @@ enum InformationSchema {
         """,
         // No routine can be called over this protocol.
         "routines": empty("specific_name routine_catalog routine_schema routine_name routine_type routine_comment"),
+        "parameters": empty(
+            """
+            specific_catalog specific_schema specific_name ordinal_position parameter_mode parameter_name data_type \
+            character_maximum_length character_octet_length numeric_precision numeric_scale datetime_precision \
+            character_set_name collation_name dtd_identifier routine_type
+            """),
+        "keywords":
+            "SELECT unnest([\(Parser.reserved.sorted().map(sqlString).joined(separator: ", "))]) AS word, 1 AS reserved",
     ]
 
     private static let isShown = "NOT IN ('pg_catalog', 'information_schema')"

@@ -4,7 +4,7 @@ internal import Base
 
 struct Parser {
     /// Words that are never a bare name or alias.
-    private static let reserved = words(
+    static let reserved = words(
         """
         ALL AND AS ASC BETWEEN BY CASE COLLATE CROSS DESC DISTINCT DIV ELSE EXCEPT FOR FORCE FROM GROUP HAVING IGNORE IN
         INNER INTERSECT INTO IS JOIN LEFT LIKE LIMIT LOCK MOD NATURAL NOT NULL ON OR ORDER OUTER OVER PARTITION RANGE

@@ -27,6 +27,9 @@ enum FunctionTable {
 
     private static let texts = [
         "UPPER/1": "upper(#t1)",
+        // A text, since the engine's TIME holds neither a sign nor more than a day.
+        "TIMEDIFF/2":
+            "CAST(to_microseconds(coalesce(epoch_us(#s1) - epoch_us(#s2), epoch_us(#c1) - epoch_us(#c2))) AS VARCHAR)",
         "LOWER/1": "lower(#t1)",
         "REVERSE/1": "reverse(#t1)",
         "MD5/1": "md5(#t1)",

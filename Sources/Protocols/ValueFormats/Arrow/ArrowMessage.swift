@@ -22,7 +22,15 @@ package struct ArrowMessage {
     }
 
     package static func schema(_ columns: [ResultColumn]) -> [UInt8] {
-        schema(fields: columns.map { ArrowType.of($0.type).field($0.name) })
+        schema(
+            fields: columns.map { column in
+                let type = ArrowType.of(column.type)
+                guard case .decimal(let width, let scale) = column.type else { return type.field(column.name) }
+                // Flight's JDBC driver takes these from the metadata, and not from the type.
+                return type.field(
+                    column.name,
+                    metadata: ["ARROW:FLIGHT:SQL:PRECISION": "\(width)", "ARROW:FLIGHT:SQL:SCALE": "\(scale)"])
+            })
     }
 
     static func schema(fields: [FlatBuffer]) -> [UInt8] { head(kind: 1, .table([nil, .tables(fields)]), bodyBytes: 0) }

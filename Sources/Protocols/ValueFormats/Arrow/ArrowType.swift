@@ -48,7 +48,10 @@ struct ArrowType {
         }
     }
 
-    func field(_ name: String, isNullable: Bool = true) -> FlatBuffer {
-        .table([.text(name), .number(isNullable ? 1 : 0), .number(kind.rawValue), .table(fields), nil, .tables(children)])
+    func field(_ name: String, isNullable: Bool = true, metadata: KeyValuePairs<String, String> = [:]) -> FlatBuffer {
+        let pairs = metadata.map { FlatBuffer.table([.text($0.key), .text($0.value)]) }
+        return .table(
+            [.text(name), .number(isNullable ? 1 : 0), .number(kind.rawValue), .table(fields), nil, .tables(children)]
+                + (pairs.isEmpty ? [] : [.tables(pairs)]))
     }
 }
