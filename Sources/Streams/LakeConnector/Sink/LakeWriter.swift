@@ -19,7 +19,7 @@ struct LakeWriter {
     /// The identity's last digits. They fit into a UUID, since table buckets accept only the usual names for metadata.
     var tag: String { String(identity.suffix(12)) }
 
-    func makeUUID() -> String { IcebergTableWriter.uuid().dropLast(tag.count) + tag }
+    func makeUUID() -> String { String(IcebergTableWriter.uuid().dropLast(tag.count)) + tag }
     func owns(_ path: String) -> Bool { path.fileName.utf8.firstRange(of: tag.utf8) != nil }
 }
 
