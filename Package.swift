@@ -47,6 +47,8 @@ let rooms: [Room] = [
     Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "roaring", "crypto"], units: ["CDuckDB.c", "units"]),
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/CAffinity", .c),
+    Room(0, "Native/CConnectHooks", .c),
+    Room(0, "Native/CHeap", .c),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
@@ -72,6 +74,8 @@ let rooms: [Room] = [
     Room(1, "Core/Platform", uses: ["CLinux", "Base"]),
     Room(1, "Core/Columnar", uses: ["Base"]),
     Room(1, "Core/ProcessLink", uses: ["Base", "Platform"]),
+    Room(1, "Core/Confinement", uses: ["Base", "Platform", "ProcessLink"]),
+    Room(1, "Core/RemoteCalls", uses: ["Base", "Platform"]),
     Room(1, "Core/ResourceControl", uses: ["CAffinity", "Base", "Platform"]),
     Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
     Room(1, "Core/HTTPClient", uses: ["Base", "Reactor"]),
@@ -100,6 +104,7 @@ let rooms: [Room] = [
     Room(3, "Datasets/Residency"),
     Room(3, "Datasets/TextFiles", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog"]),
     Room(3, "Datasets/DatasetEngine", uses: [
+        "Confinement", "RemoteCalls",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency",
     ]),
@@ -112,7 +117,9 @@ let rooms: [Room] = [
     Room(3, "Streams/StreamEngine", uses: [
         "CLinux", "CNUMA", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "RE2Kit", "ExpressionJIT",
     ]),
-    Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
+    Room(3, "Streams/Connectors", uses: [
+        "Base", "Platform", "Columnar", "Confinement", "PostgresInput", "Catalog", "StreamEngine",
+    ]),
     Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
     Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "TableEngine"]),
     Room(3, "Streams/PostgresConnector", uses: [
@@ -137,6 +144,7 @@ let rooms: [Room] = [
     ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
+        "Confinement", "RemoteCalls",
         "LookupCache",
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
@@ -184,7 +192,7 @@ let rooms: [Room] = [
         "HTTPClient", "TokenAuth", "Tracing",
         "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
-        "ResourceControl",
+        "CHeap", "ResourceControl", "Confinement", "RemoteCalls",
         "ObjectStore",
         "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
@@ -198,6 +206,7 @@ let rooms: [Room] = [
     ]),
     Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "Leibrix"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
+        "CConnectHooks", "Confinement",
         "Leibrix", "Benchmarks", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
 ]
@@ -256,7 +265,10 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/EmbeddedTests", ["Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform"]),
-    ("App/ServerTests", ["leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("App/ServerTests", [
+        "leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform",
+        "Catalog", "Confinement",
+    ]),
 ]
 
 /// `LEIBRIX_ONLY=SQLSyntaxTests swift test` builds that test target and what it needs, nothing else.

@@ -4,6 +4,7 @@
 internal import DatasetEngine
 internal import Glibc
 
+ConnectHooks.install()
 // Not a command for people: a server starts it to read a source (see LoaderMain).
 if Invocation.words.dropFirst().first == "loader", !Invocation.words.contains("--help") {
     // Without a server at the other end the command says what it is.

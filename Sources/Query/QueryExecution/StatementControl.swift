@@ -10,6 +10,7 @@ package final class StatementControl: Sendable {
         case cancelled
         case timeout(milliseconds: Int)
         case cpuLimit(milliseconds: Int)
+        case outOfMemory
         case closed
 
         package var error: LeibrixError {
@@ -23,6 +24,10 @@ package final class StatementControl: Sendable {
                 LeibrixError(
                     .limitExceeded, "the statement uses more than \(milliseconds) ms of CPU, the tenant's max_cpu_time",
                     hint: "Read fewer rows, or ask an administrator to raise the limit.")
+            case .outOfMemory:
+                LeibrixError(
+                    .memoryBudget, "the server is running out of memory, and this statement was the largest",
+                    hint: "Work on fewer rows at a time, or give the server more memory.")
             case .closed: LeibrixError(.cancelled, "the statement was closed")
             }
         }
@@ -87,6 +92,15 @@ package final class StatementControl: Sendable {
     /// Throws if the statement was stopped.
     package func check() throws(LeibrixError) {
         if let stop = state.withLock({ $0.stop }) { throw stop.error }
+    }
+
+    /// Whether a connection of the engine works for it now.
+    package var isInEngine: Bool { state.withLock { $0.connection != nil } }
+
+    /// How much the engine's working memory has grown since it began; 0 while no connection works for it.
+    package var currentMemoryBytes: Int {
+        guard let now = state.withLock({ $0.connection?.instanceMemoryBytes }) else { return 0 }
+        return now - max(memoryBefore.load(ordering: .relaxed), 0)
     }
 
     /// Whether its client has asked to end it.

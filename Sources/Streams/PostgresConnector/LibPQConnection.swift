@@ -1,6 +1,7 @@
 internal import Base
 internal import CLibPQ
 internal import Mirrors
+internal import Platform
 
 /// Where a PostgreSQL server is, as libpq's keywords and values.
 struct PostgresAddress {
@@ -28,17 +29,22 @@ final class LibPQConnection {
 
     private let handle: OpaquePointer?
     private let check: CancellationCheck
+    private let timeoutMS: Int?
+    private var sentNanos: UInt64 = 0
 
-    init(_ address: PostgresAddress, isReplication: Bool = false, check: @escaping CancellationCheck = {})
-        throws(LeibrixError)
-    {
+    /// `timeoutMS` limits each statement.
+    init(
+        _ address: PostgresAddress, isReplication: Bool = false, timeoutMS: Int? = nil,
+        check: @escaping CancellationCheck = {}
+    ) throws(LeibrixError) {
         self.check = check
+        self.timeoutMS = timeoutMS
         // The connection text is expanded in the place of dbname, and overrides what precedes it.
         let parameters = [
             ("connect_timeout", "5"), ("keepalives_idle", "10"), ("keepalives_interval", "5"),
             ("tcp_user_timeout", "30000"),
             // Without any, libpq would send the server's PGPASSWORD or .pgpass entry to a host that a tenant names.
-            ("password", "none"),
+            ("password", "none"), ("passfile", "/nonexistent"),
             ("application_name", "leibrix"), ("dbname", address.connectionText),
             ("replication", isReplication ? "database" : "false"),
         ]
@@ -74,6 +80,9 @@ final class LibPQConnection {
 
     private func exchange(waitMS: Int32 = waitMS) throws(LeibrixError) {
         try check()
+        if let timeoutMS, Clock.system.monotonicNanos() - sentNanos > UInt64(timeoutMS) * 1_000_000 {
+            throw Self.failure("the server did not answer within \(timeoutMS / 1_000) seconds", sqlState: nil)
+        }
         guard unsafe lbx_pq_exchange(handle, waitMS) == 1 else { throw lost }
     }
 
@@ -86,6 +95,7 @@ final class LibPQConnection {
 
     /// Streams the result. Returns early where the statement starts a COPY. After an error the connection is unusable.
     func query(_ sql: String, _ row: ([String?]) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        sentNanos = Clock.system.monotonicNanos()
         guard unsafe PQsendQuery(handle, sql) == 1 else { throw lost }
         unsafe PQsetSingleRowMode(handle)
         try results(row)

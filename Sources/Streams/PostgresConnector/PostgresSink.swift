@@ -65,7 +65,7 @@ final class PostgresSink: TransactionalSink {
     }
 
     func recover(identity: String) throws(LeibrixError) -> Int64? {
-        let connection = try LibPQConnection(address)
+        let connection = try LibPQConnection(address, timeoutMS: 120_000)
         try connection.rows(
             """
             SET lock_timeout = '10s'; SET statement_timeout = '50s'; SET idle_in_transaction_session_timeout = '50s';

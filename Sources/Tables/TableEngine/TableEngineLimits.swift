@@ -12,6 +12,12 @@ public enum TableEngineLimits {
     public static let commandsMax = 1 << 29 - 1
     /// Rows of one step of a bulk insert: what a table's lock is held for.
     static let rowsPerStep = 2_048
+    /// Bytes that are written between two checks of the process's free memory.
+    static let uncheckedBytesMax = 4 << 20
+    /// Bytes a row that building an index of integer keys takes at its peak: the pairs, their sorting, and the tree.
+    static let indexBuildRowBytes = 48
+    /// Rows of the first step into a table, whose rows' size is not known yet.
+    static let firstStepRows = 64
     /// Bytes of log for which alone no checkpoint is made.
     static let logBytesKept = 8 << 20
     /// Rows that a range takes from the columns in its first pass, and in any, while its index is being loaded.

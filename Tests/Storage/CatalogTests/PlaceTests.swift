@@ -31,6 +31,30 @@ import Testing
         #expect(Place.servers(in: text) == places, "\(text)")
     }
 
+    static let postgresConnections: [(text: String, places: [Place]?)] = [
+        ("postgres://u:p@a:1,b/db?sslmode=require", [.host("a", port: "1"), .host("b", port: nil)]),
+        ("postgresql://a:1/db?port=2", [.host("a", port: "2")]),
+        ("postgresql://a:1/db?%68ost=b", [.host("b", port: "1")]),
+        ("postgresql://[::1]:1?hostaddr=10.0.0.1", [.host("10.0.0.1", port: "1"), .host("::1", port: "1")]),
+        ("postgresql://a?x@b/db", [.host("b", port: nil)]),
+        ("postgresql://a#,b/db", [.host("a#", port: nil), .host("b", port: nil)]),
+        ("postgresql://a/db?passfile=/p&sslrootcert=system", [.host("a", port: nil), .file("/p")]),
+        ("host=a,b port=1,2 sslkey='/k k'", [.host("a", port: "1"), .host("b", port: "2"), .file("/k k")]),
+        ("host=b options=x://a", [.host("b", port: nil)]),
+        ("host=a user=\"u host=b password=\"", [.host("b", port: nil)]),
+        ("host=a user='u\\' host=b'", [.host("a", port: nil)]),
+        ("host=/run/x", [.file("/run/x")]),
+        ("host=a,", nil), ("host=@a", nil), ("postgres://a/db?service=x", nil), ("postgres:///db", nil),
+        ("host='a", nil),
+    ]
+
+    @Test(arguments: postgresConnections.indices) func postgresConnectionsAreReadAsLibpqReadsThem(_ index: Int) {
+        let (text, places) = Self.postgresConnections[index]
+        let parameters = PostgresParameters(text)
+        #expect(parameters?.places == places, "\(text)")
+        #expect(parameters.flatMap { PostgresParameters($0.text) } == parameters)
+    }
+
     @Test func whatIsBelowBelongsToIt() throws {
         let options = [
             SpecOption("folders", "/srv/acme/, file:///data"), SpecOption("buckets", .list(["s3://lake/acme"])), SpecOption("hosts", "DB.example:5432, [::1]:80, other"),

@@ -226,5 +226,12 @@ with running:
         server.restart()
         eventually(lambda: source.rows("SELECT bool_or(active) FROM pg_replication_slots"), [(True,)])
         eventually(lambda: server.connect("acme").execute("SELECT * FROM owned").fetchall(), [(1,)])
+        # It disconnects while the tenant lacks its host.
+        tenant = server.connect("acme")
+        server.execute("ALTER TENANT acme SET (hosts = NULL)")
+        eventually(lambda: tenant.execute("SELECT error LIKE '%may not use%' FROM leibrix.mirrors").fetchone(), (True,))
+        source.execute("INSERT INTO owned VALUES (2)")
+        server.execute(f"ALTER TENANT acme SET (hosts = ['127.0.0.1:{source.port}'])")
+        eventually(lambda: tenant.execute("SELECT count(*) FROM owned").fetchone(), (2,))
 
 done()

@@ -23,9 +23,12 @@ with Server(PROGRAM, FOLDER) as server:
             CREATE MATERIALIZED VIEW above AS SELECT sum(n) AS n FROM large""")
         for part in range(12):
             tenant.execute(f"INSERT INTO events SELECT repeat(md5(g || '/{part}'), 33) FROM generate_series(1, 1000) g")
+            if part == 0:
+                tenant.execute("CHECKPOINT")
         until(tenant, STATES, STOPPED)
         assert "memory limit" in str(refusal(tenant, "SELECT * FROM above"))
         equal(rows(tenant, "SELECT * FROM small"), [(12000,)])
+        assert "paused" in str(refusal(tenant, "CHECKPOINT"))
 
     @checked
     def too_large():
@@ -61,11 +64,40 @@ with Server(PROGRAM, FOLDER) as server:
 
     @checked
     def restarted():
-        """a stopped view stays stopped after a kill, until it is refreshed"""
+        """a stopped view keeps its state over a kill and a REFRESH, and goes on when memory is raised"""
         tenant = server.connect("tiny")
         until(tenant, STATES, STOPPED)
-        tenant.execute("REFRESH MATERIALIZED VIEW large")
+        assert "memory limit" in str(refusal(tenant, "REFRESH MATERIALIZED VIEW large"))
         tenant.execute("INSERT INTO events VALUES ('a')")
-        equal(rows(tenant, "SELECT * FROM large, small"), [("a", 1, 12001)])
+        server.execute("ALTER TENANT tiny SET (memory = '256MB')")
+        until(tenant, STATES, [(name, "RUNNING", None) for name, _, _ in STOPPED])
+        tenant.execute("INSERT INTO events VALUES ('a')")
+        equal(rows(tenant, "SELECT * FROM above, small"), [(12002, 12002)])
+        tenant.execute("CHECKPOINT")
+
+    @checked
+    def resumed_sinks():
+        """sinks write each row once over a pause, and views over tables follow on or are computed again"""
+        tenant = server.tenant("other", "memory = '32MB'")
+        run(tenant, """CREATE TABLE t (id int PRIMARY KEY, s text);
+            CREATE TABLE counts (k text PRIMARY KEY, n bigint);
+            CREATE TABLE seen (id int);
+            CREATE SOURCE events (id int, k text);
+            CREATE MATERIALIZED VIEW few AS SELECT count(*) FROM t;
+            CREATE MATERIALIZED VIEW pairs AS SELECT count(DISTINCT a.s || b.s) FROM t a, t b;
+            CREATE MATERIALIZED VIEW wide AS SELECT k, count(*) AS n FROM events GROUP BY k;
+            CREATE SINK summed AS SELECT 'all' AS k, sum(n)::bigint AS n FROM wide INTO TABLE counts;
+            CREATE SINK copied AS SELECT id FROM events INTO TABLE seen;
+            INSERT INTO t SELECT g, repeat(md5(g::text), 300) FROM generate_series(1, 50) g""")
+        for part in range(4):
+            key = f"repeat(md5(g || '/{part}'), 1000)"
+            tenant.execute(f"INSERT INTO events SELECT g, {key} FROM generate_series(1, 200) g")
+        until(tenant, "SELECT stream FROM leibrix.streams WHERE state = 'STOPPED' ORDER BY 1", [("pairs",), ("wide",)])
+        until(tenant, "SELECT sink FROM leibrix.sinks WHERE state = 'STOPPED'", [("summed",)])
+        server.execute("ALTER TENANT other SET (memory = '512MB')")
+        until(tenant, "SELECT count(*) FROM leibrix.streams WHERE state = 'RUNNING'", [(3,)])
+        run(tenant, "INSERT INTO events VALUES (0, 'a');\nINSERT INTO t VALUES (0, 'a');\nCHECKPOINT")
+        answer = rows(tenant, "SELECT *, (SELECT n FROM counts), (SELECT count(*) FROM seen) FROM few, pairs")
+        equal(answer, [(51, 51 * 51, 801, 801)])
 
 done()

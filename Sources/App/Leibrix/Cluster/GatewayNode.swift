@@ -31,7 +31,7 @@ public final class GatewayNode: Sendable {
             // Who listens to strangers must know the users first.
             let view = try ClusterReport.read(client)
             try ListenPolicy.check(
-                configuration, usersHavePasswords: ListenPolicy.canAuthenticate(view.users.values, configuration))
+                configuration, usersHavePasswords: ListenPolicy.adminHasPassword(among: view.users.values))
         }
         let group = try EventLoopGroup(loops: configuration.reactors)
         var tls: TLSContext?

@@ -17,6 +17,14 @@ struct ControlGroup {
         return files.compactMap { Self.numbers($0).first }.filter { $0 > 0 }.min()
     }
 
+    /// The folders of this group and those around it that have a memory limit.
+    var limitedMemoryFolders: [String] { (folders("") + folders("memory")).filter { Self.memoryLimit(of: $0) != nil } }
+
+    /// The limit at which the kernel kills. Version 1 writes a huge number for none.
+    static func memoryLimit(of folder: String) -> Int? {
+        ["/memory.max", "/memory.limit_in_bytes"].compactMap { numbers(folder + $0).first }.first { $0 < 1 << 60 }
+    }
+
     /// Whole processors' worth of time; nil without a bound.
     var processorsMax: Int? {
         let unified = folders("").map { Self.numbers($0 + "/cpu.max") }

@@ -119,7 +119,7 @@ final class SourceWriterCore: Sendable {
     func push(_ batches: [Batch]) async throws(LeibrixError) {
         if batches.isEmpty { return }
         let (host, name) = (host, name)
-        try await host.pool.run { () throws(LeibrixError) in _ = try host.push(name, batches) }
+        try await host.pushPool.run { () throws(LeibrixError) in _ = try host.push(name, batches) }
     }
 
     func advance(to time: Int64) async throws(LeibrixError) {

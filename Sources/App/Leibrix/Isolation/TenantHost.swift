@@ -70,7 +70,7 @@ public final class TenantHost: Sendable {
         case "stop": try stop(deadlineMS: Int(argument.integer ?? 0))
         case "alter":
             let now = try current()
-            now.parts.rules.replaceSecrets(TenantStart.strings(argument))
+            now.parts.rules.adopt(TenantGrants(json: argument))
             if let tenant = now.parts.principals.tenant(now.tenant) { try now.parts.tenants.tenantAltered(tenant) }
         case "drop":
             let now = try current()
@@ -93,6 +93,7 @@ public final class TenantHost: Sendable {
         let styles: [LogFormat: Log.Style] = [.text: .text, .json: .json]
         Log.configure(level: configuration.logLevel, style: styles[configuration.logFormat])
         let parts = try ServerParts(start, store, link, cluster: try worker.join(start))
+        parts.rules.adopt(start.grants)
         parts.tenants.setForeign { [link] (role) throws(LeibrixError) in try link.call("roles", .string(role)).string }
         try Self.wait { () async throws(LeibrixError) in try await parts.datasets.start() }
         let group = try EventLoopGroup(loops: configuration.reactors)

@@ -8,6 +8,7 @@
 // The server keeps a descriptor of each connection that it gives away: should the process end, its clients are told so before they are cut off.
 internal import Base
 internal import Catalog
+internal import Confinement
 internal import ControlStore
 internal import Doorway
 internal import Platform
@@ -64,8 +65,7 @@ final class TenantProcess: ConnectionTaker {
         self.home = home
         self.principals = principals
         share = ControlStoreShare(principals, tenant: start.tenant, settings: StreamHost.keyPrefix(start.tenant))
-        // Variables of tenants are told to whom they belong.
-        let environment = ChildProcess.environment.filter { !$0.hasPrefix("LEIBRIX_VAR_") && !$0.hasPrefix("LEIBRIX_LINK=") }
+        let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace
         child = try ChildProcess(program, ["tenant", start.tenant], environment: environment + ["LEIBRIX_LINK=\(ChildProcess.linkDescriptor)"])
         link = CallLink(child.link, name: "tenant", workers: Self.callsMax)
         let (link, share) = (link, share)

@@ -141,7 +141,7 @@ final class TenantProcesses: Sendable {
         }
         watch()
         let begun = Clock.system.monotonicNanos()
-        var start = TenantStart(tenant, configuration, secrets: rules.secrets(of: tenant))
+        var start = TenantStart(tenant, configuration, grants: rules.grants(of: tenant))
         start.clusterSecret = worker?.secret
         let made = try TenantProcess(
             start, program: program, lock: try store.shareLock(), home: home, principals, supervisor: self)
@@ -258,7 +258,7 @@ final class TenantProcesses: Sendable {
     /// The tenant's record has changed.
     func altered(_ tenant: String) throws(LeibrixError) {
         resources.governor.update(tenant, resources.quota(of: principals.tenant(tenant)))
-        _ = try running(tenant)?.call("alter", TenantStart.json(rules.secrets(of: tenant)), milliseconds: Self.alterMS)
+        _ = try running(tenant)?.call("alter", rules.grants(of: tenant).json, milliseconds: Self.alterMS)
     }
 
     /// Throws `objectInUse` while something is the tenant's.

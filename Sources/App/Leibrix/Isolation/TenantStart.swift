@@ -6,6 +6,7 @@ internal import Platform
 struct TenantStart {
     var tenant: String
     var configuration: Configuration
+    var grants: TenantGrants
     /// On a worker.
     var clusterSecret: String?
 
@@ -14,16 +15,16 @@ struct TenantStart {
         "pg", "http", "rpc", "flight", "mysql", "ready_file", "tls.cert", "tls.key", "tls.allow_plaintext", "isolation",
     ]
 
-    init(_ tenant: String, _ configuration: Configuration, secrets: [String: String]) {
+    init(_ tenant: String, _ configuration: Configuration, grants: TenantGrants) {
         self.tenant = tenant
         self.configuration = configuration
-        self.configuration.secrets = secrets
+        self.grants = grants
     }
 
     var json: JSON {
         let settings = Setting.table.filter { !Self.doors.contains($0.name) }.map { JSON.Member($0.name, .string($0.text(in: configuration))) }
         return [
-            "tenant": .string(tenant), "settings": .object(settings), "secrets": Self.json(configuration.secrets),
+            "tenant": .string(tenant), "settings": .object(settings), "grants": grants.json,
             "cluster": .optional(clusterSecret),
         ]
     }
@@ -32,17 +33,12 @@ struct TenantStart {
         guard let tenant = json["tenant"]?.string else { throw LeibrixError(.internal, "a tenant's process was started without a tenant") }
         self.tenant = tenant
         configuration = Configuration()
+        grants = TenantGrants(json: json["grants"])
         clusterSecret = json["cluster"]?.string
         for member in json["settings"]?.members ?? [] {
             guard let text = member.value.string, !text.isEmpty, let setting = Setting.named(member.name) else { continue }
             try setting.apply(&configuration, text)
         }
-        configuration.secrets = Self.strings(json["secrets"])
-    }
-
-    static func json(_ strings: [String: String]) -> JSON { .object(strings.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }) }
-
-    static func strings(_ json: JSON?) -> [String: String] {
-        Dictionary((json?.members ?? []).compactMap { member in member.value.string.map { (member.name, $0) } }) { $1 }
+        configuration.secrets = grants.secrets
     }
 }

@@ -8,6 +8,7 @@ internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
 internal import Platform
+internal import RemoteCalls
 internal import Session
 internal import Shards
 
@@ -18,9 +19,14 @@ final class DatasetService: DatasetDefinitions {
     private let tenant: String
     private let cluster: HomeKeeper?
     private let shards: ShardKeeper?
+    private let check: StopCheck
     private let known = Lock<(version: UInt64, directory: DatasetDirectory)?>(nil)
 
-    init(_ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String, cluster: HomeKeeper?, shards: ShardKeeper?) {
+    init(
+        _ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String,
+        cluster: HomeKeeper?, shards: ShardKeeper?, check: @escaping StopCheck = {}
+    ) {
+        self.check = check
         self.shards = shards
         self.cluster = cluster
         self.engine = engine
@@ -29,31 +35,37 @@ final class DatasetService: DatasetDefinitions {
         self.tenant = tenant
     }
 
+    func stoppable(by check: @escaping StopCheck) -> DatasetService {
+        DatasetService(engine, relations, principals, tenant: tenant, cluster: cluster, shards: shards, check: check)
+    }
+
     func createCatalog(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
-        try await engine.createCatalog(tenant: tenant, name: name, options: options)
+        try await engine.createCatalog(tenant: tenant, name: name, options: options, check: check)
     }
 
     func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError) {
-        try await engine.alterCatalog(tenant: tenant, name: name, options: options, replacesAll: replacesAll)
+        try await engine.alterCatalog(
+            tenant: tenant, name: name, options: options, replacesAll: replacesAll, check: check)
     }
 
     func catalog(_ name: String) -> CatalogSpec? { engine.catalogs(tenant: tenant).first { $0.name == name } }
 
     func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]] {
-        try await engine.tables(tenant: tenant, catalog: catalog, in: namespace)
+        try await engine.tables(tenant: tenant, catalog: catalog, in: namespace, check: check)
     }
 
     func dropCatalog(_ name: String) async throws(LeibrixError) { try await engine.dropCatalog(tenant: tenant, name: name) }
 
     func createDataset(_ name: String, source: [String], options: [SpecOption], tenant _: String) async throws(LeibrixError) {
         try checkCount()
-        try await engine.createDataset(tenant: tenant, name: name, source: source, options: completed(options))
+        try await engine.createDataset(
+            tenant: tenant, name: name, source: source, options: completed(options), check: check)
     }
 
     func importDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
         try checkCount()
         try await engine.createDataset(
-            tenant: tenant, name: name, source: source, options: completed(options), picksEpochs: true)
+            tenant: tenant, name: name, source: source, options: completed(options), picksEpochs: true, check: check)
     }
 
     func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
@@ -62,15 +74,16 @@ final class DatasetService: DatasetDefinitions {
         if let old = definition(of: name), !options.contains(where: { $0.name.lowercased() == "dialect" }) {
             options.append(SpecOption("dialect", .string((old.dialect ?? .duckDB).rawValue)))
         }
-        try await engine.replaceDataset(tenant: tenant, name: name, source: source, options: completed(options))
+        try await engine.replaceDataset(
+            tenant: tenant, name: name, source: source, options: completed(options), check: check)
     }
 
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
-        try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil)
+        try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil, check: check)
     }
 
     func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {
-        try await engine.comment(on: TenantName(tenant, name), column: column, text: text)
+        try await engine.comment(on: TenantName(tenant, name), column: column, text: text, check: check)
     }
 
     func definition(of name: String) -> DatasetSpec? { engine.record(TenantName(tenant, name))?.spec }
@@ -121,7 +134,7 @@ final class DatasetService: DatasetDefinitions {
 
     /// The leader refuses a load that another replica has overtaken.
     private func refreshOwnCopy(_ name: String, attempts: Int = 5) async throws(LeibrixError) {
-        do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name) } catch {
+        do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name, check: check) } catch {
             guard error.code == .serializationFailure, attempts > 1 else { throw error }
             try await refreshOwnCopy(name, attempts: attempts - 1)
         }

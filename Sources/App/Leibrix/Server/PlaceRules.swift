@@ -4,6 +4,7 @@
 // Paths are compared as the disk has them: links are followed, `..` is taken back from where a link led to.
 internal import Base
 internal import Catalog
+internal import Confinement
 internal import ControlStore
 internal import DatasetEngine
 internal import Platform
@@ -13,6 +14,9 @@ final class PlaceRules: Sendable {
     private let directory: String
     /// LEIBRIX_VAR_NAME by NAME.
     private let secrets: Lock<[String: String]>
+    /// The server's AWS variables. A tenant's process is told them only while its tenant has the grant.
+    private let awsVariables = Lock(ChildEnvironment.aws)
+    private let proxies = ChildEnvironment.proxies.map { Place.isURL($0) ? Place($0) : Place.server($0) }
 
     init(_ principals: PrincipalDirectory, directory: String, secrets: [String: String]) {
         self.principals = principals
@@ -21,7 +25,24 @@ final class PlaceRules: Sendable {
     }
 
     /// In a tenant's process, which is told what its tenant has been given.
-    func replaceSecrets(_ secrets: [String: String]) { self.secrets.withLock { $0 = secrets } }
+    func adopt(_ grants: TenantGrants) {
+        secrets.withLock { $0 = grants.secrets }
+        awsVariables.withLock { $0 = grants.awsVariables }
+    }
+
+    func grants(of tenant: String) -> TenantGrants {
+        TenantGrants(secrets: secrets(of: tenant), awsVariables: access(of: tenant)?.awsVariables ?? [])
+    }
+
+    /// Where the tenant's loaders and connectors may connect; nil: anywhere.
+    func addresses(of tenant: String) -> AddressPolicy? {
+        guard let places = places(of: tenant) else { return nil }
+        let hosts = (places.hosts.map(Place.server) + proxies).compactMap { place -> AddressPolicy.Host? in
+            guard case .host(let name, let port) = place else { return nil }
+            return AddressPolicy.Host(name: name, port: port.map { UInt16($0) ?? 0 })
+        }
+        return AddressPolicy(hosts: hosts, buckets: places.buckets)
+    }
 
     /// What `${NAME}` stands for in secret options of the tenant's sources and sinks.
     func secrets(of tenant: String) -> [String: String] {
@@ -39,6 +60,8 @@ final class PlaceRules: Sendable {
         let folders = places.folders.flatMap { folder in [folder, Self.resolved(folder) ?? folder].filter { !isOwn($0, isTree: true) } }
         var access = SourceAccess(directories: folders + places.buckets, check: check)
         access.mayUseAWSCredentials = places.credentials.contains("aws")
+        if access.mayUseAWSCredentials { access.awsVariables = awsVariables.withLock { $0 } }
+        access.addresses = addresses(of: tenant)
         return access
     }
 

@@ -51,8 +51,8 @@ public final class Server: Sendable {
 
     private init(_ configuration: Configuration, _ parts: ServerParts) throws(LeibrixError) {
         // A worker asks everybody for the cluster's secret, and must run before a first password can be set.
-        let canAuthenticate = ListenPolicy.canAuthenticate(parts.principals.users, configuration)
-        try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || canAuthenticate)
+        let hasPassword = ListenPolicy.adminHasPassword(among: parts.principals.users)
+        try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || hasPassword)
         let tokens = try JWTVerifier(configuration.integrations.tokens) { [users = parts.principals] in users.user($0) }
         parts.servers.tokens = tokens
         self.configuration = configuration

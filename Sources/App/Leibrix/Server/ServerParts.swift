@@ -40,6 +40,7 @@ final class ServerParts: Sendable {
     /// A worker's.
     let shards: ShardKeeper?
     private let remoteCheckpoints = Lock<RemoteCheckpoints?>(nil)
+    private let resourceWatch = Lock<ResourceWatch?>(nil)
 
     /// What doors open sessions at.
     var servers: TenantServers { tenants.servers }
@@ -48,6 +49,7 @@ final class ServerParts: Sendable {
     convenience init(_ configuration: Configuration, cluster: WorkerStore? = nil) throws(LeibrixError) {
         let directory = Files.absolute(configuration.dataDirectory ?? "")
         try Files.createDirectory(directory)
+        let loan = DiskReserve(directory).borrow()
         let remote = try RemoteCheckpoints(
             configuration.integrations.checkpoints, directory: directory, isInCluster: cluster != nil)
         try remote?.restoreIfEmpty()
@@ -57,6 +59,10 @@ final class ServerParts: Sendable {
         try self.init(configuration, directory, store, nil, context, TenantRecord.defaultName)
         remoteCheckpoints.withLock { $0 = remote }
         remote?.start(metrics)
+        loan?.end()
+        // A database without a stream log is a temporary one, which is never started again.
+        let watch = ResourceWatch(sql, reserve: configuration.keepsStreamLog ? DiskReserve(directory) : nil)
+        resourceWatch.withLock { $0 = watch }
     }
 
     /// Those of one tenant's process. Blocks.
@@ -64,7 +70,11 @@ final class ServerParts: Sendable {
         throws(LeibrixError)
     {
         let directory = Files.absolute(start.configuration.dataDirectory ?? "")
+        let loan = DiskReserve(directory).borrow()
         try self.init(start.configuration, directory, store, server, cluster, start.tenant)
+        loan?.end()
+        let watch = ResourceWatch(sql, reserve: nil)
+        resourceWatch.withLock { $0 = watch }
     }
 
     private init(
@@ -221,6 +231,7 @@ final class ServerParts: Sendable {
 
     /// The logs' last writes, and the right to the directory. Blocks.
     func close() {
+        resourceWatch.withLock { $0.take() }?.stop()
         closeProcesses(deadlineMS: 0)
         home.close()
         tenants.close()

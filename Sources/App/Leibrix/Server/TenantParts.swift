@@ -5,6 +5,7 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import Columnar
+internal import Confinement
 internal import ControlStore
 internal import DatasetEngine
 internal import DuckDBKit
@@ -51,7 +52,10 @@ final class TenantParts: Sendable {
         let folder = Self.folder(of: name, in: storage.folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
-        tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
+        var tableOptions = try Self.tables(
+            folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory)
+        tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
+        tables = try TableEngine(tableOptions)
         mirrors = name == nil ? MirrorEngine(tables, tenant: tenant.name, store: principals.store, rules) : nil
         coordinator = cluster.flatMap { [tables] homes in
             let place = TenantPlace(tenant.name, database: name)
@@ -150,6 +154,7 @@ final class TenantParts: Sendable {
         var tables = TableEngineConfiguration()
         tables.directory = directory
         tables.memoryMax = memory
+        tables.hasFreeMemory = { FreeMemory.allows($0) }
         tables.loadsIndexesBehind = true
         tables.allocatesLogLate = allocatesLogLate
         tables.disk = disk
@@ -177,6 +182,7 @@ final class TenantParts: Sendable {
         streams.packsLog = streams.disk is LinuxDisk
         streams.secrets = { rules.secrets(of: tenant) }
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
+        streams.addressPolicy = { rules.addresses(of: tenant) }
         streams.connectors = configuration.connectors
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)
         ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions)

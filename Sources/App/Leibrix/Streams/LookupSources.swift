@@ -2,6 +2,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Confinement
 internal import Connectors
 internal import DuckDBKit
 internal import Platform
@@ -12,9 +13,12 @@ enum LookupSources {
     /// POSTGRES, FILES, and files by their format's name. `extensions` is the folder of DuckDB's.
     static func add(to registry: ConnectorRegistry, extensions: String?) {
         for kind in ["postgres", "postgresql"] {
-            registry.addLookup(kind, options: PostgresLookup.options) { (spec, _, options) throws(LeibrixError) in
+            registry.addLookup(kind, options: PostgresLookup.options + ["timeout"]) {
+                (spec, context, options) throws(LeibrixError) in
                 if let format = spec.format { throw refusal("a table of PostgreSQL has no format", "Leave FORMAT \(format) out.") }
-                return try PostgresLookup(spec, &options, extensions)
+                return try TimedLookup(&options) { (options) throws(LeibrixError) in
+                    try PostgresLookup(spec, &options, extensions, usesServerIdentity: context.addressPolicy() == nil)
+                }
             }
         }
         for kind in ["files", "file"] + formats.keys {
@@ -68,10 +72,11 @@ final class FileLookup: LookupConnector {
         (self.columns, self.relation, self.path, self.checkPlace) = (columns, relation, path, checkPlace)
     }
 
-    /// A pattern may meet links that lead elsewhere.
+    /// A pattern may meet links that lead elsewhere, and so may a folder, which is read with all that is below it.
     private func checkFiles(_ connection: Connection) throws(LeibrixError) {
-        guard let checkPlace, case .file = Place(path) else { return }
-        for row in try connection.rows("SELECT file FROM glob(\(Value.string(path).duckDBLiteral))") {
+        guard let checkPlace, case .file(let local) = Place(path) else { return }
+        let pattern = Files.status(local)?.isDirectory == true ? local + "/**/*" : path
+        for row in try connection.rows("SELECT file FROM glob(\(Value.string(pattern).duckDBLiteral))") {
             if case .string(let file)? = row.first { try checkPlace(.file(file)) }
         }
     }

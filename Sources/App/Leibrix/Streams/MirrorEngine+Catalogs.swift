@@ -10,12 +10,18 @@ internal import TableEngine
 extension MirrorEngine: MirrorAdministration {
     /// Mirrors of the tenant's catalogs, within the hosts that it may reach.
     convenience init(_ tables: TableEngine, tenant: String, store: any ControlStore, _ rules: PlaceRules) {
-        self.init(tables) { (name, check) throws(LeibrixError) -> any ChangeSource in
+        self.init(tables) { (name, stop) throws(LeibrixError) -> any ChangeSource in
             guard let catalog = try store.load().catalogs[TenantName(tenant, name)] else {
                 throw LeibrixError(
                     .undefinedCatalog, "catalog \"\(name)\" does not exist", hint: "SHOW CATALOGS lists them.")
             }
-            for place in try catalog.places() { try rules.check(place, of: tenant) }
+            let places = try catalog.places()
+            // A source asks this while it runs, so withdrawing its host disconnects it.
+            let check: CancellationCheck = { () throws(LeibrixError) in
+                try stop()
+                for place in places { try rules.check(place, of: tenant) }
+            }
+            try check()
             switch catalog.type {
             case .postgres: return PostgresChangeSource(catalog, check: check)
             case .mysql: return MySQLChangeSource(catalog)

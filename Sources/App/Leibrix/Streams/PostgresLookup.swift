@@ -17,7 +17,10 @@ final class PostgresLookup: LookupConnector {
     private let pool = ConnectionPool()
     private let isAttached = Lock(false)
 
-    init(_ spec: ConnectorSpec, _ options: inout OptionReader, _ extensions: String?) throws(LeibrixError) {
+    /// `usesServerIdentity`: whether libpq may sign in with the server's PGPASSWORD, password file and certificate.
+    init(_ spec: ConnectorSpec, _ options: inout OptionReader, _ extensions: String?, usesServerIdentity: Bool)
+        throws(LeibrixError)
+    {
         columns = spec.columns
         self.extensions = extensions
         attached = "lookup_" + String(Random.integer(UInt64.self), radix: 16)
@@ -37,17 +40,32 @@ final class PostgresLookup: LookupConnector {
             guard !words.isEmpty else {
                 throw LookupSources.refusal("a lookup table of PostgreSQL needs its server", "Say host = '…', database = '…', user = '…', or uri = 'postgres://…'.")
             }
-            connectionText = words.joined(separator: " ")
+            connectionText = Self.completed(words.joined(separator: " "), usesServerIdentity)
             return
         }
         guard words.isEmpty, uri == nil || connection == nil else {
             throw LookupSources.refusal("the server is named twice", "Give uri, or host, port, user and the like.")
         }
-        connectionText = whole
+        connectionText = Self.completed(whole, usesServerIdentity)
     }
 
     deinit {
         if isAttached.withLock({ $0 }) { try? pool.run { [attached] (connection) throws(LeibrixError) in try connection.execute("DETACH \(attached)") } }
+    }
+
+    /// With timeouts for a server that is gone. libpq takes nothing from the environment for a parameter that is given.
+    private static func completed(_ text: String, _ usesServerIdentity: Bool) -> String {
+        guard var parameters = PostgresParameters(text) else { return text }
+        var defaults = ["connect_timeout": "10", "keepalives_idle": "10", "tcp_user_timeout": "30000"]
+        if !usesServerIdentity {
+            defaults["password"] = ""
+            for name in ["passfile", "sslcert", "sslkey"] {
+                defaults[name] = "/nonexistent"
+                if parameters.values[name] == "" { parameters.values[name] = nil }
+            }
+        }
+        parameters.values.merge(defaults) { given, _ in given }
+        return parameters.text
     }
 
     /// libpq reads single quotes and a backslash before one.

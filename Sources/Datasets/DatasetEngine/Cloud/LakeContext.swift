@@ -5,6 +5,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Confinement
 internal import DuckDBKit
 internal import Platform
 internal import Synchronization
@@ -68,7 +69,10 @@ final class LakeContext: Sendable {
         let connection = try makeInstance(["httpfs", "aws"]).connect()
         let chosen = profile.map { ", CHAIN 'config;sso;process', PROFILE \(sqlString($0))" } ?? ""
         do throws(LeibrixError) {
-            try connection.execute("CREATE SECRET (TYPE s3, PROVIDER credential_chain\(chosen))")
+            // The chain asks the services that the operator has configured, which are not among a tenant's hosts.
+            try AddressGuard.unrestricted { () throws(LeibrixError) in
+                try connection.execute("CREATE SECRET (TYPE s3, PROVIDER credential_chain\(chosen))")
+            }
         } catch {
             throw LeibrixError(
                 .sourceUnavailable, "the server has no AWS credentials for catalog \"\(catalog.name)\"",

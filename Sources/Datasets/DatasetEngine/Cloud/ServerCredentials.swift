@@ -1,7 +1,7 @@
 // The server's own credentials belong to the default tenant. Others borrow them by a grant alone.
 internal import Base
 internal import Catalog
-internal import ProcessLink
+internal import Confinement
 
 extension DatasetEngineConfiguration {
     /// Throws `permissionDenied` for a catalog that asks for credentials which its tenant was not granted.
@@ -19,15 +19,11 @@ extension DatasetEngineConfiguration {
         }
     }
 
-    /// Of a tenant's loaders, without what client libraries would sign in with. nil is the server's own.
-    func loaderEnvironment(of tenant: String) -> [String]? {
-        guard tenant != TenantRecord.defaultName else { return nil }
-        var withheld = ["AZURE_", "GOOGLE_", "PGPASS", "MYSQL_PWD=", "LEIBRIX_VAR_", "SWIFT_BACKTRACE="]
-        if access(tenant)?.mayUseAWSCredentials != true { withheld.append("AWS_") }
-        let harmless = ["AWS_REGION=", "AWS_DEFAULT_REGION=", "AWS_EC2_METADATA_DISABLED="]
-        let kept = ChildProcess.environment.filter {
-            !withheld.contains(where: $0.hasPrefix) || harmless.contains(where: $0.hasPrefix)
-        }
-        return kept + ["PGPASSFILE=/nonexistent", "SWIFT_BACKTRACE=enable=no"]
+    /// The environment of a tenant's loaders. They write no backtrace, which would delay the error.
+    func loaderEnvironment(of tenant: String) -> [String] {
+        let variables =
+            tenant == TenantRecord.defaultName
+            ? ChildEnvironment.server : ChildEnvironment.tenant + (access(tenant)?.awsVariables ?? [])
+        return variables + ["SWIFT_BACKTRACE=enable=no"]
     }
 }

@@ -27,6 +27,11 @@ public enum DatasetLimits {
     static let rereadPause = 20
     /// How long a source has to tell its tables, or whether one changed.
     static let answerMS = 60_000
+    /// Statements that ask a source for its tables or columns at the same time, each with a loader.
+    static let sourceCallsMax = 16
+    /// Polls at the same time, in all and of one catalog.
+    static let pollsMax = 24
+    static let pollsPerCatalogMax = 8
     /// How long a load may do nothing but wait for its source.
     static let stallMS: Int64 = 900_000
     /// Loaders kept for the next request, and how long.

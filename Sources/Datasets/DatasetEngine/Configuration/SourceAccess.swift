@@ -1,4 +1,5 @@
 public import Catalog
+package import Confinement
 
 /// What catalogs of a tenant may reach.
 public struct SourceAccess: Sendable {
@@ -8,6 +9,10 @@ public struct SourceAccess: Sendable {
     public var check: PlaceCheck
     /// Whether its catalogs may ask for the server's own AWS credentials.
     public var mayUseAWSCredentials = false
+    /// The environment variables with those credentials, as "NAME=value".
+    package var awsVariables: [String] = []
+    /// Where its loaders may connect; nil: anywhere.
+    package var addresses: AddressPolicy?
 
     public init(directories: [String]?, check: @escaping PlaceCheck) {
         self.directories = directories

@@ -6,14 +6,19 @@ internal import Platform
 
 extension DatasetEngine {
     /// Makes a catalog and asks its source once, so that a wrong address is told now. Throws `duplicateObject`,
-    /// `invalidOption`, `sourceUnavailable`.
-    public func createCatalog(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
+    /// `invalidOption`, `sourceUnavailable`. Here and below, `check` is polled while a source is waited for, and ends
+    /// the call by throwing.
+    public func createCatalog(
+        tenant: String, name: String, options: [SpecOption],
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
         let spec = try CatalogSpec.make(tenant: tenant, name: name, options: options)
         guard catalog(spec.key) == nil else {
             throw LeibrixError(.duplicateObject, "catalog \"\(name)\" already exists", hint: "DROP CATALOG takes it away.")
         }
+        _ = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in try loader.tables(spec, call)
+        }
         try await ddlPool.run { [self] () throws(LeibrixError) in
-            _ = try loader.tables(spec)
             try committing { () throws(LeibrixError) in
                 guard catalog(spec.key) == nil else { throw LeibrixError(.duplicateObject, "catalog \"\(name)\" already exists") }
                 try store.commit([.put(.catalog(spec))])
@@ -24,9 +29,10 @@ extension DatasetEngine {
 
     /// Changes options, or with `replacesAll` has these alone, once the source has answered with them. Datasets keep
     /// their epochs. Throws `undefinedCatalog`, `invalidOption`, `sourceUnavailable`.
-    public func alterCatalog(tenant: String, name: String, options: [SpecOption], replacesAll: Bool)
-        async throws(LeibrixError)
-    {
+    public func alterCatalog(
+        tenant: String, name: String, options: [SpecOption], replacesAll: Bool,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
         let old = try requireCatalog(TenantName(tenant, name))
         let spec =
             try replacesAll ? CatalogSpec.make(tenant: tenant, name: name, options: options) : old.altered(by: options)
@@ -35,11 +41,14 @@ extension DatasetEngine {
                 .invalidOption, "the type of catalog \"\(name)\" cannot be changed",
                 hint: "Create another catalog, and move datasets to it with CREATE OR REPLACE DATASET.")
         }
-        try await ddlPool.run { [self] () throws(LeibrixError) in
+        _ = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
             // Loaders keep connections and tokens: none may answer with the old ones, or keep rejected ones.
             loader.forget(tenant: tenant)
             defer { loader.forget(tenant: tenant) }
-            _ = try loader.tables(spec)
+            return try loader.tables(spec, call)
+        }
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            defer { loader.forget(tenant: tenant) }
             try committing { () throws(LeibrixError) in
                 guard catalog(spec.key) == old else {
                     throw LeibrixError(
@@ -91,11 +100,14 @@ extension DatasetEngine {
     }
 
     /// Tables that a catalog's source has, by their path below the catalog.
-    public func tables(tenant: String, catalog name: String, in namespace: [String] = []) async throws(LeibrixError)
-        -> [[String]]
-    {
+    public func tables(
+        tenant: String, catalog name: String, in namespace: [String] = [],
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) -> [[String]] {
         let spec = try requireCatalog(TenantName(tenant, name))
-        return try await ddlPool.run { [self] () throws(LeibrixError) in try loader.tables(spec, in: namespace) }
+        return try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
+            try loader.tables(spec, in: namespace, call)
+        }
     }
 
     func catalog(_ key: TenantName) -> CatalogSpec? { state.withLock { $0.catalogs[key] } }

@@ -4,6 +4,7 @@ internal import Columnar
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
+internal import RemoteCalls
 
 extension DatasetEngine {
     /// Makes a dataset and begins its first load. Returns when the source's table and columns have been checked, or with
@@ -13,7 +14,7 @@ extension DatasetEngine {
     /// `sourceUnavailable`; with `wait` also what failed the load (the dataset then exists, and is tried again).
     public func createDataset(
         tenant: String, name: String, source: [String], options: [SpecOption], wait: Bool = false,
-        picksEpochs: Bool = false
+        picksEpochs: Bool = false, check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let spec = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
         guard readiness(tenant: tenant, name: name) == .unknown else {
@@ -25,9 +26,11 @@ extension DatasetEngine {
                 .notSupported, "several workers cannot read one snapshot of a \(catalog.type.rawValue) catalog",
                 hint: "Shard tables of iceberg, delta and parquet catalogs.")
         }
+        let asked = withDialect(spec, catalog)
+        let found = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
+            try loader.check(asked, catalog, suggestsEpochs: picksEpochs && spec.timeColumn == nil, call)
+        }
         try await ddlPool.run { [self] () throws(LeibrixError) in
-            let asked = withDialect(spec, catalog)
-            let found = try loader.check(asked, catalog, suggestsEpochs: picksEpochs && spec.timeColumn == nil)
             var complete = try DatasetSpec.make(
                 tenant: tenant, name: name, source: source, options: options + found.epochOptions)
             (complete.dialect, complete.sourceSchema) = (asked.dialect, found.schema)
@@ -35,7 +38,7 @@ extension DatasetEngine {
             announceDescriptions(of: tenant)
         }
         guard wait else { return request(spec.key, isForced: false, waiter: nil) }
-        try await refreshDataset(tenant: tenant, name: name)
+        try await refreshDataset(tenant: tenant, name: name, check: check)
     }
 
     private func withDialect(_ spec: DatasetSpec, _ catalog: CatalogSpec) -> DatasetSpec {
@@ -86,26 +89,28 @@ extension DatasetEngine {
     }
 
     /// Asks the source now and waits until the dataset is what the source has, or the error why it is not.
-    /// Throws `undefinedDataset` and what failed the load; the READY set keeps serving.
-    public func refreshDataset(tenant: String, name: String, wait: Bool = true) async throws(LeibrixError) {
+    /// Throws `undefinedDataset` and what failed the load; the READY set keeps serving. When `check` throws, the
+    /// refresh goes on without the caller.
+    public func refreshDataset(
+        tenant: String, name: String, wait: Bool = true,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
         _ = try requireDataset(key)
         guard wait else { return request(key, isForced: true, waiter: nil) }
-        let result: Result<Void, LeibrixError> = await withCheckedContinuation { continuation in
-            request(key, isForced: true) { continuation.resume(returning: $0) }
+        try await RemoteCall.wait(check: check) { (finish: @escaping RefreshLane.Waiter) in
+            request(key, isForced: true, waiter: finish)
         }
-        try result.get()
     }
 
     /// Waits for the refresh that is running, if there is one.
-    public func waitForRefresh(tenant: String, name: String) async throws(LeibrixError) {
-        let result: Result<Void, LeibrixError> = await withCheckedContinuation { continuation in
-            let joined = state.withLock { state in
-                state.datasets[TenantName(tenant, name)]?.lane.join { continuation.resume(returning: $0) } ?? false
-            }
-            if !joined { continuation.resume(returning: .success(())) }
+    public func waitForRefresh(
+        tenant: String, name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
+        try await RemoteCall.wait(check: check) { (finish: @escaping RefreshLane.Waiter) in
+            let joined = state.withLock { $0.datasets[TenantName(tenant, name)]?.lane.join(finish) ?? false }
+            if !joined { finish(.success(())) }
         }
-        try result.get()
     }
 
     /// Datasets of a tenant by name.

@@ -4,6 +4,7 @@ public import Catalog
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
+internal import RemoteCalls
 
 extension DatasetEngine {
     /// Changes what the epochs do not depend on.
@@ -41,10 +42,13 @@ extension DatasetEngine {
     }
 
     /// Without a column, on the dataset itself. A nil text removes the comment.
-    public func comment(on key: TenantName, column: String?, text: String?) async throws(LeibrixError) {
+    public func comment(
+        on key: TenantName, column: String?, text: String?,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
         // Columns are known once the first load is over.
         if column != nil, record(key)?.columns.isEmpty == true {
-            try await waitForRefresh(tenant: key.tenant, name: key.name)
+            try await waitForRefresh(tenant: key.tenant, name: key.name, check: check)
         }
         let columns = try requireDataset(key).record.columns
         let name = try column.map { name throws(LeibrixError) in try EpochKeys.column(name, columns).name }
@@ -63,9 +67,10 @@ extension DatasetEngine {
 
     /// Loads a new definition beside the old one, and returns when one flip has put it in its place. After an error or
     /// a crash the dataset is what it was.
-    public func replaceDataset(tenant: String, name: String, source: [String], options: [SpecOption])
-        async throws(LeibrixError)
-    {
+    public func replaceDataset(
+        tenant: String, name: String, source: [String], options: [SpecOption],
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
         let definition = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
         let (key, old) = (definition.key, try requireWhole(definition.key))
         guard old.sharding == nil, definition.sharding == nil else {
@@ -74,17 +79,25 @@ extension DatasetEngine {
                 hint: "Create another one, and point a view at it when it is READY.")
         }
         let spec = old.replaced(by: definition, revision: max(nowMicros, old.revision + 1))
-        try await ddlPool.run { [self] () throws(LeibrixError) in
+        let checked = try await loader.call(check: check) { [self] (call) throws(LeibrixError) -> DatasetSpec in
             var spec = spec
             spec.dialect = spec.dialect ?? old.dialect
-            spec.sourceSchema = try loader.check(spec, requireCatalog(spec.catalog)).schema
+            spec.sourceSchema = try loader.check(spec, requireCatalog(spec.catalog), call).schema
+            return spec
+        }
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            var spec = checked
             try committing { () throws(LeibrixError) in
                 guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
                 spec.access = try requireDataset(key).spec.access
                 state.withLock { $0.datasets[key]?.replacement = spec }
             }
         }
-        let result: Result<Void, LeibrixError> = await withCheckedContinuation { continuation in
+        // The load may have flipped already, so a cancelled statement ends its loader and waits for the outcome.
+        let endLoad: StopCheck = { [self] in
+            if (try? check()) == nil { state.withLock { $0.datasets[key]?.running }?.interrupt() }
+        }
+        try await RemoteCall.wait(check: endLoad) { (finish: @escaping RefreshLane.Waiter) in
             request(key, isForced: false) { [self] result in
                 let isReplaced = state.withLock { state in
                     state.datasets[key]?.replacement = nil
@@ -92,10 +105,10 @@ extension DatasetEngine {
                     state.datasets[key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
                     return true
                 }
-                continuation.resume(returning: isReplaced ? .success(()) : result)
+                let stop = Self.caught(check)
+                finish(isReplaced ? .success(()) : stop.flatMap { result })
             }
         }
-        try result.get()
     }
 
     static func beingReplaced(_ key: TenantName) -> LeibrixError {
@@ -103,7 +116,10 @@ extension DatasetEngine {
     }
 
     /// Waits for a refresh that runs. In a cluster, placement goes by name, so the dataset is loaded again.
-    public func renameDataset(_ key: TenantName, to name: String, keepsEpochs: Bool) async throws(LeibrixError) {
+    public func renameDataset(
+        _ key: TenantName, to name: String, keepsEpochs: Bool,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
         let target = TenantName(key.tenant, name)
         guard keepsEpochs else {
             try await ddlPool.run { [self] () throws(LeibrixError) in
@@ -114,7 +130,10 @@ extension DatasetEngine {
             }
             return request(target, isForced: false, waiter: nil)
         }
-        while try !holdLane(key) { try? await waitForRefresh(tenant: key.tenant, name: key.name) }
+        while try !holdLane(key) {
+            try? await waitForRefresh(tenant: key.tenant, name: key.name, check: check)
+            try check()
+        }
         try await ddlPool.run { [self] () throws(LeibrixError) in
             var holder = key
             defer {

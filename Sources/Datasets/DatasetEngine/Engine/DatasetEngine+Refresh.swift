@@ -4,6 +4,7 @@ internal import Base
 internal import Catalog
 internal import DuckDBKit
 internal import Platform
+internal import RemoteCalls
 
 extension DatasetEngine {
     /// Starts what is due. Runs on the ticker's thread and does not block.
@@ -38,7 +39,7 @@ extension DatasetEngine {
             }
         }
         guard !begun.isEmpty else { return }
-        pollPool.start { [self] in
+        pollPool.start(for: catalog.key) { [self] in
             for (spec, _) in begun { configuration.willRefresh(spec.key) }
             let polls = (try? loader.poll(all: begun.map(\.spec), catalog)) ?? []
             for (place, (spec, generation)) in begun.enumerated() {
@@ -68,7 +69,8 @@ extension DatasetEngine {
     }
 
     private func startRefresh(_ key: TenantName, _ generation: Int64, isForced: Bool) {
-        pollPool.start { [self] in refresh(key, generation, isForced: isForced, nil) }
+        let catalog = record(key)?.spec.catalog
+        pollPool.start(for: catalog) { [self] in refresh(key, generation, isForced: isForced, nil) }
     }
 
     private func refresh(_ key: TenantName, _ generation: Int64, isForced: Bool, _ poll: Loader.Poll?) {

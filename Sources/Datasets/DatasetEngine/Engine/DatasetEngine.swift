@@ -10,6 +10,7 @@ internal import Catalog
 public import ControlStore
 public import DuckDBKit
 internal import Platform
+internal import RemoteCalls
 internal import Synchronization
 
 public final class DatasetEngine: Sendable {
@@ -30,8 +31,9 @@ public final class DatasetEngine: Sendable {
     let recordVersions = Lock(())
     let sharedBudget = Lock(SharedBudget())
     /// Asks sources whether they changed.
-    let pollPool = BlockingPool(name: "dataset-poll", threads: 8)
-    /// Answers DDL, whatever polls wait for.
+    let pollPool = SharedPool<TenantName?>(
+        name: "dataset-poll", threads: DatasetLimits.pollsMax, threadsPerKey: DatasetLimits.pollsPerCatalogMax)
+    /// Commits DDL. Nothing on it waits for a source (see `Loader.call`).
     let ddlPool = BlockingPool(name: "dataset-ddl", threads: 4)
     /// One thread a load.
     let loadPool: BlockingPool

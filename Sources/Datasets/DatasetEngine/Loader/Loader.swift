@@ -4,6 +4,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import Platform
+internal import RemoteCalls
 
 final class Loader: Sendable {
     private struct Idle {
@@ -25,6 +26,7 @@ final class Loader: Sendable {
     let gates = SourceGates()
     let answerEngines = AnswerEngines()
     private let deadlines = Deadlines()
+    private let statements = BlockingPool(name: "dataset-source", threads: DatasetLimits.sourceCallsMax)
     private let watches = Lock<[ObjectIdentifier: LoaderWorker]>([:])
 
     init(_ configuration: DatasetEngineConfiguration) { self.configuration = configuration }
@@ -64,16 +66,36 @@ final class Loader: Sendable {
     }
 
     /// One question that needs no reading of rows.
-    private func ask(_ catalog: CatalogSpec, _ request: JSON) throws(LeibrixError) -> JSON {
+    private func ask(_ catalog: CatalogSpec, _ request: JSON, _ call: LoaderCall = LoaderCall())
+        throws(LeibrixError) -> JSON
+    {
         try configuration.check(catalog)
-        return try ask(catalog.tenant, request)
+        return try ask(catalog.tenant, request, call)
     }
 
-    func ask(_ tenant: String, dataset: String? = nil, _ request: JSON) throws(LeibrixError) -> JSON {
+    func ask(_ tenant: String, dataset: String? = nil, _ request: JSON, _ call: LoaderCall) throws(LeibrixError) -> JSON
+    {
         try use(tenant, dataset: dataset) { worker throws(LeibrixError) in
             let deadline = deadlines.arm(milliseconds: DatasetLimits.answerMS) { worker.giveUp(afterMS: DatasetLimits.answerMS) }
             defer { deadlines.disarm(deadline) }
-            return try worker.ask(request)
+            return try call.ask(worker, request)
+        }
+    }
+
+    /// Runs a statement's questions to a source on a thread for such calls. When `check` throws, their loader is ended.
+    func call<T: Sendable>(
+        check: @escaping StopCheck, _ body: @escaping @Sendable (LoaderCall) throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
+        let call = LoaderCall()
+        let work: @Sendable () throws(LeibrixError) -> T = { () throws(LeibrixError) in try body(call) }
+        return try await RemoteCall.run(on: statements, check: check, interrupt: call.interrupt, work)
+    }
+
+    /// Ends the loaders at work that can reach something which the tenant no longer has.
+    func interruptWithdrawn(of tenant: String) {
+        for worker in watches.withLock({ Array($0.values) }) where worker.tenant == tenant && worker.hasWithdrawnAccess
+        {
+            worker.interrupt()
         }
     }
 
@@ -119,16 +141,18 @@ final class Loader: Sendable {
 }
 
 extension Loader {
-    func tables(_ catalog: CatalogSpec, in namespace: [String] = []) throws(LeibrixError) -> [[String]] {
-        let answer = try ask(
-            catalog, ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })])
+    func tables(_ catalog: CatalogSpec, in namespace: [String] = [], _ call: LoaderCall)
+        throws(LeibrixError) -> [[String]]
+    {
+        let request: JSON = ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })]
+        let answer = try ask(catalog, request, call)
         return answer["tables"]?.all { $0.all(\.string) } ?? []
     }
 
     /// With `suggestsEpochs`, returns the options that cut a large table into epochs.
     /// Only a dataset in PostgreSQL's dialect gets a schema.
-    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec, suggestsEpochs: Bool = false) throws(LeibrixError)
-        -> (epochOptions: [SpecOption], schema: SourceSchema?)
+    func check(_ spec: DatasetSpec, _ catalog: CatalogSpec, suggestsEpochs: Bool = false, _ call: LoaderCall)
+        throws(LeibrixError) -> (epochOptions: [SpecOption], schema: SourceSchema?)
     {
         try configuration.check(catalog)
         if let name = spec.selection.files.values.keys.min(), catalog.type != .files {
@@ -136,8 +160,10 @@ extension Loader {
                 .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
         }
         let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
-            try worker.ask([
-                "do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json,
+            try call.ask(
+                worker,
+                [
+                    "do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json,
                 "suggests": .bool(suggestsEpochs),
             ])
         }

@@ -65,5 +65,8 @@ extension DatasetEngineConfiguration {
 
 extension DatasetEngine {
     /// What the tenant's catalogs may reach is something else from now on.
-    public func accessChanged(of tenant: String) { loader.forget(tenant: tenant) }
+    public func accessChanged(of tenant: String) {
+        loader.forget(tenant: tenant)
+        loader.interruptWithdrawn(of: tenant)
+    }
 }

@@ -1,4 +1,5 @@
 internal import Base
+internal import Confinement
 internal import Glibc
 internal import Platform
 internal import ProcessLink
@@ -30,6 +31,7 @@ public enum LoaderMain {
         // Whoever stops a server means it, not what reads for it: it ends loads itself, and each loader ends with its link.
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_IGN) }
         boundMemory(configuration)
+        if let addresses = addresses(opening) { AddressGuard.restrictProcess(to: addresses) }
         // Queries go before refreshes. Threads that start later inherit this.
         _ = nice(ThreadPriority.loads.rawValue)
         // A source that does not answer would keep the process for good, long after its engine.
@@ -57,7 +59,24 @@ public enum LoaderMain {
             "version": .integer(version), "threads": .integer(Int64(configuration.loaderThreads)),
             "memory": .integer(Int64(configuration.loaderMemoryBytes / max(configuration.concurrentLoads, 1))),
             "directories": configuration.access(tenant)?.directories.map { .array($0.map { .string($0) }) } ?? .null,
+            "addresses": configuration.access(tenant)?.addresses.map(json) ?? .null,
         ]
+    }
+
+    private static func json(_ addresses: AddressPolicy) -> JSON {
+        let hosts: [JSON] = addresses.hosts.map {
+            ["name": .string($0.name), "port": .optional($0.port.map { Int64($0) })]
+        }
+        return ["hosts": .array(hosts), "buckets": .array(addresses.buckets.map { .string($0) })]
+    }
+
+    private static func addresses(_ opening: JSON) -> AddressPolicy? {
+        guard let hosts = opening["addresses"]?["hosts"]?.array else { return nil }
+        return AddressPolicy(
+            hosts: hosts.map {
+                .init(name: $0["name"]?.string ?? "", port: $0["port"]?.integer.map(UInt16.init(clamping:)))
+            },
+            buckets: opening["addresses"]?["buckets"]?.array?.compactMap(\.string) ?? [])
     }
 
     private static func configuration(_ opening: JSON) -> DatasetEngineConfiguration? {

@@ -18,6 +18,7 @@ internal import Base
 internal import Catalog
 internal import ColumnStore
 internal import Columnar
+internal import Confinement
 internal import DuckDBKit
 internal import Platform
 internal import ProcessLink
@@ -41,7 +42,9 @@ final class LoaderService: Sendable {
     func run() {
         while let request = try? link.receive() {
             let answer: JSON
-            do throws(LeibrixError) { answer = try self.answer(request) } catch { answer = ["error": error.asMessage] }
+            do throws(LeibrixError) {
+                answer = try AddressGuard.reportingRefusals { () throws(LeibrixError) in try self.answer(request) }
+            } catch { answer = ["error": error.asMessage] }
             running.withLock { $0 = nil }
             database.clear()
             guard (try? link.send(answer)) != nil else { return }

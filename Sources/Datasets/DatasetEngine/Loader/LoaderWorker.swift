@@ -1,6 +1,7 @@
 // The engine's side of a loader: a process of its own, or a thread of this one where the program that embeds the engine is another.
 internal import Base
 internal import Catalog
+internal import Confinement
 internal import Platform
 internal import ProcessLink
 internal import Synchronization
@@ -14,6 +15,8 @@ final class LoaderWorker: Sendable {
     let tenant: String
     /// What the tenant's catalogs were when it began.
     let generation: Int
+    /// What the tenant could reach when it began.
+    private let access: SourceAccess?
     private let link: MessageLink
     private let place: Place
     private let configuration: DatasetEngineConfiguration
@@ -26,6 +29,7 @@ final class LoaderWorker: Sendable {
         self.tenant = tenant
         self.generation = generation
         self.configuration = configuration
+        access = configuration.access(tenant)
         if let program = configuration.loaderProgram {
             let child = try ChildProcess(program, ["loader"], environment: configuration.loaderEnvironment(of: tenant))
             place = .process(child)
@@ -97,6 +101,14 @@ final class LoaderWorker: Sendable {
         // The program's name may hold blanks; the 12th and 13th field behind it are user and system time.
         let fields = text[(text.lastIndex(of: ")") ?? text.startIndex)...].split(separator: " ")
         return fields.count > 13 ? (Int(fields[12]) ?? 0) + (Int(fields[13]) ?? 0) : 0
+    }
+
+    /// Whether it can reach something that its tenant no longer has.
+    var hasWithdrawnAccess: Bool {
+        guard let now = configuration.access(tenant), let directories = now.directories else { return false }
+        guard let access, let before = access.addresses, let addresses = now.addresses else { return false }
+        return !addresses.covers(before) || !Set(directories).isSuperset(of: access.directories ?? [])
+            || access.mayUseAWSCredentials && !now.mayUseAWSCredentials
     }
 
     /// Ends it because its source does not answer.

@@ -2,8 +2,10 @@ public import Base
 internal import Catalog
 internal import ColumnStore
 public import Columnar
+internal import ControlStore
 public import DuckDBKit
 internal import Platform
+package import RemoteCalls
 
 /// Some datasets as their sources have them, for one statement. It is planned here, where their names have columns and no rows, and run by a
 /// loader, which reaches files and networks: whoever sends a client's text there has checked that it reads these names and nothing else.
@@ -19,7 +21,7 @@ public final class SourceLease: Sendable {
     private let permit: SourceGates.Permit
     private let pool: BlockingPool
     private let heldScope = Lock(SourceScope())
-    private let running = Lock<(loader: LoaderWorker?, isStopped: Bool)>((nil, false))
+    private let call = LoaderCall()
     private let newer = Lock<[String]>([])
     private let seat = SharedAnswers<SourceRows>.Seat()
 
@@ -51,10 +53,10 @@ public final class SourceLease: Sendable {
     package var newerDatasets: [String] { newer.withLock { $0 } }
 
     /// Asks the sources for their columns, so that a statement can be described on `connection`.
-    package func declareRelations() async throws(LeibrixError) {
-        try await pool.run { [self] () throws(LeibrixError) in
+    package func declareRelations(check: @escaping StopCheck = {}) async throws(LeibrixError) {
+        try await loader.call(check: check) { [self] (call) throws(LeibrixError) in
             let found = try permit.spend(readsRows: false) { () throws(LeibrixError) in
-                try loader.ask(tenant, dataset: datasets.first?.name, ["do": "shapes", "reads": reads])
+                try loader.ask(tenant, dataset: datasets.first?.name, ["do": "shapes", "reads": reads], call)
             }
             var changes: [RelationChange] = []
             for (path, shape) in zip(datasets.map(\.relationPath), found["shapes"]?.array ?? []) {
@@ -92,21 +94,14 @@ public final class SourceLease: Sendable {
 
     private func ask(_ question: [JSON.Member]) throws(LeibrixError) -> SourceRows {
         let folder = LoaderDatabase.scratch(in: loader.configuration.dataDirectory) + "/answer-\(String(Random.integer(UInt64.self), radix: 16))"
+        let loan = DiskReserve(loader.configuration.dataDirectory).borrowForReading()
+        defer { loan?.end() }
         try Files.createDirectory(folder)
         // Files that are mapped stay until they are let go of.
         defer { try? Files.removeTree(folder) }
         let request = JSON.object(question + [.init("folder", .string(folder))])
         let answer = try loader.use(tenant, dataset: datasets.first?.name) { worker throws(LeibrixError) in
-            let isStopped = running.withLock { running in
-                running.loader = worker
-                return running.isStopped
-            }
-            defer { _ = running.withLock { $0.loader.take() } }
-            if isStopped { throw Self.stopped }
-            do throws(LeibrixError) { return try worker.ask(request) } catch {
-                // A loader that was ended for its statement's sake is no fault of the source's.
-                throw running.withLock { $0.isStopped } ? Self.stopped : error
-            }
+            try call.ask(worker, request)
         }
         guard let columns = answer["columns"]?.all({ ColumnDefinition(json: $0) }), let files = answer["files"]?.all({ SegmentRecord(json: $0) }) else {
             throw LeibrixError(.internal, "the loader answered in a way that is not understood")
@@ -118,15 +113,9 @@ public final class SourceLease: Sendable {
             names: columns.map(\.name), places: places, groups: groups, newer: answer["newer"]?.names ?? [])
     }
 
-    private static let stopped = LeibrixError(.cancelled, "the statement was stopped")
-
     /// Ends what runs. Any thread.
     public func interrupt() {
-        let loader = running.withLock { running in
-            running.isStopped = true
-            return running.loader
-        }
-        loader?.interrupt()
+        call.interrupt()
         seat.leave()
     }
 }

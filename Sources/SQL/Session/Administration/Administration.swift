@@ -12,6 +12,8 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError)
     func dropDataset(_ name: String) async throws(LeibrixError)
     func refreshDataset(_ name: String) async throws(LeibrixError)
+    /// The same, for one statement: while a call waits for a source it polls `check`, and throws what that throws.
+    func stoppable(by check: @escaping @Sendable () throws(LeibrixError) -> Void) -> Self
 
     var accelerator: Accelerator? { get }
     func dataset(withRollup name: String) -> String?
@@ -69,6 +71,7 @@ extension DatasetAdministration {
     public func hasFallback(_ name: String) -> Bool { false }
     public func recentRows(_ name: String, rowsMax: Int) -> String? { nil }
     public func limitAction(_ name: String) -> LimitAction? { nil }
+    public func stoppable(by check: @escaping @Sendable () throws(LeibrixError) -> Void) -> Self { self }
     public func places(_ name: String, in micros: ClosedRange<Int64>, heats: Bool) -> EpochPlaces? { nil }
     public func hasEngine(_ name: String) -> Bool { false }
     public func isSharded(_ name: @autoclosure () -> String) -> Bool { false }

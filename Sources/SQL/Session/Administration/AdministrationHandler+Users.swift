@@ -1,6 +1,6 @@
 // Who may change which users: administrators of the default tenant all, a tenant's administrators the tenant's, everybody their own password.
-internal import Base
-internal import Catalog
+package import Base
+package import Catalog
 internal import ControlStore
 internal import Platform
 internal import Reactor
@@ -114,7 +114,7 @@ extension UserAttributes {
     /// Throws `invalidOption` for a hash that is not SCRAM-SHA-256's.
     fileprivate func verifier() throws(LeibrixError) -> PasswordVerifier? {
         guard case let text?? = password else { return nil }
-        return try PasswordVerifier.hashed(text) ?? Self.verifier(text)
+        return try PasswordVerifier(text: text)
     }
 
     /// All but the password.
@@ -126,7 +126,7 @@ extension UserAttributes {
         user.memberOf.formUnion(memberOf.map(\.name))
     }
 
-    private static func verifier(_ password: String) -> PasswordVerifier {
+    fileprivate static func verifier(_ password: String) -> PasswordVerifier {
         let salt = Random.bytes(16)
         let keys = ScramKeys(password: password, salt: salt, iterations: iterations)
         return PasswordVerifier(iterations: iterations, salt: salt, storedKey: keys.storedKey, serverKey: keys.serverKey)
@@ -136,6 +136,9 @@ extension UserAttributes {
 extension PasswordVerifier {
     /// What a client is asked to compute for each login, and HTTP's Basic authentication here.
     private static let iterationsMax = 100_000
+
+    /// From a password, or from its hash. Throws `invalidOption` for a hash that is not SCRAM-SHA-256's.
+    package init(text: String) throws(LeibrixError) { self = try Self.hashed(text) ?? UserAttributes.verifier(text) }
 
     /// A password that its client has hashed, as psql's \password does: SCRAM-SHA-256$ITERATIONS:SALT$STOREDKEY:SERVERKEY. nil for any other text, which is
     /// the password itself.

@@ -50,7 +50,9 @@ struct AdministrationHandler: StatementWork {
         switch statement {
         case .createCatalog(let name, let ifNotExists, let options):
             if ifNotExists, datasets.catalogNames.contains(name.name) { return exists("catalog", name) }
-            try await datasets.createCatalog(name.name, options: options.map(\.spec))
+            try await context.stoppable { (check) async throws(LeibrixError) in
+                try await datasets.stoppable(by: check).createCatalog(name.name, options: options.map(\.spec))
+            }
         case .rollup(let rollup): return try await RollupHandler(context).run(rollup, datasets)
         case .dropCatalog(let name, let ifExists):
             if ifExists, !datasets.catalogNames.contains(name.name) { return missing("catalog", name) }
@@ -61,8 +63,11 @@ struct AdministrationHandler: StatementWork {
             let name = Identifier(try context.names.createdDataset(create.name).key, position: create.name.position)
             if create.ifNotExists, datasets.datasetNames.contains(name.name) { return exists("dataset", name) }
             try await located(create.source.parts[0]) { () async throws(LeibrixError) in
-                try await datasets.createDataset(
-                    name.name, source: create.source.parts.map(\.name), options: create.options.map(\.spec), tenant: context.user.tenant)
+                try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+                    try await datasets.stoppable(by: check).createDataset(
+                        name.name, source: create.source.parts.map(\.name), options: create.options.map(\.spec),
+                        tenant: context.user.tenant)
+                }
             }
             return context.planner.dialectNotice(forNew: name.name)
         case .alterDataset(let name, let options):
@@ -73,7 +78,9 @@ struct AdministrationHandler: StatementWork {
             try await datasets.dropDataset(dataset.key)
             return DatasetReaders(context: context, dataset: dataset).dropWarning
         case .refreshDataset(let name):
-            try await datasets.refreshDataset(context.names.requireDataset(name).key)
+            try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+                try await datasets.stoppable(by: check).refreshDataset(context.names.requireDataset(name).key)
+            }
         default: break
         }
         return nil

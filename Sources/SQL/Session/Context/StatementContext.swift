@@ -90,6 +90,16 @@ struct StatementContext: Sendable {
 
     func tracked<T: Sendable>(_ body: (StatementControl) async throws(LeibrixError) -> T) async throws(LeibrixError) -> T { try await session.tracked(body) }
 
+    /// Runs `body` with a check that throws once the statement is cancelled or has timed out.
+    func stoppable(
+        waitsForLoad: Bool = false,
+        _ body: (_ check: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) {
+        try await session.tracked(waitsForLoad: waitsForLoad) { (control) async throws(LeibrixError) in
+            try await body(control.check)
+        }
+    }
+
     /// Runs a statement that nothing cancels half-way, with its record.
     func administering(_ parsed: ParsedQuery, tag: String, _ body: () async throws(LeibrixError) -> [LeibrixError]) async throws(LeibrixError) -> SQLExecution {
         let record = session.begin(parsed)

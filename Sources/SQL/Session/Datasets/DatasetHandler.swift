@@ -56,7 +56,7 @@ struct DatasetHandler: StatementWork {
     private func rows(of statement: DatasetStatement, _ control: StatementControl) async throws(LeibrixError)
         -> [[String?]]
     {
-        let datasets = try definitions(for: statement)
+        let datasets = try definitions(for: statement).stoppable(by: control.check)
         switch statement {
         case .showCreate(let name):
             let dataset = try context.names.requireDataset(name)
@@ -79,6 +79,12 @@ struct DatasetHandler: StatementWork {
 
     func apply(_ statement: DatasetStatement) async throws(LeibrixError) {
         let datasets = try definitions(for: statement)
+        try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+            try await apply(statement, datasets.stoppable(by: check))
+        }
+    }
+
+    private func apply(_ statement: DatasetStatement, _ datasets: any DatasetDefinitions) async throws(LeibrixError) {
         switch statement {
         case .alterCatalog(let name, let options):
             try await datasets.alterCatalog(name.name, options: options.map(\.spec), replacesAll: false)

@@ -42,6 +42,7 @@ struct DatasetImport {
                 report.append(
                     names + [exists ? "EXISTS" : "CREATED", spec?.timeColumn, spec?.granularity?.description, nil])
             } catch {
+                try control.check()
                 // A folder of unrelated files has turned out to be a namespace.
                 if error.code == .ambiguousName, let inside = try? await datasets.tables(of: catalog, in: table),
                     !inside.isEmpty

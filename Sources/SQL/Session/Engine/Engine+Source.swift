@@ -4,19 +4,29 @@ internal import DuckDBKit
 internal import Platform
 
 extension Engine {
+    /// Waiting for a source takes no place in the engine, which other statements need. Each catalog's
+    /// `fallback_concurrency` limits the waits.
+    private static let sourceWaits = BlockingPool(name: "source-waits", threads: 256)
+
     /// Has a query answered by sources, and fetches its first rows.
     func start(_ request: EngineRequest, on lease: SourceLease, _ control: StatementControl) async throws(LeibrixError) -> Started {
-        try await admission.run(control) { () throws(LeibrixError) -> Started in
+        let rows = try await Self.sourceWaits.run { () throws(LeibrixError) -> String in
+            do throws(LeibrixError) { return try Self.answer(request, lease, control) } catch {
+                throw request.text.located(error)
+            }
+        }
+        return try await admission.run(control) { () throws(LeibrixError) -> Started in
             do throws(LeibrixError) {
-                let stream = try self.open(request, lease, control)
+                let stream = try self.open(rows, request, lease, control)
                 let group = try stream.fetchGroup(control)
                 return Started(stream: stream, batches: group.batches, isFinished: group.isFinished, isOfSource: true)
             } catch { throw request.text.located(error) }
         }
     }
 
-    private func open(_ request: EngineRequest, _ lease: SourceLease, _ control: StatementControl) throws(LeibrixError) -> EngineStream {
-        let rows = try Self.answer(request, lease, control)
+    private func open(_ rows: String, _ request: EngineRequest, _ lease: SourceLease, _ control: StatementControl)
+        throws(LeibrixError) -> EngineStream
+    {
         let executor = Executor(number: 0, connection: lease.connection)
         do throws(LeibrixError) {
             try control.enter(lease.connection)

@@ -31,7 +31,10 @@ struct SourceRoute: StatementWork {
         let wanted = reads.datasets.sorted()
         let description = try await context.tracked { (control) async throws(LeibrixError) in
             let lease = try await openSource(reads, datasets, control)
-            do throws(LeibrixError) { try await lease.declareRelations() } catch { throw reads.explained(error) }
+            do throws(LeibrixError) { try await lease.declareRelations(check: control.check) } catch {
+                try control.check()
+                throw reads.explained(error)
+            }
             return try await context.server.engine.describe(describer, sourceProfile(reads.scope), on: lease, control)
         }
         return (description, wanted)

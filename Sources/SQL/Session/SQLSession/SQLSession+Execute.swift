@@ -268,9 +268,10 @@ extension SQLSession {
     }
 
     /// Arms statement_timeout.
-    func arm(_ control: StatementControl) -> UInt64? {
+    func arm(_ control: StatementControl, waitsForLoad: Bool = false) -> UInt64? {
         if let limit = tenant?.maxCPUTimeMS, limit > 0 { control.limitCPU(milliseconds: Int(limit)) }
-        let milliseconds = timeoutMS
+        // The tenant's limit is meant for queries: a load may take much longer.
+        let milliseconds = waitsForLoad ? derived.statementTimeoutMS : timeoutMS
         guard milliseconds > 0 else { return nil }
         return server.deadlines.arm(milliseconds: milliseconds) { control.stop(.timeout(milliseconds: milliseconds)) }
     }
@@ -293,10 +294,10 @@ extension SQLSession {
 
     /// Runs `body` with a control that cancel requests and statement_timeout reach.
     func tracked<T: Sendable>(
-        _ body: (StatementControl) async throws(LeibrixError) -> T
+        waitsForLoad: Bool = false, _ body: (StatementControl) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
         let control = StatementControl()
-        let deadline = arm(control)
+        let deadline = arm(control, waitsForLoad: waitsForLoad)
         // A plan may be made in the middle of a statement: whoever ends the session's work means that afterwards.
         let outer = expose(control)
         defer {

@@ -101,7 +101,7 @@ struct SourceInsertHandler: StatementWork {
         let pending = context.work.pendingRows
         context.work.pendingRows = []
         let host = try context.requireStreams()
-        try await host.pool.run { () throws(LeibrixError) in
+        try await host.pushPool.run { () throws(LeibrixError) in
             var index = 0
             while index < pending.count {
                 var batches = pending[index].batches

@@ -114,10 +114,8 @@ struct StreamHandler: StatementWork {
             } else if let input = object.input {
                 try context.privileges.requireReadable(stream: input, host)
             }
-            try await host.pool.run { () throws(LeibrixError) in
-                // Views that read the one which is replaced.
-                defer { if orReplace { ViewMaintenance(host).finish() } }
-                try host.createConnected(object, orReplace: orReplace)
+            try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+                try await RemoteDefinition(host).create(object, orReplace: orReplace, check: check)
             }
         } catch {
             throw Self.told(error, query, name)

@@ -63,7 +63,7 @@ public enum Place: Sendable, Hashable {
 }
 
 extension Place {
-    /// The servers that a connection text of PostgreSQL or MySQL names: a URL, or words such as host=… port=…. nil where it leaves the choice to the
+    /// The servers that a connection text of MySQL names: a URL, or words such as host=… port=…. nil where it leaves the choice to the
     /// machine's own settings, or to a file of them.
     public static func servers(in connection: String) -> [Place]? {
         if let (_, rest) = scheme(of: connection) {
@@ -89,9 +89,10 @@ extension Place {
 
     /// Hosts that a parameter names; nil for one that names a file with more of them.
     private static func redirected(_ name: String, _ value: String) -> [Place]? {
-        switch name.lowercased() {
+        switch name.lowercased().parts(between: "-").joined(separator: "_") {
         case "host", "hostaddr", "server": hosts(value, port: nil)
         case "socket", "unix_socket": [.file(value)]
+        case "ssl_ca", "ssl_capath", "ssl_cert", "ssl_crl", "ssl_crlpath", "ssl_key": [.file(value)]
         case "service", "servicefile": nil
         default: []
         }
@@ -155,9 +156,11 @@ extension CatalogSpec {
         case .flightsql, .trino: return self["uri"].map { [Place($0)] } ?? []
         case .postgres, .mysql, .starrocks:
             if let uri = self["uri"] {
-                if let servers = Place.servers(in: uri) { return servers }
+                let places = type == .postgres ? PostgresParameters(uri)?.places : Place.servers(in: uri)
+                if let places { return places }
             } else if let host = self["host"], !host.isEmpty {
-                return Place.hosts(host, port: self["port"])
+                if type != .postgres { return Place.hosts(host, port: self["port"]) }
+                if let places = PostgresParameters(host: host, port: self["port"]).places { return places }
             }
             throw LeibrixError(.invalidOption, "catalog \"\(name)\" does not say which server it reads", hint: "Give host, or a uri with one.")
         }

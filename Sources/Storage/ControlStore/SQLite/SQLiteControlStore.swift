@@ -18,6 +18,8 @@ public final class SQLiteControlStore: ControlStore {
     /// Throws `directoryLocked` when another process has it, `configuration` when a newer release wrote it.
     public init(directory: String) throws(LeibrixError) {
         try Files.createDirectory(directory)
+        let loan = DiskReserve(directory).borrow()
+        defer { loan?.end() }
         let lock = try DirectoryLock(directory)
         self.lock = Lock(lock)
         self.directory = directory
@@ -66,7 +68,7 @@ public final class SQLiteControlStore: ControlStore {
 
     @discardableResult
     public func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
-        try locked { database throws(LeibrixError) in
+        try writing { database throws(LeibrixError) in
             try Self.transaction(database) { () throws(LeibrixError) in
                 guard try Self.number(database, "fence") == fence else {
                     throw LeibrixError(.directoryLocked, "another process took over the data directory \(directory)")
@@ -89,7 +91,7 @@ public final class SQLiteControlStore: ControlStore {
     }
 
     public func nextVersion() throws(LeibrixError) -> Int64 {
-        try locked { database throws(LeibrixError) in try Self.bump(database, "version") }
+        try writing { database throws(LeibrixError) in try Self.bump(database, "version") }
     }
 
     private static func apply(_ write: ControlWrite, _ revision: Int64, _ database: SQLiteDatabase) throws(LeibrixError) {
@@ -101,6 +103,16 @@ public final class SQLiteControlStore: ControlStore {
                 [.text(record.key.path), .text(kind), .text(value), .integer(revision)])
         case .delete(let key):
             try database.run("DELETE FROM records WHERE path = ?1", [.text(key.path)])
+        }
+    }
+
+    /// On a full disk, tries again with the reserve: DROP and REVOKE are commits of this store.
+    private func writing<T>(_ body: (SQLiteDatabase) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        do throws(LeibrixError) { return try locked(body) } catch {
+            // SQLite reports a full disk as an I/O error where it grows its shared memory.
+            guard [.diskFull, .io].contains(error.code), let loan = DiskReserve(directory).borrow() else { throw error }
+            defer { loan.end() }
+            return try locked(body)
         }
     }
 

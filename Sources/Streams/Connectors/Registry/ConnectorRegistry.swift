@@ -100,7 +100,11 @@ public final class ConnectorRegistry: Sendable {
         let connector = try source.make(spec, context, settings, &options)
         try options.finish(allowed: source.options + RunnerSettings.options)
         let letters = context.deadLetterFolder.map { $0 + "/" + Self.fileName(spec.name) + ".jsonl" }
-        return SourceRunner(spec.name, connector, kind: spec.kind.uppercased(), settings: settings, deadLetterPath: letters, clock: context.clock)
+        let runner = SourceRunner(
+            spec.name, connector, kind: spec.kind.uppercased(), settings: settings, deadLetterPath: letters,
+            clock: context.clock)
+        runner.access = ConnectorAccess(spec, context)
+        return runner
     }
 
     /// The columns of a source that names none. Blocks.

@@ -57,6 +57,11 @@ extension ConnectorSpec {
     private func places(_ option: SpecOption, _ text: String, _ port: String?) throws(LeibrixError) -> [Place] {
         let name = option.name.lowercased()
         if Self.files.contains(name) || name.hasSuffix(".location") || name.hasSuffix(".file") { return [Place(text)] }
+        if isPostgres, ["host", "uri", "connection"].contains(name) {
+            let parameters = name == "host" ? PostgresParameters(host: text, port: port) : PostgresParameters(text)
+            guard let places = parameters?.places else { throw unnamed(option) }
+            return places
+        }
         if Self.servers.contains(name) {
             return text.parts(between: ",").map { part in
                 if Place.isWhole(part) { return Place(part) }
@@ -64,10 +69,6 @@ extension ConnectorSpec {
                 if case .host(let host, nil) = server { return .host(host, port: port) }
                 return server
             }
-        }
-        if isPostgres, ["uri", "connection"].contains(name) {
-            guard let servers = Place.servers(in: text) else { throw unnamed(option) }
-            return servers
         }
         return Place.isWhole(text) && text != "/" ? [Place(text)] : []
     }

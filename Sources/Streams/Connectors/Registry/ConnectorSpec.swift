@@ -1,6 +1,7 @@
 public import Base
 public import Catalog
 public import Columnar
+package import Confinement
 public import Platform
 
 /// What a statement says of a source's or sink's connector: `FROM KIND (options) FORMAT format`.
@@ -46,6 +47,11 @@ public struct ConnectorContext: Sendable {
     public var tableFormats: [String: any TableFileFormat] = [:]
     public var clock = Clock.system
     package var memory = ConnectorMemory()
+    /// The addresses that the tenant may connect to at the moment; nil: all.
+    package var addressPolicy: @Sendable () -> AddressPolicy? = { nil }
+    /// The connector is made again and used only through its `ConnectorAccess`: a place that was withdrawn stops it,
+    /// and does not keep it from being made.
+    package var defersPlaceCheck = false
 
     public init() {}
 }
@@ -61,7 +67,7 @@ extension ConnectorSpec {
             if case .string(let text) = option.value { option.value = .string(try ConfigVariables.expand(text, takesSecrets ? all : context.variables)) }
             result.append(option)
         }
-        if let check = context.checkPlace { try checkPlaces(of: result, check) }
+        if let check = context.checkPlace, !context.defersPlaceCheck { try checkPlaces(of: result, check) }
         return result
     }
 }

@@ -1,5 +1,5 @@
-internal import Base
-internal import Catalog
+package import Base
+package import Catalog
 
 /// How a source is run, whatever its connector: the options that every source takes.
 public struct RunnerSettings: Sendable, Hashable {
@@ -60,7 +60,7 @@ public struct RunnerSettings: Sendable, Hashable {
         return settings
     }
 
-    static func milliseconds(_ name: String, _ options: inout OptionReader) throws(LeibrixError) -> Int? {
+    package static func milliseconds(_ name: String, _ options: inout OptionReader) throws(LeibrixError) -> Int? {
         guard let duration = try options.duration(name) else { return nil }
         guard duration.months == 0, (1...86_400_000).contains(duration.milliseconds) else {
             throw LeibrixError(.streamConnector, "option \"\(name)\" is at most a day")

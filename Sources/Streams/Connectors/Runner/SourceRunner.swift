@@ -19,6 +19,8 @@ public final class SourceRunner: @unchecked Sendable {
     private let shared: Lock<Shared>
     private let bell = Doorbell()
     private let ended = Doorbell()
+    /// Set before it starts.
+    var access = ConnectorAccess()
     // Of the thread that steps.
     private var target: SourceTarget?
     /// The position of the last push.
@@ -126,6 +128,7 @@ public final class SourceRunner: @unchecked Sendable {
             note { $0.state = .paused }
             return .done
         }
+        do throws(LeibrixError) { try access.verify() } catch { return refused(error) }
         let blocked = breaker.wait(now: clock.monotonicNanos())
         if blocked > 0 { return .wait(milliseconds: max(1, Int(blocked / 1_000_000))) }
         do throws(LeibrixError) {
@@ -153,7 +156,7 @@ public final class SourceRunner: @unchecked Sendable {
     }
 
     private func open() throws(LeibrixError) {
-        try connector.open()
+        try access.restricting { () throws(LeibrixError) in try connector.open() }
         isOpen = true
         let position = try RunnerPosition(reached)
         if let at = position.at { try connector.restore(at) }
@@ -170,7 +173,7 @@ public final class SourceRunner: @unchecked Sendable {
     }
 
     private func poll(_ rowsMax: Int, _ target: SourceTarget) throws(LeibrixError) -> Step {
-        switch try connector.poll(rowsMax) {
+        switch try access.restricting({ () throws(LeibrixError) in try connector.poll(rowsMax) }) {
         case .idle:
             succeeded()
             note { $0.state = .idle }
@@ -240,6 +243,14 @@ public final class SourceRunner: @unchecked Sendable {
         breaker.succeeded()
         let lag = connector.lag
         note { ($0.lag, $0.lastError) = (lag, nil) }
+    }
+
+    /// Disconnects until the tenant has its places again, and then goes on at the position of the last push.
+    private func refused(_ error: LeibrixError) -> Step {
+        if isOpen { connector.close() }
+        (isOpen, pending) = (false, nil)
+        note { ($0.state, $0.lastError) = (.stopped, error) }
+        return .wait(milliseconds: 500)
     }
 
     private func failed(_ error: LeibrixError) -> Step {

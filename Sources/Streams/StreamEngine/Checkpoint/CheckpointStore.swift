@@ -16,6 +16,7 @@ public final class CheckpointStore: Sendable {
     public let directory: String
     /// Checkpoints kept beside the newest.
     public let keep: Int
+    private let alsoKept = Lock<Int?>(nil)
     private let disk: any Disk
     /// Called before each step with its name; a test throws here to crash.
     let fault: @Sendable (String) throws(LeibrixError) -> Void
@@ -172,14 +173,18 @@ public final class CheckpointStore: Sendable {
     /// Deletes what neither the newest nor the checkpoints kept need.
     func prune(_ newest: Int, _ contents: Contents) throws(LeibrixError) {
         let numbers = try numbers()
-        var needed = Set(numbers.prefix(keep + 1))
-        needed.insert(newest)
+        var needed: Set = [newest]
         needed.formUnion(contents.entries.map(\.checkpoint))
-        for number in numbers.prefix(keep + 1) where number != newest {
+        let kept = numbers.prefix(keep + 1) + [alsoKept.withLock { $0 }].compactMap(\.self)
+        needed.formUnion(kept)
+        for number in kept where number != newest {
             if let manifest = try? readManifest(number) { needed.formUnion(manifest.contents.entries.map(\.checkpoint)) }
         }
         for number in numbers where !needed.contains(number) { try disk.removeTree(folder(number)) }
     }
+
+    /// Keeps this checkpoint however many newer ones there are: its owner may not have completed those.
+    package func retain(checkpoint number: Int?) { alsoKept.withLock { $0 = number } }
 
     // MARK: reading
 

@@ -103,7 +103,7 @@ public final class StreamEngine: @unchecked Sendable {
                 lates[lateName.lowercased()] = late
             }
             let pipeline = StreamPipeline(
-                name, query, options, planned, late: late?.outlet, cores: cores, budget: budget)
+                name, query, options, planned, late: late?.outlet, cores: cores, budget: budget, lateName: lateName)
             startCompiling(pipeline)
             streams[name.lowercased()] = pipeline
             order.append(name.lowercased())
@@ -156,6 +156,26 @@ public final class StreamEngine: @unchecked Sendable {
         lates[input]?.outlet.attach(head)
     }
 
+    private func detach(_ pipeline: StreamPipeline) {
+        for (input, head) in pipeline.heads {
+            sources[input]?.detach(head)
+            streams[input]?.outlet.detach(head)
+            lates[input]?.outlet.detach(head)
+        }
+    }
+
+    /// Frees the state of the streams that the budget has stopped. They keep their names, columns and inputs.
+    package func unloadStopped() {
+        enter {
+            for key in order.reversed() {
+                guard let pipeline = streams[key], pipeline.account.isStopped, !pipeline.isUnloaded else { continue }
+                gather()
+                detach(pipeline)
+                streams[key] = pipeline.unloaded()
+            }
+        }
+    }
+
     static func inputs(_ node: PlanNode) -> [String] {
         switch node.kind {
         case .input(let name): [name]
@@ -185,11 +205,7 @@ public final class StreamEngine: @unchecked Sendable {
         }
         for reader in readers where streams[reader] != nil { try dropNow(reader, true) }
         if let pipeline = streams.removeValue(forKey: key) {
-            for (input, head) in pipeline.heads {
-                sources[input]?.detach(head)
-                streams[input]?.outlet.detach(head)
-                lates[input]?.outlet.detach(head)
-            }
+            detach(pipeline)
             order.removeAll { $0 == key }
         }
         if let late { lates[late] = nil }

@@ -9,7 +9,10 @@ final class StreamPipeline {
     let options: StreamOptions
     let relation: PlannedRelation
     let outlet: Outlet
-    private let account: StateAccount
+    let account: StateAccount
+    /// Whether it took the place of a stopped pipeline, and gets no rows.
+    private(set) var isUnloaded = false
+    private var closesAccount = true
     let heads: [(input: String, head: Operator)]
     /// Set where rows may still be on their way when a push has returned.
     private let spread: WindowSpread?
@@ -18,13 +21,15 @@ final class StreamPipeline {
     /// The threads of cores 1 and up.
     private var workers: [CoreWorker] = []
 
-    deinit { account.budget.close(account) }
+    deinit { if closesAccount { account.budget.close(account) } }
 
     init(
         _ name: String, _ query: Query, _ options: StreamOptions, _ relation: PlannedRelation, late: Operator?,
-        cores coreCount: Int, budget: StateBudget = StateBudget()
+        cores coreCount: Int, budget: StateBudget = StateBudget(), lateName: String? = nil,
+        account existing: StateAccount? = nil
     ) {
-        let account = budget.open(name.lowercased(), inputs: StreamEngine.inputs(relation.node))
+        let inputs = StreamEngine.inputs(relation.node)
+        let account = existing ?? budget.open(name.lowercased(), inputs: inputs, late: lateName?.lowercased())
         self.account = account
         self.name = name
         self.query = query
@@ -60,6 +65,13 @@ final class StreamPipeline {
         heads = pipelines.built[0].heads.enumerated().map { ($0.element.input, Router(group, $0.offset)) }
         cores = pipelines.built.map(\.operators)
         workers = pipelines.workers
+    }
+
+    /// The same stream without its state. It takes over the account.
+    func unloaded() -> StreamPipeline {
+        let empty = StreamPipeline(name, query, options, relation, late: nil, cores: 1, account: account)
+        (empty.isUnloaded, closesAccount) = (true, false)
+        return empty
     }
 
     /// Runs `body` on the thread that owns a core's state, and waits for it.

@@ -38,26 +38,30 @@ extension StreamHost {
     func checkpointIfChanged() {
         let isChanged = state.withLock { state in !state.isClosed && state.position != state.checkpoints.last?.position ?? 0 }
         guard isChanged else { return }
-        do throws(LeibrixError) { _ = try checkpoint() } catch {
+        // A push that waits for a lookup holds the order: wait for it before DDL has to wait for this.
+        order.withLock { _ in }
+        do throws(LeibrixError) { _ = try defining(checkpointAlone) } catch {
             state.withLock { $0.checkpointError = error.message }
             Log.warning("streams.checkpoint", .text("error", error.message))
         }
     }
 
-    /// Writes a checkpoint and returns its number; 0 for a host without a directory. Blocks.
+    /// Waits for the sinks, writes a checkpoint and returns its number; 0 for a host without a directory. Blocks.
     @discardableResult
     public func checkpoint() throws(LeibrixError) -> Int {
-        try defining { () throws(LeibrixError) in try checkpointAlone() }
+        if checkpointStore != nil { try SinkProgress(self).requireCaughtUp() }
+        return try defining(checkpointAlone)
     }
 
     /// While nothing is defined.
     func checkpointAlone() throws(LeibrixError) -> Int {
         guard let store = checkpointStore, let directory = configuration.directory else { return 0 }
-        try waitForFailingSinks()
+        try StreamMemory(self).prepareCheckpoint()
         let begun = configuration.clock.monotonicNanos()
         let (logEnd, objects) = state.withLock { ($0.logEnd, $0.objects.values.flatMap(\.numbers)) }
         configuration.fault("checkpoint-begin")
         var following = TableFollowing()
+        store.retain(checkpoint: state.withLock { $0.checkpoints.last?.number })
         // Between two records: what one of them tells is in whole.
         let number = try engine.checkpoint(store) { capture in
             order.withLock { _ in
@@ -66,14 +70,13 @@ extension StreamHost {
             }
         }
         configuration.fault("checkpoint-engine")
-        // Before this checkpoint counts: it may hold the incomplete state of a stream that was stopped.
-        try StreamMemory(self).dropStopped()
         // What the barrier saw is not after this; the views and sinks must have that much.
         // Between two records again: of one that is being told, readers would be shown a part.
         let (position, end) = order.withLock { _ in state.withLock { ($0.position, $0.logEnd) } }
         try settle(position, log == nil ? nil : end)
-        try sinksReached(position)
-        let rows = savedRows()
+        let rows = savedRows(lateSinks: SinkProgress(self).lateSinks(at: position))
+        // Before this checkpoint counts: it may hold the incomplete state of a stream that was stopped meanwhile.
+        try StreamMemory(self).prepareCheckpoint()
         try configuration.disk.replaceFile("\(directory)/host/\(number).rows", with: rows)
         configuration.fault("checkpoint-rows")
         let elapsed = Int64((configuration.clock.monotonicNanos() &- begun) / 1_000)
@@ -97,7 +100,7 @@ extension StreamHost {
     // MARK: rows beside the engine's state
 
     ///   u32 count, then each: u8 kind (1 view, 3 buffer, 2 buffer as version 1 wrote it) · u64 object · u64 position · u32 bytes · bytes
-    private func savedRows() -> [UInt8] {
+    private func savedRows(lateSinks: Set<String>) -> [UInt8] {
         let (objects, views, buffers) = state.withLock { ($0.objects, $0.views, $0.buffers) }
         var bytes: [UInt8] = []
         var count: UInt32 = 0
@@ -116,8 +119,9 @@ extension StreamHost {
         }
         for (name, view) in views { part(1, name) { view.save(to: &$0) } }
         for (name, object) in objects {
-            // The rows of a sink's own query are in its target by now, unless it is paused.
-            guard let buffer = buffers[object.isPaused ? object.hiddenStream : name] else { continue }
+            // The rows of a sink's own query are in its target by now, unless it is paused or late.
+            let hasBacklog = object.isPaused || lateSinks.contains(name)
+            guard let buffer = buffers[hasBacklog ? object.hiddenStream : name] else { continue }
             part(3, name) { bytes in
                 let saved = buffer.saved()
                 bytes.append(integer: UInt64(bitPattern: saved.lostThrough))

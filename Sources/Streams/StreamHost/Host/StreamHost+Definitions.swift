@@ -16,6 +16,10 @@ extension StreamHost {
     ///
     /// With `orReplace` one of the same kind goes first; it must not be read by others.
     public func create(_ object: StreamObject, orReplace: Bool = false) throws(LeibrixError) {
+        try create(prepared: RemoteDefinition(self).prepared(object, orReplace: orReplace), orReplace: orReplace)
+    }
+
+    func create(prepared object: StreamObject, orReplace: Bool) throws(LeibrixError) {
         try checkRunning()
         var object = object
         object.failure = nil
@@ -54,8 +58,6 @@ extension StreamHost {
         }
         object.createdMicros = configuration.clock.wallMicros()
         let runner = try makeRunner(object)
-        // What is wrong with the rows' owner is known before the table is.
-        if object.kind == .lookup { try makeLookup(object).check() }
         object.number = state.withLock { state in
             defer { state.nextNumber += 1 }
             return state.nextNumber
@@ -318,6 +320,7 @@ extension StreamHost {
 
     /// Drops by name. Blocks. Throws `streamUndefined`, and `streamInUse` with the names of what reads it, unless `cascade` takes those along.
     public func drop(_ name: String, _ kind: StreamObject.Kind, cascade: Bool) throws(LeibrixError) {
+        SinkProgress(self).drain(beforeDropping: name, cascade: cascade)
         try defining { () throws(LeibrixError) in
             guard let object = self.object(name) else {
                 throw LeibrixError(

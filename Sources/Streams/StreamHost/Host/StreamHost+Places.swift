@@ -1,5 +1,6 @@
 public import Catalog
 internal import Base
+internal import Confinement
 internal import Connectors
 public import ControlStore
 
@@ -9,6 +10,7 @@ extension StreamHost {
         context.variables = configuration.variables
         context.secrets = configuration.secrets()
         context.checkPlace = configuration.checkPlace
+        context.addressPolicy = configuration.addressPolicy
         context.memory = connectorMemory
     }
 

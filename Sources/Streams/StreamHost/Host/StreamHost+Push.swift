@@ -209,7 +209,7 @@ extension StreamHost {
     func waitForSinks(mayReject: Bool = false) throws(LeibrixError) {
         while isSinkBehind {
             if state.withLock({ $0.isClosed }) { throw LeibrixError(.shuttingDown, "the server is shutting down") }
-            if mayReject { try rejectIfPausedSinkIsFull() }
+            if mayReject { try SinkProgress(self).rejectIfStoppedSinkIsFull() }
             Pause.milliseconds(2)
         }
     }

@@ -68,7 +68,7 @@ extension StreamHost {
     }
 
     /// Counts as if there had been records up to a position.
-    private func goOn(from last: Int64) throws(LeibrixError) {
+    func goOn(from last: Int64) throws(LeibrixError) {
         let position = state.withLock { $0.position }
         guard position < last else { return }
         try countUp(to: last, from: position)
@@ -125,7 +125,7 @@ extension StreamHost {
     }
 
     /// Forgets what a checkpoint that turned out to be damaged has left.
-    func startAgain() {
+    func startAgain(keepingObjects: Bool = false) {
         let fresh = StreamEngine(clock: moment.clock, cores: configuration.cores, usesJIT: configuration.usesJIT)
         fresh.library = functions
         fresh.budget.bytesMax = engine.budget.bytesMax
@@ -133,7 +133,8 @@ extension StreamHost {
         state.withLock { state in
             var fresh = State()
             (fresh.nextNumber, fresh.checkpoints, fresh.damaged) = (state.nextNumber, state.checkpoints, state.damaged)
-            fresh.intakes = state.intakes
+            (fresh.intakes, fresh.isClosed) = (state.intakes, state.isClosed)
+            if keepingObjects { fresh.objects = state.objects }
             state = fresh
         }
     }
@@ -173,13 +174,12 @@ extension StreamHost {
     }
 
     private func replay(_ directory: String, from restored: Restored, _ objects: [StreamObject]) throws(LeibrixError) {
-        var later = HistoryStep.steps(objects).filter { !restored.objects.contains($0.number) }[...]
+        var replay = LogReplay(self, after: restored, objects)
         guard configuration.keepsLog else {
-            for step in later { take(step) }
+            replay.finish()
             state.withLock { $0.durable = $0.position }
             return
         }
-        let skips = restored.skips
         let from = restored.log.flatMap { $0 == .zero ? nil : $0 }
         var end = LSN.zero
         var logConfiguration = LogConfiguration(directory: directory + "/log", disk: configuration.disk, clock: configuration.clock)
@@ -187,18 +187,9 @@ extension StreamHost {
         logConfiguration.expectsBatches = true
         let made = try WriteAheadLog(logConfiguration, from: from) { (record) throws(LeibrixError) in
             end = record.end
-            let number = Int64(record.transaction)
-            guard number > restored.position else { return }
-            try self.goOn(from: number - 1)
-            while let next = later.first, next.position < number {
-                later.removeFirst()
-                self.take(next)
-            }
-            try self.tell(record, number)
-            for (name, position) in skips where position >= number { self.state.withLock { $0.buffers[name] }?.dropRows(of: number) }
-            self.becameDurable(number)
+            try replay.apply(record)
         }
-        for step in later { take(step) }
+        replay.finish()
         log = made
         let position = state.withLock { $0.position }
         state.withLock { state in

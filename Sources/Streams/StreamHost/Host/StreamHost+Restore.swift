@@ -49,6 +49,7 @@ extension StreamHost {
                     .streamNotSupported, "\(follower.kind.rawValue.lowercased()) \"\(follower.name)\" follows tables, which do not go back",
                     hint: "DROP it, and make it again from the tables as they are.", sqlState: "55000")
             }
+            try StreamMemory(self).prepareCheckpoint()
             if !isForced { try checkSinks(record) }
             stopRunners()
             defer { startRunners() }
@@ -109,24 +110,9 @@ extension StreamHost {
 
     /// The records behind a checkpoint that its rows are ahead of it, or all up to a position; then the objects made later.
     private func goOn(_ restored: Restored, _ objects: [StreamObject], through wanted: Int64? = nil) throws(LeibrixError) -> Int64 {
-        var later = HistoryStep.steps(objects).filter { !restored.objects.contains($0.number) }[...]
         let through = wanted ?? restored.through
-        if let log, let from = restored.log, through > restored.position {
-            var reader = try log.read(from: from)
-            while let record = try reader.next() {
-                let number = Int64(record.transaction)
-                if number > through { break }
-                if number <= restored.position { continue }
-                while let next = later.first, next.position < number {
-                    later.removeFirst()
-                    take(next)
-                }
-                try tell(record, number)
-                for (name, position) in restored.skips where position >= number { state.withLock { $0.buffers[name] }?.dropRows(of: number) }
-                becameDurable(number)
-            }
-        }
-        for step in later { take(step) }
+        var replay = LogReplay(self, after: restored, objects)
+        try replay.read(through: through)
         return max(through, restored.position)
     }
 
@@ -143,14 +129,14 @@ extension StreamHost {
     }
 
     /// Those who read are ended: what they have seen may be void.
-    private func closeReaders() {
+    func closeReaders() {
         let (buffers, views) = state.withLock { ($0.buffers, $0.views) }
         for view in views.values { view.close() }
         for buffer in buffers.values { buffer.close() }
     }
 
     /// Views are other ones now, under their names.
-    private func publishViews() throws(LeibrixError) {
+    func publishViews() throws(LeibrixError) {
         guard let catalog = relations.withLock({ $0 }) else { return }
         let views = state.withLock { $0.namedViews }
         try catalog.publish(views.keys.map { .drop(schema: "public", name: $0) })

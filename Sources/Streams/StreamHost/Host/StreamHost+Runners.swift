@@ -16,7 +16,7 @@ extension StreamHost {
         context.hasCheckpoints = configuration.directory != nil
         context.tableFormats = configuration.tableFormats
         grant(&context)
-        context.isNew = isNew
+        (context.isNew, context.defersPlaceCheck) = (isNew, !isNew)
         context.clock = configuration.clock
         var spec = ConnectorSpec(
             name: object.name, kind: kind, options: object.options, format: object.format, columns: object.columns)

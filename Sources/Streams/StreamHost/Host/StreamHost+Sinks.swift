@@ -18,8 +18,9 @@ extension StreamHost {
             }
             let columns = buffer.columns.map { DataType.Field($0.name, $0.type.carried) }
             let changes = engine.changes(of: name) ?? .append
-            let writer = try writer(object, columns, changes)
-            let runner = SinkRunner(object.name, writer, buffer, createdAt: object.createdAt, clock: configuration.clock)
+            let (writer, access) = try writer(object, columns, changes)
+            let runner = SinkRunner(
+                object.name, writer, buffer, createdAt: object.createdAt, clock: configuration.clock, access: access)
             runner.setPaused(object.isPaused)
             state.withLock { $0.sinks[object.name] = runner }
         } catch {
@@ -31,29 +32,34 @@ extension StreamHost {
     /// Before the host is opened.
     package func runStatementsOfSinks(by target: any SinkStatements) { sinkStatements.withLock { $0.target = target } }
 
-    private func writer(_ object: StreamObject, _ columns: [DataType.Field], _ changes: RowChanges) throws(LeibrixError) -> any SinkWriter {
+    private func writer(_ object: StreamObject, _ columns: [DataType.Field], _ changes: RowChanges)
+        throws(LeibrixError) -> (any SinkWriter, ConnectorAccess)
+    {
         if let table = object.table {
             guard let tables else { throw LeibrixError(.notSupported, "this host has no tables", hint: "Write into files.") }
             let writer = TableWriter(
                 tables, table: table, columns: columns, mark: Self.mark(of: object), statements: sinkStatements.withLock { $0 }, fault: configuration.fault)
             if !isRecovering { try writer.check(retracts: changes == .retract) }
             writer.input = SinkInput(object, changes, self)
-            return writer
+            return (writer, ConnectorAccess())
         }
         var context = ConnectorContext()
         context.hasCheckpoints = true
-        context.isNew = !isRecovering
+        (context.isNew, context.defersPlaceCheck) = (!isRecovering, isRecovering)
         context.hasChanges = changes != .append
         grant(&context)
         context.tableFormats = configuration.tableFormats
         let columns = columns.map { DataType.Field($0.name, $0.type.followed) }
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: columns)
         let path = configuration.directory.map { "\($0)/host/sink-\(object.number).state" }
+        let access = ConnectorAccess(spec, context)
         if let sink = try configuration.connectors.makeTransactionalSink(spec, context) {
-            return TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
+            return (TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration), access)
         }
         let sink = try configuration.connectors.makeSink(spec, context)
-        return ConnectorWriter(sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
+        let writer = ConnectorWriter(
+            sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
+        return (writer, access)
     }
 
     func startSink(_ object: StreamObject) {
@@ -77,34 +83,6 @@ extension StreamHost {
         // While the log is told again rows are there that the sinks have.
         if isRecovering { return }
         for sink in state.withLock({ Array($0.sinks.values) }) { sink.wake() }
-    }
-
-    /// Waits until the sinks have all durable rows. Throws when one has not come there in time.
-    func sinksReached(_ position: Int64) throws(LeibrixError) {
-        let deadline = configuration.clock.monotonicNanos() &+ UInt64(StreamHostLimits.sinkWaitMS) * 1_000_000
-        for sink in state.withLock({ $0.sinks }).values { sink.flush() }
-        while true {
-            wakeSinks()
-            let late = state.withLock { $0.sinks.filter { !$0.value.flush(through: position) } }
-            guard let (name, runner) = late.first else { return }
-            guard configuration.clock.monotonicNanos() < deadline, !runner.isInOutage,
-                !state.withLock({ $0.isClosed && runner.status.error != nil })
-            else {
-                throw LeibrixError(
-                    .streamRejected, "sink \"\(name)\" does not take its rows", detail: runner.status.error, hint: "leibrix.sinks shows its error; DROP SINK ends it.")
-            }
-            Pause.milliseconds(2)
-        }
-    }
-
-    /// A pause has no end that a push could wait for, and waiting pushes would occupy the threads that RESUME needs.
-    func rejectIfPausedSinkIsFull() throws(LeibrixError) {
-        for (name, sink) in state.withLock({ $0.sinks })
-        where sink.isPaused && sink.backlogRows > StreamHostLimits.sinkLagRowsMax {
-            throw LeibrixError(
-                .streamRejected, "over \(StreamHostLimits.sinkLagRowsMax) rows wait for the paused sink \"\(name)\"",
-                hint: "ALTER SINK … RESUME or DROP SINK, then send the rows again.")
-        }
     }
 
     func sinkStatus(_ name: String) -> SinkStatus { state.withLock { $0.sinks[name] }?.status ?? SinkStatus() }

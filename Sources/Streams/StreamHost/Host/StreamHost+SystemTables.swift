@@ -136,6 +136,9 @@ extension StreamHost {
             return host.objects.filter { $0.kind == .sink }.map { object in
                 var status = host.sinkStatus(object.name)
                 status.error = status.error ?? failures[object.hiddenStream]
+                if let error = StreamMemory(host).stopReason(object) {
+                    (status.state, status.error) = ("STOPPED", error.message)
+                }
                 if object.failure != nil { (status.state, status.error) = (object.failedState, Self.explained(object)) }
                 if object.failure == nil, !object.tables.isEmpty, let error = host.stopReason([object.number]), !host.state.withLock({ $0.loading.contains(object.name) }) {
                     (status.state, status.error) = ("STOPPED", error.message)

@@ -10,6 +10,7 @@
 // Locks, outermost first: definitions (CREATE, DROP, checkpoints), order (log and engine), state. A buffer's own is innermost.
 public import Base
 public import Catalog
+package import Confinement
 public import ControlStore
 public import DuckDBKit
 public import Columnar
@@ -50,6 +51,8 @@ public struct StreamHostConfiguration: Sendable {
     public var secrets: @Sendable () -> [String: String] = { [:] }
     /// Throws for places that the tenant's sources and sinks may not name; nil: they may name all.
     public var checkPlace: PlaceCheck?
+    /// The addresses that their connectors may connect to at the moment; nil: all.
+    package var addressPolicy: @Sendable () -> AddressPolicy? = { nil }
     /// Tells the time; tests have their own.
     public var clock: Clock = .system
     /// Called at named steps; a test ends the process there.
@@ -132,8 +135,10 @@ public final class StreamHost: @unchecked Sendable {
     let runners = Lock<[String: SourceRunner]>([:])
     let relations = Lock<RelationCatalog?>(nil)
     let sinkStatements = Lock(SinkStatementsLink())
-    /// Where calls from event loops run: they wait for the log.
+    /// Where calls from event loops run: they wait for the log. Rows have their own threads, since they may wait for a
+    /// sink that is behind, and DDL must not.
     public let pool = BlockingPool(name: "streams", threads: 8)
+    package let pushPool = BlockingPool(name: "stream-rows", threads: 8)
     let follower = TableFollower()
     let lookups = LookupRecorder()
     let connectorMemory = ConnectorMemory()
@@ -148,7 +153,7 @@ public final class StreamHost: @unchecked Sendable {
     let database: Database
     let background = BlockingPool(name: "stream-tasks", threads: 1)
     let isTicking = Atomic<Bool>(false)
-    let isDroppingStopped = Atomic<Bool>(false)
+    let memoryWork = StreamMemory.Work()
 
     /// Opens the directory, makes again what CREATE made, goes on from the newest whole checkpoint and tells the engine the
     /// records behind it. Blocks. `database` parses queries and evaluates what the engine has no instructions for.
@@ -222,7 +227,7 @@ public final class StreamHost: @unchecked Sendable {
             guard let self else { return }
             tick(expiringState: ticks.add(1, ordering: .relaxed).newValue % StreamHostLimits.expiryTicks == 0)
             wakeSinks()
-            if engine.budget.hasStopped { StreamMemory(self).dropStoppedSoon() }
+            StreamMemory(self).tick()
             let now = clock.monotonicNanos()
             let isDue = last.withLock { last -> Bool in
                 guard now &- last >= UInt64(configuration.checkpointMS) * 1_000_000 else { return false }
@@ -243,7 +248,8 @@ public final class StreamHost: @unchecked Sendable {
         }
         guard isFirst else { return }
         closeFollower()
-        _ = try? checkpoint()
+        try? SinkProgress(self).requireCaughtUp()
+        _ = try? defining(checkpointAlone)
         closeSinks()
         for buffer in state.withLock({ $0.buffers }).values { buffer.close() }
         log?.close()

@@ -31,8 +31,13 @@ public enum StreamHostLimits {
     static let expiryTicks = 20
     /// Between two checkpoints, when something has changed.
     public static let checkpointMS = 10_000
-    /// How long a checkpoint waits for the sinks.
+    /// How long CHECKPOINT, CREATE SINK and DROP SINK wait for a sink, and for how many failures of it at most.
     static let sinkWaitMS = 60_000
+    static let sinkRetriesAwaited = 3
+    /// How long a checkpoint waits for the sinks while definitions are locked.
+    static let sinkMomentMS = 1_000
+    /// Statements that wait for other systems at the same time.
+    static let remoteCallsMax = 32
     /// How far event time may be ahead of the clock without a warning: more than any time zone is.
     static let futureWarningMicros: Int64 = 86_400_000_000
     /// Views that are expanded into the query of one materialized view.

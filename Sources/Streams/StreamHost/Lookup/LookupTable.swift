@@ -43,6 +43,7 @@ final class LookupTable: LookupSource {
     var strategy: String { settings.strategy.rawValue }
     let settings: LookupSettings
     private let connector: any LookupConnector
+    private let access: ConnectorAccess
     private let clock: Clock
     private let state = Lock(State())
     private let onDemand: OnDemandLookup?
@@ -50,8 +51,9 @@ final class LookupTable: LookupSource {
 
     init(
         _ connector: any LookupConnector, columns: [DataType.Field], settings: LookupSettings, clock: Clock,
-        directory: String?
+        directory: String?, access: ConnectorAccess = ConnectorAccess()
     ) throws(LeibrixError) {
+        self.access = access
         onDemand =
             settings.strategy == .onDemand
             ? try OnDemandLookup(connector, columns, settings, directory: directory) : nil
@@ -68,6 +70,7 @@ final class LookupTable: LookupSource {
     }
 
     func lookUp(_ keys: Batch, columns wanted: [Int]) throws(LeibrixError) -> LookupAnswer {
+        try access.verify()
         let asked = (0..<keys.rowCount).map { row in wanted.indices.map { keys.value(row: row, column: $0) } }
         let found =
             if let onDemand { try onDemand.rows(of: asked, columns: wanted, now: clock.wallMicros()) } else {
@@ -86,6 +89,7 @@ final class LookupTable: LookupSource {
 
     /// All rows, as a SELECT reads them. Blocks.
     func all() throws(LeibrixError) -> [[Value]] {
+        try access.verify()
         guard isWhole else { return try connector.rows(columns: [], keys: nil) }
         _ = try fromAll([], [0])
         return state.withLock { $0.all }

@@ -12,13 +12,13 @@ extension StreamHost {
         var context = ConnectorContext()
         context.tableFormats = configuration.tableFormats
         grant(&context)
-        context.isNew = !isRecovering
+        (context.isNew, context.defersPlaceCheck) = (!isRecovering, isRecovering)
         context.clock = configuration.clock
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: object.columns)
         let (connector, settings) = try configuration.connectors.makeLookup(spec, context)
         return try LookupTable(
             connector, columns: object.columns, settings: settings, clock: configuration.clock,
-            directory: configuration.directory)
+            directory: configuration.directory, access: ConnectorAccess(spec, context))
     }
 
     /// Makes it known to the engine. After a restart its connector may lack something: rows that ask then fail, with that for a reason.

@@ -31,7 +31,7 @@ final class ViewSuspensions: Sendable {
 
 /// Its calls block.
 package struct ViewMaintenance: Sendable {
-    private static let rebuilding = "it is being computed anew"
+    static let rebuilding = "it is being computed anew"
 
     let host: StreamHost
 
@@ -119,7 +119,7 @@ package struct ViewMaintenance: Sendable {
         try host.defining { () throws(LeibrixError) in if let made = host.object(view.name) { try views.attach(made) } }
     }
 
-    private func store(_ object: StreamObject, failure: String) throws(LeibrixError) {
+    func store(_ object: StreamObject, failure: String) throws(LeibrixError) {
         var object = object
         object.failure = failure
         try host.store.commit([.put(.setting(name: host.key(object), value: object.json.text()))])

@@ -21,6 +21,10 @@ final class SinkRunner: Sendable {
         var failure: LeibrixError?
         /// Until then a batching writer gets full batches only.
         var dueNanos: UInt64 = 0
+        /// Its tenant no longer has its folder or host.
+        var isRefused = false
+        /// Its target has not answered in time: stopping does not wait for it.
+        var isUnresponsive = false
     }
 
     /// Rows written at once.
@@ -34,10 +38,15 @@ final class SinkRunner: Sendable {
     private let createdAt: Int64
     private let pool: BlockingPool
     private let clock: Clock
+    private let access: ConnectorAccess
     private let state: Lock<State>
 
     /// Rows behind `createdAt` are its.
-    init(_ name: String, _ writer: any SinkWriter, _ buffer: OutputBuffer, createdAt: Int64, clock: Clock) {
+    init(
+        _ name: String, _ writer: any SinkWriter, _ buffer: OutputBuffer, createdAt: Int64, clock: Clock,
+        access: ConnectorAccess = ConnectorAccess()
+    ) {
+        self.access = access
         self.writer = writer
         self.buffer = buffer
         self.createdAt = createdAt
@@ -56,14 +65,50 @@ final class SinkRunner: Sendable {
 
     /// A paused sink keeps its hold on the buffer, so checkpoints save its backlog and need not wait for it.
     var isPaused: Bool { state.withLock { $0.isPaused } }
+    var isRefused: Bool { state.withLock { $0.isRefused } }
+    /// Failures in a row.
+    var failureCount: Int { state.withLock { $0.failures } }
     var backlogRows: Int { buffer.end - state.withLock { $0.cursor } }
 
     func setPaused(_ isPaused: Bool) { state.withLock { $0.isPaused = isPaused } }
 
+    /// Returns at the deadline even if the target has not answered.
     func waitForCurrentWrite() {
         let bell = Doorbell()
         pool.start { bell.ring() }
-        bell.wait()
+        bell.wait(milliseconds: StreamHostLimits.sinkWaitMS)
+    }
+
+    /// Writes the rows that were collected, so that `stop` has nothing to wait for. False if the target does not answer.
+    func drain() -> Bool {
+        let bell = Doorbell()
+        pool.start { [self] in
+            if !isInOutage { writeCollected() }
+            bell.ring()
+        }
+        // One that never reached its target has nothing to finish.
+        let waitMS = state.withLock { $0.isOpen } ? StreamHostLimits.sinkWaitMS : StreamHostLimits.sinkMomentMS
+        let hasAnswered = bell.wait(milliseconds: waitMS)
+        state.withLock { $0.isUnresponsive = !hasAnswered }
+        return hasAnswered
+    }
+
+    private func writeCollected() {
+        guard state.withLock({ $0.isOpen && !$0.isPaused }) else { return }
+        do throws(LeibrixError) { _ = try step() } catch { Log.warning("streams.sink", .text("error", error.message)) }
+    }
+
+    /// Throws while the tenant lacks the sink's places. A target in another system is disconnected meanwhile.
+    private func checkAccess() throws(LeibrixError) {
+        do throws(LeibrixError) { try access.verify() } catch {
+            let disconnects = state.withLock { state in
+                state.isRefused = true
+                return writer.batching != nil && exchange(&state.isOpen, with: false)
+            }
+            if disconnects { writer.close() }
+            throw error
+        }
+        state.withLock { $0.isRefused = false }
     }
 
     /// Looks for rows, soon. Any thread.
@@ -98,32 +143,34 @@ final class SinkRunner: Sendable {
 
     private func work() {
         do throws(LeibrixError) {
+            try checkAccess()
             try open()
             while hasRowsDue, !state.withLock({ $0.isStopped }), try step() {}
             state.withLock { state in
                 state.isScheduled = false
                 state.status.error = nil
-                state.failures = 0
+                (state.failures, state.isUnresponsive) = (0, false)
                 state.status.state = "RUNNING"
             }
             // Rows that came between the last look and here.
             if hasRowsDue { wake() }
         } catch {
-            Log.warning("streams.sink", .text("error", error.message))
+            // A refusal lasts until somebody acts, and is logged once.
+            if !isRefused || status.error == nil { Log.warning("streams.sink", .text("error", error.message)) }
             state.withLock { state in
                 state.isScheduled = false
                 state.failedNanos = clock.monotonicNanos()
                 state.failures += 1
                 state.failure = error
                 state.status.error = error.description
-                state.status.state = "RETRYING"
+                state.status.state = state.isRefused ? "STOPPED" : "RETRYING"
             }
         }
     }
 
     private func open() throws(LeibrixError) {
         guard !state.withLock({ $0.isOpen }) else { return }
-        let position = try writer.open() ?? createdAt
+        let position = try access.restricting { () throws(LeibrixError) in try writer.open() } ?? createdAt
         guard let cursor = buffer.cursor(after: max(position, createdAt)) else {
             throw LeibrixError(.streamRejected, "rows behind epoch \(position) are gone", hint: "Drop the sink and make it again.")
         }
@@ -147,7 +194,8 @@ final class SinkRunner: Sendable {
             buffer.move(hold, to: next)
             return true
         }
-        try writer.write(entries, through: last.position)
+        try checkAccess()
+        try access.restricting { () throws(LeibrixError) in try writer.write(entries, through: last.position) }
         let rows = entries.reduce(0) { $0 + $1.batch.rowCount }
         state.withLock { state in
             state.cursor = next
@@ -161,7 +209,15 @@ final class SinkRunner: Sendable {
 
     /// Waits for the first attempt to open the writer, and returns its error.
     func waitUntilOpen() -> LeibrixError? {
-        while state.withLock({ !$0.isOpen && !$0.isStopped && $0.failure == nil }) { Pause.milliseconds(5) }
+        let deadline = Clock.system.monotonicNanos() &+ UInt64(StreamHostLimits.sinkWaitMS) * 1_000_000
+        while state.withLock({ !$0.isOpen && !$0.isStopped && $0.failure == nil }) {
+            guard Clock.system.monotonicNanos() < deadline else {
+                return LeibrixError(
+                    .sourceUnavailable, "the sink's target did not answer within \(StreamHostLimits.sinkWaitMS) ms",
+                    hint: "Check its address, and that it is running.")
+            }
+            Pause.milliseconds(5)
+        }
         return state.withLock { $0.isOpen ? nil : $0.failure }
     }
 
@@ -188,16 +244,19 @@ final class SinkRunner: Sendable {
         pool.start { [self] in
             // No later checkpoint would write what a dropped sink has collected.
             let collects = writer.preferredRows != nil || writer.batching != nil && !isInOutage
-            if isDropped, collects, state.withLock({ $0.isOpen && !$0.isPaused }) {
-                do throws(LeibrixError) { _ = try step() } catch {
-                    Log.warning("streams.sink", .text("error", error.message))
-                }
-            }
+            if isDropped, collects { writeCollected() }
             if isDropped { writer.forget() } else { writer.close() }
             bell.ring()
         }
         // Again and again: the write may not have begun its statement yet.
-        while !bell.wait(milliseconds: Self.interruptMS) { writer.interrupt() }
+        var waitedMS = 0
+        while !bell.wait(milliseconds: Self.interruptMS) {
+            writer.interrupt()
+            waitedMS += Self.interruptMS
+            // The thread closes a target in another system by itself, whenever that answers.
+            let givesUp = state.withLock { $0.isUnresponsive } || waitedMS >= StreamHostLimits.sinkWaitMS
+            if writer.batching != nil, givesUp { break }
+        }
         buffer.release(hold)
     }
 }

@@ -189,9 +189,8 @@ extension StreamHost {
     /// Returns when a view has every commit of its tables that was there. One that no longer follows them is made again, with a new snapshot.
     /// Blocks. Throws what `create` throws.
     public func refresh(_ object: StreamObject) throws(LeibrixError) {
-        if object.failure != nil || StreamMemory(self).stopReason(object) != nil {
-            return try create(object, orReplace: true)
-        }
+        if object.failure != nil { return try create(object, orReplace: true) }
+        if StreamMemory(self).stopReason(object) != nil { return try StreamMemory(self).refresh(object) }
         let roots = state.withLock { $0.roots[object.name.lowercased()] ?? [] }
         guard let tables, !roots.isEmpty else { return }
         if stopReason(roots) == nil { return try waitForTables(tables.snapshot, roots) }

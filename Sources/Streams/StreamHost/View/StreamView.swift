@@ -34,6 +34,7 @@ final class StreamView: LiveRelation {
     private let rowBytes: Int
     /// Charged for rows that wait in the buffer.
     private let expectedBytes = Atomic<Int>(0)
+    private let isSuperseded = Atomic<Bool>(false)
     let state: Lock<State>
     /// For a view that follows tables: what a statement's snapshot is of.
     let versions: ViewVersions?
@@ -73,14 +74,16 @@ final class StreamView: LiveRelation {
     }
 
     /// The rows whose columns `key` have one of these values, as of all that is durable.
-    func rows(withKeys keys: [[Value]], in key: [Int]) -> [[Value]] {
+    func rows(withKeys keys: [[Value]], in key: [Int]) throws(LeibrixError) -> [[Value]] {
         advance()
         if keys.isEmpty { return [] }
         let wanted = Batch.rows(keys, key.map { columns[$0] })
-        return state.withLock { state in
+        let rows = state.withLock { state -> [[Value]] in
             guard let found = state.rows.rows(matching: wanted, in: key) else { return [] }
             return (0..<found.rowCount).map { found.row($0) }
         }
+        try account?.requireRunning()
+        return rows
     }
 
     /// Takes what is durable. Any thread; calls take turns.
@@ -90,6 +93,9 @@ final class StreamView: LiveRelation {
                 let (entries, next) = buffer.take(state.cursor, after: state.position, rowsMax: StreamHostLimits.recordRowsMax)
                 state.cursor = next
                 guard let last = entries.last, account?.isStopped != true else {
+                    if account?.isStopped == true, state.rows.segmentCount > 0 {
+                        (state.rows, state.parts, state.snapshot) = (Self.empty(columns), [:], nil)
+                    }
                     if let versions { state.history.trim(oldest: versions.tables.oldestSnapshot) }
                     return next
                 }
@@ -114,6 +120,16 @@ final class StreamView: LiveRelation {
         if (try? versions.wait(commit)) != nil { state.withLock { $0.lastCommit = commit } }
     }
 
+    /// Another view has taken its place, and it gets no more rows.
+    func supersede() { isSuperseded.store(true, ordering: .releasing) }
+
+    private func requireCurrent() throws(LeibrixError) {
+        try account?.requireRunning()
+        guard isSuperseded.load(ordering: .acquiring) else { return }
+        throw LeibrixError(
+            .serializationFailure, "the materialized view is being restored", hint: "Run the statement again.")
+    }
+
     /// The view is gone.
     func close() {
         buffer.release(hold)
@@ -128,6 +144,7 @@ final class StreamView: LiveRelation {
     }
 
     func snapshot(token: UInt64) throws(LeibrixError) -> RelationSnapshot {
+        try requireCurrent()
         let layout: Layout
         if let versions {
             let commit = versions.tables.snapshot(ofToken: token) ?? versions.tables.snapshot
@@ -138,7 +155,7 @@ final class StreamView: LiveRelation {
         } else {
             layout = try locked { (state) throws(LeibrixError) in try newest(&state) }
         }
-        try account?.requireRunning()
+        try requireCurrent()
         if let snapshot = layout.snapshot { return snapshot }
         var groups: [RowGroup] = []
         for part in layout.parts { groups += try part.groups(relationColumns.map(\.type), lists) }

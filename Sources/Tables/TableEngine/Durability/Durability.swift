@@ -12,6 +12,8 @@ final class Durability: Sendable {
     let checkpointer: Checkpointer
     let faults: TableFaults
     let indexes: IndexLoading
+    /// A commit has dropped or replaced a table, whose files stay until the next checkpoint.
+    let hasDroppedRows = Atomic<Bool>(false)
     private let ticker = Lock<Ticker?>(nil)
 
     static func tables(_ directory: String) -> String { directory + "/tables" }
@@ -61,10 +63,16 @@ final class Durability: Sendable {
         let resting = Resting()
         ticker.withLock {
             $0 = Ticker(name: "checkpoints", milliseconds: 200) { [weak engine, checkpointer, log, resting] in
-                guard let engine, resting.isOver(engine.configuration.clock), checkpointer.logBytes > Self.logBytesMax(engine) else { return }
+                guard let engine, resting.isOver(engine.configuration.clock) else { return }
+                // On a full disk the space of dropped tables is needed now.
+                let hasDropped = engine.durability?.hasDroppedRows.exchange(false, ordering: .acquiring) == true
+                let loan = hasDropped ? engine.configuration.borrowDiskSpace() : nil
+                defer { withExtendedLifetime(loan) {} }
+                guard loan != nil || checkpointer.logBytes > Self.logBytesMax(engine) else { return }
                 do throws(LeibrixError) {
                     try checkpointer.run(engine)
                 } catch {
+                    if hasDropped { engine.durability?.hasDroppedRows.store(true, ordering: .releasing) }
                     // The log is whole, so nothing is lost: it is tried again a little later.
                     resting.begin(engine.configuration.clock)
                     if let failure = log.log.status.failure { engine.refuseWrites(failure) }

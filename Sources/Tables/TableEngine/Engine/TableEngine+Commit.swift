@@ -30,7 +30,7 @@ extension TableTransaction {
                 let watch = engine.changeReaders.watch
                 let payload = try encodeCommit(watch.tables)
                 durability.faults.reach(.commitEncoded)
-                let ticket = try await durability.log.admit(payload.count)
+                let ticket = try await admit(payload.count, durability)
                 if let done = try numbered(durability, payload, watch, ticket, !waits ? .later : isLocal ? .local : .now) {
                     (number, position) = done
                     break
@@ -49,7 +49,20 @@ extension TableTransaction {
             throw error
         }
         if !isPublished { await engine.waitForPublication(of: number) }
+        let dropsRows = ownVersion.map { own in version.stores.contains { own.stores[$0.key] !== $0.value } } ?? false
         finish()
+        if dropsRows { durability?.hasDroppedRows.store(true, ordering: .releasing) }
+    }
+
+    /// Room in the log. A commit that only changes definitions, such as DROP or REVOKE, may use reserved disk space.
+    private func admit(_ bytes: Int, _ durability: Durability) async throws(LeibrixError) -> CommitTicket {
+        do throws(LeibrixError) { return try await durability.log.admit(bytes) } catch {
+            guard error.code == .diskFull, ownVersion != nil, writes.isEmpty,
+                let loan = engine.configuration.borrowDiskSpace()
+            else { throw error }
+            defer { withExtendedLifetime(loan) {} }
+            return try await durability.log.admitAfterFullDisk(bytes)
+        }
     }
 
     /// Waits until the commit is durable, and decides it where that is known, on the log's thread: that tells of commits in their

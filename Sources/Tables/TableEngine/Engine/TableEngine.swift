@@ -29,6 +29,10 @@ public struct TableEngineConfiguration: Sendable {
     public var changesBytesMax = 1 << 30
     /// Bytes that tables may hold in memory (`TableEngine.memoryMax`); nil: no bound.
     public var memoryMax: Int?
+    /// Whether the process can take so many more bytes without being killed, whatever `memoryMax` allows.
+    package var hasFreeMemory: @Sendable (_ bytes: Int) -> Bool = { _ in true }
+    /// If the disk is full, frees reserved space for as long as the result is kept; otherwise nil.
+    package var borrowDiskSpace: @Sendable () -> (any AnyObject & Sendable)? = { nil }
     /// Opening returns before the indexes have their keys: they are loaded by a thread of their own. Reads find rows by a look at the
     /// columns until then, writers wait for their table.
     public var loadsIndexesBehind = false

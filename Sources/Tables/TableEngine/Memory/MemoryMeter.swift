@@ -11,6 +11,8 @@ final class MemoryMeter: Sendable {
     private let counted = Atomic<Int>(0)
     private let written = Atomic<Int>(0)
     private let limit: Atomic<Int>
+    /// Written before the last count, and since the process's free memory was last checked.
+    private let unchecked = Atomic<Int>(0)
 
     init(limit: Int?) { self.limit = Atomic(limit ?? .max) }
 
@@ -26,11 +28,17 @@ final class MemoryMeter: Sendable {
         set { limit.store(newValue ?? .max, ordering: .relaxed) }
     }
 
-    @inline(__always) var isOver: Bool { used > limit.load(ordering: .relaxed) }
+    @inline(__always) var needsCheck: Bool {
+        used > limit.load(ordering: .relaxed)
+            || unchecked.load(ordering: .relaxed) + written.load(ordering: .relaxed)
+                > TableEngineLimits.uncheckedBytesMax
+    }
+
+    func passedCheck() { unchecked.store(0, ordering: .relaxed) }
 
     func count(_ bytes: Int) {
         counted.store(bytes, ordering: .relaxed)
-        written.store(0, ordering: .relaxed)
+        unchecked.add(written.exchange(0, ordering: .relaxed), ordering: .relaxed)
     }
 
     @inline(__always) func wrote(_ bytes: Int) { written.add(bytes, ordering: .relaxed) }
@@ -68,13 +76,25 @@ extension TableEngine {
     /// Before a step that adds rows. Throws `memoryBudget`.
     @inline(__always)
     func requireMemory() throws(LeibrixError) {
-        if memory.isOver { try requireMemoryCounted() }
+        if memory.needsCheck { try requireMemory(uncounted: 0) }
     }
 
+    /// Before an allocation that the tables will not keep. Throws `memoryBudget`.
+    func requireFreeMemory(_ bytes: Int) throws(LeibrixError) {
+        if isRecovering.load(ordering: .relaxed) || configuration.hasFreeMemory(bytes) { return }
+        throw LeibrixError(
+            .memoryBudget, "the server has too little free memory for this change",
+            hint: "Commit in smaller parts, or give the server more memory.")
+    }
+
+    /// `uncounted`: bytes of an index that is being built. Throws `memoryBudget`.
     @inline(never)
-    private func requireMemoryCounted() throws(LeibrixError) {
-        let used = countMemory()
-        guard let most = memory.bytesMax, used > most else { return }
+    func requireMemory(uncounted: Int) throws(LeibrixError) {
+        let used = countMemory() + uncounted
+        guard let most = memory.bytesMax, used > most else {
+            try requireFreeMemory(0)
+            return memory.passedCheck()
+        }
         throw LeibrixError(
             .memoryBudget, "the tables would need more than the \(most) bytes of memory that they may take",
             detail: "They hold \(used) bytes: indexes, versions that are in use, and rows that no checkpoint has yet.",
@@ -118,11 +138,17 @@ extension RowGroupStore {
 
 extension TableStore {
     /// About what a row takes in the group that takes rows, its stamps, its index entries and its place in a transaction included.
-    func rowBytes(_ state: TableState) -> Int {
+    func rowBytes(_ state: TableState, isBulk: Bool = false) -> Int {
         state.rowBytes.asked &+= 1
-        if state.rowBytes.asked & 511 == 1, let hot = state.hot, hot.rows > 0, hot.frozen == nil {
+        if isBulk || state.rowBytes.asked & 511 == 1, let hot = state.hot, hot.rows > 0, hot.frozen == nil {
             state.rowBytes.known = hot.bytes / hot.rows + 24 + state.indexes.count * 32
         }
         return state.rowBytes.known
+    }
+
+    /// Rows of one step of an insert: memory is checked between steps, so wide rows take smaller ones.
+    func stepRows(_ state: TableState) -> Int {
+        guard state.rowBytes.asked > 0 else { return TableEngineLimits.firstStepRows }
+        return min(max(TableEngineLimits.uncheckedBytesMax / state.rowBytes.known, 1), TableEngineLimits.rowsPerStep)
     }
 }

@@ -236,13 +236,15 @@ extension TableTransaction {
         view.command += 1
         _ = touch(new)
         var rows: [[Value]] = []
+        var stepRows = TableEngineLimits.firstStepRows
         var outcome = InsertOutcome.done(inserted: 0, skipped: [])
         for group in old.locked({ $0.groups }) {
             for slot in 0..<group.publishedRows where unsafe group.access.pointee.isVisible(slot, view) {
                 let values = old.types.indices.map { unsafe group.access.pointee.columns[$0].value(slot, old.types[$0]) }
                 rows.append(try columns.map { (source) throws(LeibrixError) in try source.value(values) })
-                guard rows.count == TableEngineLimits.rowsPerStep else { continue }
+                guard rows.count >= stepRows else { continue }
                 outcome = try placeChecked(new, rows)
+                stepRows = new.locked { new.stepRows($0) }
                 rows.removeAll(keepingCapacity: true)
                 if case .blocked = outcome { return outcome }
             }

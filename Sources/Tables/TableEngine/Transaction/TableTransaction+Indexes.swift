@@ -43,6 +43,13 @@ extension TableTransaction {
         view.command += 1
         var words: [(key: UInt64, row: UInt64)] = []
         var writer = KeyWriter()
+        if shape.usesWords {
+            let rows = store.locked { $0.groups.reduce(0) { $0 + $1.rows } }
+            let bytes = rows * TableEngineLimits.indexBuildRowBytes
+            if bytes > TableEngineLimits.uncheckedBytesMax { try engine.requireFreeMemory(bytes) }
+            words.reserveCapacity(rows)
+        }
+        var checkedBytes = 0
         for group in store.locked({ $0.groups }) {
             let cells = unsafe group.access.pointee.columns
             for slot in 0..<group.publishedRows where unsafe group.access.pointee.isVisible(slot, view) {
@@ -53,6 +60,9 @@ extension TableTransaction {
                     guard unsafe shape.holds(cells, slot) else { continue }
                     _ = unsafe shape.write(cells, slot, row, &writer)
                     if tree.insert(writer.bytes, row.rawValue) != nil { throw notUnique(shape, table, store, row) }
+                    guard tree.bytes - checkedBytes > TableEngineLimits.uncheckedBytesMax else { continue }
+                    checkedBytes = tree.bytes
+                    try engine.requireMemory(uncounted: checkedBytes)
                 }
             }
         }

@@ -122,7 +122,8 @@ extension TableTransaction {
     private func placeStep(
         _ store: TableStore, _ state: TableState, _ rows: RowSource, _ first: Int, _ conflicts: ConflictRule, _ skipped: inout [Int]
     ) throws(LeibrixError) -> Step {
-        let group = try store.append(state, rows, first, most: conflicts == .fail ? TableEngineLimits.rowsPerStep : 1, stamp: stamp)
+        let most = conflicts == .fail ? store.stepRows(state) : 1
+        let group = try store.append(state, rows, first, most: most, stamp: stamp)
         let start = group.publishedRows
         let arbiters = conflicts.arbiters
         // Replay has no indexes.
@@ -145,13 +146,19 @@ extension TableTransaction {
             }
         }
         let taken = group.rows - start
-        engine.memory.wrote(taken * store.rowBytes(state))
+        wrote(taken * store.rowBytes(state, isBulk: taken > 1))
         if state.bounds.cover(group.columns) { engine.boundsWidened() }
         group.uncommitted += taken
         group.publish()
         state.changes += 1
         note(.insert, store, RowID(group: group.number, slot: start), count: taken)
         return .rows(taken)
+    }
+
+    @inline(__always)
+    func wrote(_ bytes: Int) {
+        writtenBytes += bytes
+        engine.memory.wrote(bytes)
     }
 
     /// That a key is taken is something read.

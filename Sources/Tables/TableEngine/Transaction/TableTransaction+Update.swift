@@ -76,7 +76,7 @@ extension TableTransaction {
             }
         }
         let slot = group.rows - 1
-        engine.memory.wrote(store.rowBytes(state))
+        wrote(store.rowBytes(state))
         if let conflict = store.enterKeys(state, group, slot, self) {
             let error = store.duplicate(conflict, group, slot, current.catalog)
             group.truncate(to: slot)

@@ -37,6 +37,8 @@ public final class TableTransaction: @unchecked Sendable {
     /// What was read, for SERIALIZABLE.
     let reads: ReadSet?
     var writes: ContiguousArray<WriteEntry> = []
+    /// About what its new rows take, including those that were rolled back.
+    var writtenBytes = 0
     var touched: ContiguousArray<TableStore> = []
     /// Row locks that are held, by table.
     var rowLocks: ContiguousArray<(store: TableStore, row: RowID)> = []

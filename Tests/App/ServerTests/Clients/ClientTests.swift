@@ -62,6 +62,13 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
+    @Test(arguments: ["tenant_confinement", "silent_systems", "server_exhaustion"])
+    func server(script: String) throws {
+        let folder = TemporaryFolder("server")
+        let arguments = ["\(Self.folder)/server/\(script).py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     @Test func pointPaths() throws {
         let folder = TemporaryFolder("point")
         let arguments = ["\(Self.folder)/tables/point_paths.py", BuiltExecutable.leibrix, folder.path]

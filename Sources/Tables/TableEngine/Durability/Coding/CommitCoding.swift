@@ -39,6 +39,8 @@ extension TableTransaction {
     /// What the transaction did, before its stamps become a commit's; with whole old rows of the tables in `watched`. O(what it wrote).
     func encodeCommit(_ watched: Set<TableID> = []) throws(LeibrixError) -> [UInt8] {
         var out: [UInt8] = onlyMoves ? [CommitOperation.moved] : []
+        // The record, and the log's copy of it.
+        if writtenBytes > TableEngineLimits.uncheckedBytesMax { try engine.requireFreeMemory(2 * writtenBytes) }
         out.reserveLarge(extra: expectedRecordBytes)
         let renewed = encodeDefinitions(watched, into: &out)
         for (id, position, isSet) in sequencePositions.map({ ($0.id, $0.state, $0.isSet) }) {
@@ -69,7 +71,10 @@ extension TableTransaction {
 
     /// A generous guess: capacity that stays unused is never touched, and growing would copy a bulk load many times.
     private var expectedRecordBytes: Int {
-        guard writes.contains(where: { $0.count >= TableEngineLimits.rowsPerStep / 2 }) else { return 2_048 }
+        guard writes.contains(where: { $0.count >= TableEngineLimits.rowsPerStep / 2 }) else {
+            return writtenBytes > TableEngineLimits.uncheckedBytesMax
+                ? min(writtenBytes, LogLimits.recordBytesMax) : 2_048
+        }
         let widths = touched.map { store in store.locked { $0.rowBytes.known } }
         return min(writes.reduce(0) { $0 + Int($1.count) * widths[Int($1.store)] }, LogLimits.recordBytesMax)
     }
@@ -137,6 +142,8 @@ extension TableTransaction {
         let view = ReadView(snapshot: engine.snapshot, own: 0, command: 0)
         var gathered = try GatheredRows(store.types)
         for group in store.locked({ $0.groups }) {
+            // The record doubles when it grows, and the log makes a copy.
+            if out.count > TableEngineLimits.uncheckedBytesMax { try engine.requireFreeMemory(2 * out.count) }
             for slot in 0..<group.publishedRows where unsafe group.access.pointee.isVisible(slot, view) {
                 let cells = unsafe group.access.pointee.columns
                 if try unsafe gathered.append(cells, slot) { continue }

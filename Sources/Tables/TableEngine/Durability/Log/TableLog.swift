@@ -30,6 +30,16 @@ final class TableLog: Sendable {
         return CommitTicket(try await log.admit(bytes))
     }
 
+    /// As `admit`, once the log tries the disk again.
+    func admitAfterFullDisk(_ bytes: Int) async throws(LeibrixError) -> CommitTicket {
+        await withCheckedContinuation { (waiting: CheckedContinuation<Void, Never>) in
+            _ = Self.timers.arm(milliseconds: LogLimits.fullDiskPauseMS) { waiting.resume() }
+        }
+        return try await admit(bytes)
+    }
+
+    private static let timers = Deadlines()
+
     /// As `admit`, nil where that would wait.
     func tryAdmit(_ bytes: Int) throws(LeibrixError) -> CommitTicket? {
         guard let admission = try log.tryAdmit(bytes) else { return nil }

@@ -1,0 +1,27 @@
+package import Base
+internal import Catalog
+internal import ControlStore
+internal import Platform
+internal import Session
+
+package enum AdminPassword {
+    /// Sets the password of `admin` without a server, and so without the old password. Throws `directoryLocked` while
+    /// a server has the directory. Blocks.
+    package static func set(_ password: String, _ configuration: Configuration) throws(LeibrixError) {
+        guard let directory = configuration.dataDirectory.map(Files.absolute) else {
+            throw LeibrixError(
+                .configuration, "set-password needs a data directory", hint: "Give --data DIR, or set LEIBRIX_DATA.")
+        }
+        guard !password.isEmpty else {
+            throw LeibrixError(.configuration, "the password is empty", hint: "Give it on standard input.")
+        }
+        let verifier = try PasswordVerifier(text: password)
+        try Files.createDirectory(directory)
+        // Once there is a control store, a server would no longer restore the directory.
+        try RemoteCheckpoints(configuration.integrations.checkpoints, directory: directory, isInCluster: false)?
+            .restoreIfEmpty()
+        let store = try SQLiteControlStore(directory: directory)
+        defer { store.close() }
+        try PrincipalDirectory(store: store).apply(.alter(UserRecord.adminName) { $0.password = verifier })
+    }
+}

@@ -1,0 +1,101 @@
+"""Dashboards over a dataset that is refreshed all the time, and the private memory of each process meanwhile.
+
+usage: memory_soak.py LEIBRIX FOLDER SECONDS [serve|cluster] [SETTINGS...]
+
+The lake keeps its size, so memory has to level off. The first half of the run fills the caches. The check fails if a
+process still grows in the second half.
+"""
+import contextlib
+import itertools
+import os
+import random
+import re
+import statistics
+import sys
+import time
+
+import visits
+from check import check, done
+from own_cluster import Cluster, children, read
+from own_server import Server
+
+PROGRAM, FOLDER, SECONDS = sys.argv[1], sys.argv[2], float(sys.argv[3])
+KIND, SETTINGS = (sys.argv[4:] or ["serve"])[0], sys.argv[5:]
+DAYS, PAGES_PER_REFRESH, SAMPLES = 12, 4, 20
+GROWTH_MB_MAX, GROWTH_SHARE_MAX = 4, 0.05
+TILES = [
+    "SELECT count(*), sum(amount) FROM visits WHERE {}",
+    "SELECT date_trunc('hour', ts), count(*) FROM visits WHERE {} GROUP BY 1 ORDER BY 1",
+    "SELECT country, sum(qty), avg(weight) FROM visits WHERE {} GROUP BY 1 ORDER BY 1",
+    "SELECT page, count(*) FROM visits WHERE {} GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
+    "SELECT count(DISTINCT visitor) FROM visits WHERE {}",
+    "SELECT kind, sum(amount) FROM visits JOIN products USING (product) WHERE {} GROUP BY 1 ORDER BY 1",
+    "SELECT id, page FROM visits WHERE {} ORDER BY ts DESC LIMIT 20",
+]
+METRICS = ["leibrix_result_cache_bytes", "leibrix_partial_cache_bytes", "leibrix_rollup_bytes"]
+
+
+def private_mb(process):
+    found = re.search(r"RssAnon:\s*(\d+)", read(f"/proc/{process}/status"))
+    return int(found[1]) / 1024 if found else 0
+
+
+def sample(processes):
+    """Megabytes by process, and of all loaders together."""
+    loaders = [child for process in processes.values() for child in children(process)]
+    loaders = [child for child in loaders if read(f"/proc/{child}/cmdline").endswith("loader\0")]
+    return {name: private_mb(process) for name, process in processes.items()} | {
+        "loaders": max(map(private_mb, loaders), default=0)
+    }
+
+
+def load_page(connect, chance):
+    filters = [f"ts >= TIMESTAMP '{visits.FIRST_DAY}' + INTERVAL '{chance.randrange(DAYS * 24)} hours'"]
+    filters += chance.sample([f"device = '{chance.choice(['phone', 'desk'])}'", f"qty > {chance.randrange(7)}"], 1)
+    with connect() as session:
+        for tile in TILES:
+            session.execute(tile.format(" AND ".join(filters))).fetchall()
+
+
+def refresh(session, lake, number):
+    visits.write(f"{lake}/next.tmp", visits.day_rows(number % DAYS, salt=number % 97))
+    os.rename(f"{lake}/next.tmp", f"{lake}/visits/{number % DAYS}.parquet")
+    session.execute("REFRESH DATASET visits")
+
+
+def soak(connect, processes):
+    session, lake, chance, samples = connect(), f"{FOLDER}/lake", random.Random(1), []
+    visits.create_lake(session, lake, DAYS)
+    visits.create(session, "visits")
+    begun = time.monotonic()
+    for number in itertools.count(1):
+        for _ in range(PAGES_PER_REFRESH):
+            load_page(connect, chance)
+        refresh(session, lake, number)
+        if (elapsed := time.monotonic() - begun) < SECONDS * (len(samples) + 1) / SAMPLES:
+            continue
+        samples.append(sample(processes))
+        caches = session.execute("SELECT name, value FROM leibrix.metrics WHERE name = ANY(%s)", [METRICS]).fetchall()
+        shown = samples[-1] | {name.removeprefix("leibrix_"): float(value) / 2**20 for name, value in caches}
+        figures = ", ".join(f"{name} {megabytes:.1f}" for name, megabytes in shown.items())
+        print(f"     {elapsed:5.0f} s, {number} refreshes, MB: {figures}", flush=True)
+        if elapsed >= SECONDS:
+            return samples
+
+
+def levels_off(series):
+    quarter = max(len(series) // 4, 1)
+    before, after = statistics.median(series[-2 * quarter : -quarter] or series), statistics.median(series[-quarter:])
+    assert after - before <= max(GROWTH_MB_MAX, before * GROWTH_SHARE_MAX), f"from {before:.0f} to {after:.0f} MB"
+
+
+with contextlib.ExitStack() as stack:
+    if KIND == "cluster":
+        cluster = stack.enter_context(Cluster(PROGRAM, FOLDER, options=SETTINGS))
+        measured = soak(cluster.connect, {name: node.process.pid for name, node in cluster.nodes.items()})
+    else:
+        server = stack.enter_context(Server(PROGRAM, FOLDER, *SETTINGS))
+        measured = soak(server.connect, {"server": server.process.pid})
+for name in measured[0]:
+    check(f"the private memory of {name} levels off", lambda name=name: levels_off([one[name] for one in measured]))
+done()
