@@ -48,6 +48,8 @@ let rooms: [Room] = [
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/CAffinity", .c),
     Room(0, "Native/CScanKernels", .c),
+    Room(0, "Native/CConnectHooks", .c),
+    Room(0, "Native/CHeap", .c),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
     Room(0, "Native/CYAML", .c, links: ["yaml"]),
@@ -75,6 +77,8 @@ let rooms: [Room] = [
     Room(1, "Core/Columnar", uses: ["Base"]),
     Room(1, "Core/Caching", uses: ["Base", "Platform", "Columnar"]),
     Room(1, "Core/ProcessLink", uses: ["Base", "Platform"]),
+    Room(1, "Core/Confinement", uses: ["Base", "Platform", "ProcessLink"]),
+    Room(1, "Core/RemoteCalls", uses: ["Base", "Platform"]),
     Room(1, "Core/ResourceControl", uses: ["CAffinity", "Base", "Platform"]),
     Room(1, "Core/Reactor", uses: ["CLinux", "COpenSSL", "Base", "Platform"]),
     Room(1, "Core/HTTPClient", uses: ["Base", "Reactor"]),
@@ -107,6 +111,7 @@ let rooms: [Room] = [
         "CDecompress", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog",
     ]),
     Room(3, "Datasets/DatasetEngine", uses: [
+        "Confinement", "RemoteCalls",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
     ]),
@@ -119,7 +124,9 @@ let rooms: [Room] = [
     Room(3, "Streams/StreamEngine", uses: [
         "CLinux", "CNUMA", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "RE2Kit", "ExpressionJIT",
     ]),
-    Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
+    Room(3, "Streams/Connectors", uses: [
+        "Base", "Platform", "Columnar", "Confinement", "PostgresInput", "Catalog", "StreamEngine",
+    ]),
     Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
     Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "TableEngine"]),
     Room(3, "Streams/PostgresConnector", uses: [
@@ -144,6 +151,7 @@ let rooms: [Room] = [
     ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
+        "Confinement", "RemoteCalls",
         "LookupCache",
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
@@ -193,7 +201,7 @@ let rooms: [Room] = [
         "HTTPClient", "TokenAuth", "Tracing", "Workspace",
         "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
-        "ResourceControl",
+        "CHeap", "ResourceControl", "Confinement", "RemoteCalls",
         "ObjectStore",
         "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
@@ -208,6 +216,7 @@ let rooms: [Room] = [
     Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "SampleDashboards", "Leibrix"]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
+        "CConnectHooks", "Confinement",
         "Leibrix", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
 ]
@@ -268,7 +277,10 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/EmbeddedTests", ["Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform"]),
-    ("App/ServerTests", ["leibrix-cli", "leibrix-bench", "SampleDashboards", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("App/ServerTests", [
+        "leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform",
+        "Catalog", "Confinement", "leibrix-bench", "SampleDashboards",
+    ]),
 ]
 
 /// `LEIBRIX_ONLY=SQLSyntaxTests swift test` builds that test target and what it needs, nothing else.
