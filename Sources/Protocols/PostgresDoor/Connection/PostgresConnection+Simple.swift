@@ -1,5 +1,6 @@
 // The simple query: statements one after the other in one implicit transaction. An error ends them all.
 internal import Base
+internal import Columnar
 internal import Doorway
 internal import Reactor
 internal import ValueFormats
@@ -29,15 +30,27 @@ extension PostgresConnection {
         var running: Portal?
         commandTagOffset = nil
         do throws(LeibrixError) {
-            let statement = try await session.prepare(text, parameterTypes: [])
+            var statement = try await session.prepare(text, parameterTypes: [])
             guard statement.parameterTypes.isEmpty else {
                 throw LeibrixError(.undefinedParameter, "there is no parameter $1", hint: "Use the extended protocol to send parameters.")
             }
-            let portal = Portal(statement: statement, parameters: [], formats: textFormats(statement))
-            running = portal
-            if case .goesOn(let rest) = try run(portal, rowsMax: 0, describes: true) { try await rest() }
-            if case .goesOn(let closing) = portal.close() { await closing() }
-            return true
+            while true {
+                let portal = Portal(statement: statement, parameters: [], formats: textFormats(statement))
+                running = portal
+                do throws(LeibrixError) {
+                    if case .goesOn(let rest) = try run(portal, rowsMax: 0, describes: true) { try await rest() }
+                } catch  where portal.execution == nil && error.message == "cached plan must not change result type" {
+                    // A table was altered since the planning. The client has not been told of any columns yet.
+                    let fresh = try await session.prepare(text, parameterTypes: [])
+                    guard case .rows(let old) = statement.outcome, case .rows(let new) = fresh.outcome,
+                        old.map(\.type) != new.map(\.type)
+                    else { throw error }
+                    statement = fresh
+                    continue
+                }
+                if case .goesOn(let closing) = portal.close() { await closing() }
+                return true
+            }
         } catch {
             await running?.close().finished()
             try await report(failure: error, offset: text.offset)

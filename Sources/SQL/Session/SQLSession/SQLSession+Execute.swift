@@ -70,7 +70,7 @@ extension SQLSession {
             if case .cursor(.declare(let name, _, let scroll, let hold, _)) = plan.parsed.statement {
                 return try await declare(plan, parameters, name, isScroll: scroll, isHold: hold)
             }
-            return try await query(plan, parameters, tag: .rows(plan.tag))
+            return try await restartingQuery(plan, parameters, tag: .rows(plan.tag))
         case .copy(let plan):
             try enterTransaction(plan.parsed)
             return try await query(plan, parameters, tag: .rows("COPY"))

@@ -243,7 +243,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             return try await body()
         } catch {
             auditIfDenied(error)
-            failed()
+            // The protocol may prepare the statement again. Otherwise it fails the block, in `endImplicitTransaction`.
+            if !error.isStalePlan { failed() }
             throw error
         }
     }

@@ -65,6 +65,9 @@ extension TableEngine {
         }
     }
 
+    /// For a statement that has met definitions which their commit has yet to announce.
+    package func announceNewest() { announce(published.withLock { $0 }) }
+
     /// Definitions that a transaction alone sees.
     func overlay(_ transaction: TableTransaction) throws(LeibrixError) {
         let result = relations.withLock { attached -> Result<Bool, LeibrixError> in

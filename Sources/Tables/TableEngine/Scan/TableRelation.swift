@@ -45,11 +45,11 @@ final class TableRelation: LiveRelation {
         guard let seen = transaction.current.stores[store.id], let table = transaction.catalog.table(store.id) else {
             throw LeibrixError(.undefinedRelation, "a table of the statement was dropped while it was planned")
         }
-        // Newer bounds make the engine plan again, which cannot help where it would find the same other store.
+        // Newer bounds make the engine plan again, which cannot help a transaction that keeps its catalog.
         let isStuck =
-            seen !== store && (transaction.isolation != .readCommitted || seen.isRetired.load(ordering: .acquiring))
+            seen !== store && transaction.isolation != .readCommitted
             && seen.locked({ $0.bounds.version }) > store.locked({ $0.bounds.version })
-        guard seen.types == store.types, !isStuck else {
+        guard seen.locked({ $0.bounds.lineage }) == store.locked({ $0.bounds.lineage }), !isStuck else {
             throw LeibrixError(
                 .serializationFailure, "could not serialize access due to concurrent update", detail: "Table \"\(table.name)\" was altered.")
         }

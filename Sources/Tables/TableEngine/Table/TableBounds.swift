@@ -17,6 +17,9 @@ struct TableBounds {
 
     private(set) var columns: [Column]
     private(set) var version: UInt64 = 1
+    /// The generation of the store that began these bounds. A store that replaces another with the same columns, as by
+    /// TRUNCATE, continues its bounds, so that a plan for the one is either valid for the other or has an older version.
+    var lineage: UInt64 = 0
 
     init(columns: Int) { self.columns = Array(repeating: Column(), count: columns) }
 

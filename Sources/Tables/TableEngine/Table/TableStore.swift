@@ -38,7 +38,9 @@ final class TableStore: Sendable {
         for type in types { _ = try type.requiredForm() }
         var indexes: [TableIndex] = []
         for index in table.indexes where index.isOrdered { indexes.append(try TableIndex(index, of: table)) }
-        state = Lock(TableState(types: types, indexes: indexes))
+        let first = TableState(types: types, indexes: indexes)
+        first.bounds.lineage = generation
+        state = Lock(first)
     }
 
     /// Everything that changes rows or their order of groups.

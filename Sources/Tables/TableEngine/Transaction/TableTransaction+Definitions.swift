@@ -213,6 +213,13 @@ extension TableTransaction {
         let outcome = try lockStore(old)
         guard outcome == .done else { return outcome }
         let new = try engine.makeStore(table)
+        let isSameShape = catalog.table(table.id).map {
+            $0.columns.map(\.attributeNumber) == table.columns.map(\.attributeNumber) && $0.derived == table.derived
+        }
+        if isSameShape == true, new.types == old.types {
+            let bounds = old.locked { $0.bounds }
+            new.locked { $0.bounds = bounds }
+        }
         madeStores.append(new)
         let mark = mark()
         try edit { (catalog, stores) throws(LeibrixError) in

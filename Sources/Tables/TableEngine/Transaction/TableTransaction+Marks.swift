@@ -7,6 +7,9 @@ extension TableTransaction {
         let writes: Int
         let edits: Int
         let sinks: Int
+
+        /// Before anything was written.
+        package static let start = Mark(writes: 0, edits: 0, sinks: 0)
     }
 
     /// To be taken before each statement and at each savepoint. O(1).

@@ -1,0 +1,36 @@
+// Reads take no locks, so a table can get other columns between a query's planning and its snapshot, or between the
+// snapshot and the scan. Under READ COMMITTED the client is not to notice: the query starts again.
+internal import Base
+internal import Columnar
+internal import QueryExecution
+internal import TableEngine
+
+extension SQLSession {
+    private static let queryRestartsMax = 20
+
+    func restartingQuery(_ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag) async throws(LeibrixError)
+        -> SQLExecution
+    {
+        let mark = tables?.mark() ?? .start
+        var restarts = 0
+        while true {
+            do throws(LeibrixError) { return try await query(plan, parameters, tag: tag) } catch {
+                let isAltered =
+                    error.message.contains(Engine.replanMark) || error.message.hasPrefix("could not serialize access")
+                guard isAltered || error.isStalePlan, let tables, tables.isolation == .readCommitted else {
+                    throw error
+                }
+                // The query's functions may have written.
+                tables.rollBack(to: mark)
+                server.tables?.announceNewest()
+                restarts += 1
+                guard isAltered, restarts <= Self.queryRestartsMax else { throw error }
+            }
+        }
+    }
+}
+
+extension LeibrixError {
+    /// The statement's result no longer has the columns that it was prepared with.
+    var isStalePlan: Bool { message == "cached plan must not change result type" }
+}
