@@ -114,7 +114,7 @@ let rooms: [Room] = [
     ]),
     Room(3, "Streams/Connectors", uses: ["Base", "Platform", "Columnar", "PostgresInput", "Catalog", "StreamEngine"]),
     Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
-    Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "TableEngine"]),
+    Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "Analyzer", "TableEngine"]),
     Room(3, "Streams/PostgresConnector", uses: [
         "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
     ]),

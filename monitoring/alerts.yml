@@ -31,6 +31,20 @@ groups:
         annotations:
           summary: "Dataset {{ $labels.dataset }} of {{ $labels.tenant }} is going stale"
           description: Its READY epochs keep serving. leibrix.datasets has the reason.
+      - alert: LeibrixMirrorFailing
+        expr: leibrix_mirror_failed == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} does not follow its source"
+          description: It keeps serving its last rows. leibrix.mirrors has the reason.
+      - alert: LeibrixMirrorUnverified
+        expr: leibrix_mirror_unverified == 1
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} differs from its source, or cannot be verified"
+          description: See verify_error in leibrix.mirrors. VERIFY MIRROR with REPAIR reloads what differs.
       - alert: LeibrixTenantCrashed
         expr: increase(leibrix_tenant_crashes_total[15m]) > 0
         labels: { severity: warning }

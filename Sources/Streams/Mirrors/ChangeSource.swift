@@ -1,32 +1,51 @@
 package import Base
 package import Columnar
 
-/// A database that gives a consistent snapshot and then its log. Used by one thread; calls block and connect as needed.
+/// A database that gives a consistent snapshot and then its log. Used by one thread; calls block, connect as needed,
+/// and throw when the source has been silent for too long. No call makes the source's writers wait.
 ///
 /// A position is a place in the log between two transactions, and grows with it. A slot names one reader's claim on
 /// the log: positions are comparable under one slot only.
 package protocol ChangeSource: AnyObject {
-    /// Whether a gap in the log is repaired by a new snapshot without being asked. Not where a snapshot takes locks.
+    /// Whether a gap in the log is repaired by a new snapshot without being asked.
     var repairsGaps: Bool { get }
 
-    /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured.
-    func describe(_ name: [String]) throws(LeibrixError) -> SourceTable?
+    /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
+    /// only with harm to the source.
+    func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable?
+    /// Where the log will have shown every schema change made so far. nil for a log that shows none.
+    func schemaHorizon() throws(LeibrixError) -> UInt64?
+    /// Whether the log has a schema change of the table after a position.
+    func isAltered(_ table: SourceTable, after position: UInt64) throws(LeibrixError) -> Bool
 
     func makeSlotName() throws(LeibrixError) -> String
-    /// Starts capturing the tables, and opens a snapshot for `scan`. Returns the snapshot's position.
-    func beginSnapshot(of tables: [SourceTable], slot: String, isNew: Bool) throws(LeibrixError) -> UInt64
-    /// Throws `incompatibleSchema` for a value that its column cannot hold here.
+    /// Starts capturing the tables, and opens a snapshot for `scan`. Returns the snapshot's position. Throws
+    /// `lockNotAvailable` where the source's transactions allow none within `waitMS`.
+    func beginSnapshot(of tables: [SourceTable], slot: String, isNew: Bool, waitMS: Int) throws(LeibrixError) -> UInt64
+    /// Columns that are not mirrored are NULL. Throws `incompatibleSchema` for a value that its column cannot hold here,
+    /// and `scanYielded`.
     func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError)
+    func endSnapshot()
 
-    /// Ends the snapshot and reads the log after `position`. Throws `changesLost` where it is not there in full.
-    func follow(_ tables: [FollowedTable], slot: String, after position: UInt64) throws(LeibrixError)
+    /// Throws `changesLost` where the range is not in the log in full.
+    func follow(_ tables: [FollowedTable], slot: String, _ range: LogRange) throws(LeibrixError)
     /// nil where nothing is there; with `waits`, after a fraction of a second.
     func next(waits: Bool) throws(LeibrixError) -> ChangeEvent?
-    /// Everything up to the position is durable here.
+    /// Identifies the log that was read. nil where the slot does that.
+    var anchor: LogAnchor? { get }
+    /// The last one that `next` has ended, or the one before the range. nil where it has no known name.
+    var lastTransaction: GlobalTransaction? { get }
+    /// Where a transaction ends in the log of the server that has replaced a slot's. nil if it is not there, or if the
+    /// server is the same.
+    func position(after transaction: GlobalTransaction, movedFrom slot: String) throws(LeibrixError) -> UInt64?
+    /// Everything up to the position is durable here, and will not be asked for again.
     func confirm(_ position: UInt64) throws(LeibrixError)
-    /// Bytes of log after a position. Throws `changesLost` where a followed table is no longer captured.
+    /// Bytes of log after a position. Throws `changesLost` where changes are no longer captured.
     func bytes(after position: UInt64) throws(LeibrixError) -> Int64
+    func endFollowing()
 
+    /// Stops capturing all other tables.
+    func capture(only tables: [SourceTable], slot: String) throws(LeibrixError)
     /// Does nothing where the slot does not exist.
     func dropSlot(_ slot: String) throws(LeibrixError)
     func close()
@@ -36,6 +55,49 @@ package struct FollowedTable {
     package var table: SourceTable
     /// Transactions up to here are in the table's snapshot, and are skipped.
     package var after: UInt64
+
+    package init(table: SourceTable, after: UInt64) { (self.table, self.after) = (table, after) }
+}
+
+package struct LogRange {
+    package var after: UInt64
+    /// The last event is a commit at exactly this position.
+    package var until: UInt64?
+    package var anchor: LogAnchor?
+    /// The one that ends at `after`, if it is known.
+    package var lastTransaction: GlobalTransaction?
+}
+
+/// A GTID: the name that a transaction has on all servers that replicate it.
+package struct GlobalTransaction: Equatable {
+    package let origin: String
+    package let number: UInt64
+
+    package init(origin: String, number: UInt64) { (self.origin, self.number) = (origin, number) }
+}
+
+/// An event that was read earlier. A log that has something else at its position is another log.
+package struct LogAnchor: Equatable {
+    package static let digestBits: UInt64 = 24
+
+    package let position: UInt64
+    package let digest: UInt64
+
+    package init(position: UInt64, digest: UInt64) {
+        (self.position, self.digest) = (position, digest & (1 << Self.digestBits - 1))
+    }
+}
+
+/// What a logged ALTER TABLE does to columns. Names are in lower case.
+package struct Alteration: Sendable, Equatable {
+    /// Of the statement's end.
+    package var position: UInt64 = 0
+    package var renamed: [String: String] = [:]
+    package var dropped: Set<String> = []
+    /// Whether a column is redefined, which may convert its values.
+    package var mayChangeValues = false
+
+    package init() {}
 }
 
 /// Tables are numbered as `follow` was given them.
@@ -43,11 +105,22 @@ package enum ChangeEvent {
     /// An insert has no `old`, a delete no `new`. `old` has at least the key; nil in `new` is an unchanged value.
     case row(table: Int, old: [Value?]?, new: [Value?]?)
     case truncate(table: Int)
+    /// The rows that follow have other columns.
+    case altered(table: Int, Alteration?)
     /// The log does not tell what became of the table's rows: it needs a new snapshot.
     case invalidated(table: Int)
+    /// The table may have been changed in a way that the log does not show: it needs to be verified.
+    case doubted(table: Int, reason: String)
     case unreadable(table: Int, reason: String)
     /// Ends a transaction, with its commit time; without one it only reports progress.
     case commit(position: UInt64, micros: Int64?)
+}
+
+extension LeibrixError {
+    /// A scan has ended early because DDL waits for it at the source, where writers would queue behind that DDL.
+    package static var scanYielded: LeibrixError {
+        LeibrixError(.serializationFailure, "the scan gave way to a schema change at the source", hint: "Try again.")
+    }
 }
 
 /// Throws once the caller should stop waiting.

@@ -1,6 +1,5 @@
 package import Base
 package import Catalog
-internal import Columnar
 internal import Platform
 package import TableEngine
 
@@ -9,40 +8,50 @@ package final class MirrorEngine: Sendable {
     /// Looks a catalog up, and checks that the tenant may reach it. Called again after every failure.
     package typealias MakeSource =
         @Sendable (_ catalog: String, @escaping CancellationCheck) throws(LeibrixError) -> any ChangeSource
+    /// Names a stream, sink or policy that may use a column of a table.
+    package typealias FindDependent = @Sendable (TableDefinition, _ column: String) -> String?
 
     struct Configuration {
         let tables: TableEngine
         let makeSource: MakeSource
+        let findDependent: FindDependent
     }
 
     private let configuration: Configuration
     /// nil after `close`.
     private let workers = Lock<[String: CatalogWorker]?>([:])
-    private var tables: TableEngine { configuration.tables }
+    var tables: TableEngine { configuration.tables }
 
-    package init(_ tables: TableEngine, makeSource: @escaping MakeSource) {
-        configuration = Configuration(tables: tables, makeSource: makeSource)
+    package init(_ tables: TableEngine, findDependent: @escaping FindDependent, makeSource: @escaping MakeSource) {
+        configuration = Configuration(tables: tables, makeSource: makeSource, findDependent: findDependent)
     }
 
-    package func start() { for mark in SlotMark.all(in: tables) { _ = try? worker(mark.catalog) } }
+    package func start() {
+        let catalogs = SlotMark.all(in: tables).map(\.catalog) + tables.catalog.tables.compactMap(\.mirror?.catalog)
+        for catalog in Set(catalogs) { _ = try? worker(catalog) }
+    }
 
     /// Before the table engine closes. Blocks.
     package func close() { for worker in (workers.withLock { $0.take() } ?? [:]).values { worker.stop() } }
 
     /// Returns when the snapshot is committed. `source` starts with the catalog's name.
     package func create(
-        schema: String, name: String, owner: String, source: [String], check: @escaping CancellationCheck
+        schema: String, name: String, owner: String, source: [String], options: [SpecOption],
+        check: @escaping CancellationCheck
     ) async throws(LeibrixError) {
         guard (2...3).contains(source.count) else {
             throw LeibrixError(
                 .undefinedSourceTable, "\"\(source.joined(separator: "."))\" names no table of a catalog",
                 hint: "Write catalog.schema.table.")
         }
+        let options = try MirrorOptions(options, isNew: true)
         let grants = tables.catalog.defaultGrants(.relation, in: schema, of: owner)
         let empty = TableDefinition(
             id: tables.makeID(), schema: schema, name: name, columns: [], owner: owner, privileges: grants)
         do throws(LeibrixError) {
-            try await worker(source[0]).perform(check: check) { try $0.create(empty, from: Array(source[1...])) }
+            try await worker(source[0]).runTask(check: check) {
+                try $0.create(empty, from: Array(source[1...]), options)
+            }
         } catch {
             if error.code == .undefinedCatalog { retire(source[0]) }
             throw error
@@ -52,7 +61,29 @@ package final class MirrorEngine: Sendable {
     /// Takes a new snapshot, which also restarts a stopped mirror.
     package func refresh(_ table: TableDefinition, check: @escaping CancellationCheck) async throws(LeibrixError) {
         guard let origin = table.mirror else { return }
-        try await worker(origin.catalog).perform(check: check) { try $0.snapshot([table.id], requested: table.id) }
+        try await worker(origin.catalog).runTask(check: check) {
+            try $0.snapshot(SnapshotRequest(ids: [table.id], requested: table.id))
+        }
+    }
+
+    /// Returns a notice with the result. Throws `validationFailed` where the rows differ and are not repaired.
+    package func verify(_ table: TableDefinition, repairs: Bool, check: @escaping CancellationCheck)
+        async throws(LeibrixError) -> LeibrixError
+    {
+        try await worker(table.mirror?.catalog ?? "").runTask(check: check) {
+            try $0.verifyOnRequest(table.id, repairs: repairs)
+        }
+    }
+
+    package func set(_ options: [SpecOption], of table: TableDefinition, check: @escaping CancellationCheck)
+        async throws(LeibrixError)
+    {
+        let intervalMS = try MirrorOptions(options, isNew: false).verifyIntervalMS
+        try await worker(table.mirror?.catalog ?? "").runTask(check: check) { replication in
+            try replication.shared.log.hold(check: replication.check) {
+                try replication.update([table.id]) { $0.state.verifyIntervalMS = intervalMS }
+            }
+        }
     }
 
     /// Applies to all running mirrors of the table's catalog, since they share one position. A notice names the others.
@@ -62,7 +93,7 @@ package final class MirrorEngine: Sendable {
                 .objectInUse, "mirror \"\(table.name)\" is stopped", hint: "REFRESH MIRROR restarts it.",
                 sqlState: "55000")
         }
-        try await worker(origin.catalog).perform { try $0.setPaused(isPaused) }
+        try await worker(origin.catalog).setPaused(isPaused)
         let others = tables.catalog.tables.filter {
             $0.id != table.id && $0.mirror?.catalog == origin.catalog && $0.mirror?.failure == nil
         }
@@ -79,7 +110,9 @@ package final class MirrorEngine: Sendable {
                 sqlState: "2BP01")
         }
         guard let worker = workers.withLock({ $0?[catalog] }) else { return nil }
-        try? await worker.perform { try $0.dropUnusedSlots() }
+        try? await worker.runTask { replication in
+            try replication.shared.log.hold(check: replication.check) { try replication.dropUnusedSlots() }
+        }
         retire(catalog)
         let left = SlotMark.all(in: tables).filter { $0.catalog == catalog }
         try await worker.forget(left)
@@ -102,32 +135,5 @@ package final class MirrorEngine: Sendable {
         return found
     }
 
-    /// leibrix.mirrors
-    package func systemTable(tenant: String) -> SystemTable {
-        let texts = ["tenant", "schema", "mirror", "catalog", "source", "slot", "state", "error"].map {
-            DataType.Field($0, .varchar)
-        }
-        let numbers = ["position", "lag_bytes", "lag_ms"].map { DataType.Field($0, .bigInt) }
-        return SystemTable(schema: "leibrix", name: "mirrors", columns: texts + numbers) {
-            [weak self] () throws(LeibrixError) in
-            guard let self else { return [] }
-            return MirroredTable.all(in: tables.catalog).map { mirror in
-                [tenant, mirror.table.schema, mirror.table.name, mirror.origin.catalog, mirror.source.text].map(
-                    Value.string) + self.progress(mirror.origin)
-            }
-        }
-    }
-
-    private func progress(_ origin: MirrorOrigin) -> [Value] {
-        if let failure = origin.failure { return [.null, "STOPPED", .string(failure), .null, .null, .null] }
-        var status = workers.withLock { $0?[origin.catalog] }?.status.withLock { $0 } ?? MirrorStatus()
-        let mark = SlotMark(slot: origin.slot, catalog: origin.catalog)
-        if tables.sinkEpoch(mark.pauseName) != nil { status = MirrorStatus(state: .paused) }
-        let position = tables.sinkEpoch(mark.name)
-        return [
-            .string(origin.slot), .string(status.state.rawValue.uppercased()), .optional(status.error),
-            .optional(position.map { Int64(clamping: $0) }), .optional(status.lagBytes),
-            .optional(status.lagMicros.map { $0 / 1_000 }),
-        ]
-    }
+    func state(of catalog: String) -> CatalogState? { workers.withLock { $0?[catalog] }?.shared }
 }

@@ -4,47 +4,52 @@ internal import Columnar
 internal import TableEngine
 
 /// A mirror: a table here, and the source table that it copies.
-struct MirroredTable: Sendable, Equatable {
+struct MirroredTable: Sendable {
     var table: TableDefinition
+    /// Its layout is `source` and `state`, as they were last stored.
     var origin: MirrorOrigin
     var source: SourceTable
+    var state: MirrorState
 
     var id: TableID { table.id }
+    var isRunning: Bool { origin.failure == nil }
+    /// Whether the log is applied to it.
+    var isFollowed: Bool { isRunning && state.staleReason == nil }
+    var mark: SlotMark { SlotMark(slot: origin.slot, catalog: origin.catalog) }
 
-    static func all(in catalog: TableCatalog) -> [MirroredTable] {
-        catalog.tables.sorted { $0.id.rawValue < $1.id.rawValue }.compactMap { table in
-            guard let origin = table.mirror, let source = SourceTable(layout: origin.layout) else { return nil }
-            return MirroredTable(table: table, origin: origin, source: source)
-        }
+    var layout: String {
+        JSON.object((source.coded.members ?? []) + [JSON.Member("state", state.coded)]).text()
     }
 
-    /// The definition with the source's new columns at its end.
-    func widened(_ table: TableDefinition) -> TableDefinition {
-        var table = table
-        for column in source.columns where table.position(ofColumn: column.name, isExact: true) == nil {
-            // Without a modifier, such a decimal would be taken for an unconstrained numeric.
-            let modifier =
-                column.paddedLength.map(TypeModifier.fixedLength) ?? (column.type.isEarlierNumeric ? .length(38) : nil)
-            table.columns.append(
-                TableColumn(
-                    attributeNumber: table.nextAttributeNumber, name: column.name, type: column.type,
-                    modifier: modifier, isNotNull: source.key.contains(column.name)))
-            table.nextAttributeNumber += 1
-        }
-        return table
+    static func all(in catalog: TableCatalog) -> [MirroredTable] {
+        catalog.tables.compactMap { MirroredTable($0) }.sorted { $0.id.rawValue < $1.id.rawValue }
     }
 }
 
 extension MirroredTable {
+    init?(_ table: TableDefinition) {
+        guard let origin = table.mirror, let json = try? JSON.parse(origin.layout),
+            let source = SourceTable(coded: json)
+        else { return nil }
+        self.init(table: table, origin: origin, source: source, state: MirrorState(coded: json["state"] ?? .null))
+    }
+
     /// A mirror that is yet to be created. `empty` has its name and owner.
-    init(_ empty: TableDefinition, of source: SourceTable, catalog: String, _ engine: TableEngine) throws(LeibrixError)
+    init(
+        _ empty: TableDefinition, of described: SourceTable, _ options: MirrorOptions, catalog: String,
+        _ engine: TableEngine
+    )
+        throws(LeibrixError)
     {
-        guard !source.columns.isEmpty, Set(source.columns.map { $0.name.lowercased() }).count == source.columns.count
-        else {
-            throw LeibrixError(.incompatibleSchema, "\(source.text) has no columns, or names that differ only in case")
-        }
-        self.init(table: empty, origin: MirrorOrigin(catalog: catalog, slot: "", layout: source.layout), source: source)
-        table = widened(empty)
+        var source = described
+        let columns = try source.select(options.columns)
+        try source.requireMirrorable()
+        self.init(
+            table: empty, origin: MirrorOrigin(catalog: catalog, slot: "", layout: ""), source: source,
+            state: MirrorState(filter: options.filter, verifyIntervalMS: options.verifyIntervalMS))
+        for column in columns { table.append(column, isKey: source.key.contains(column.name)) }
+        _ = try RowFilter(state.filter, columns: columns)
+        origin.layout = layout
         table.mirror = origin
         let key = source.key.compactMap { name in table.columns.first { $0.name == name }?.attributeNumber }
         if key.isEmpty { return }
@@ -57,7 +62,59 @@ extension MirroredTable {
     }
 }
 
-/// The name under which a slot's position is committed in the tables' log.
+extension SourceTable {
+    /// Applies a column list. Returns the mirrored columns, in its order.
+    fileprivate mutating func select(_ names: [String]?) throws(LeibrixError) -> [Column] {
+        guard let names else { return columns }
+        var places: [Int] = []
+        for name in names {
+            let found = columns.firstIndex { $0.name == name } ?? columns.firstIndex { $0.name.lowercased() == name }
+            guard let found, !places.contains(found) else {
+                throw LeibrixError(
+                    .undefinedColumn, "column \"\(name)\" is listed twice, or \(text) does not have it",
+                    hint: "Its columns are " + columns.map(\.name).joined(separator: ", ") + ".")
+            }
+            places.append(found)
+        }
+        hasColumnList = true
+        for place in columns.indices { columns[place].isMirrored = places.contains(place) }
+        if let missing = columns.first(where: { !$0.isMirrored && key.contains($0.name) }) {
+            throw LeibrixError(
+                .invalidOption, "the column list lacks \"\(missing.name)\", which is part of the key of \(text)",
+                hint: "Changes name their row by its key: list all of it.")
+        }
+        return places.map { columns[$0] }
+    }
+
+    func requireMirrorable() throws(LeibrixError) {
+        let mirrored = mirroredColumns
+        guard !mirrored.isEmpty, Set(mirrored.map { $0.name.lowercased() }).count == mirrored.count else {
+            throw LeibrixError(.incompatibleSchema, "\(text) has no columns, or names that differ only in case")
+        }
+        guard let refusal = mirrored.compactMap(\.refusal).first else { return }
+        throw LeibrixError(
+            .incompatibleSchema, refusal, hint: "Leave it out with a column list. CREATE DATASET reads any table.")
+    }
+}
+
+extension TableDefinition {
+    mutating func append(_ column: SourceTable.Column, isKey: Bool) {
+        columns.append(
+            TableColumn(
+                attributeNumber: nextAttributeNumber, name: column.name, type: column.type, modifier: column.modifier,
+                isNotNull: isKey))
+        nextAttributeNumber += 1
+    }
+}
+
+extension SourceTable.Column {
+    /// Without a modifier, some decimals would be taken for an unconstrained numeric.
+    var modifier: TypeModifier? {
+        paddedLength.map(TypeModifier.fixedLength) ?? (type.isEarlierNumeric ? .length(38) : nil)
+    }
+}
+
+/// The names under which a slot's progress is committed in the tables' log.
 struct SlotMark: Equatable {
     var slot: String
     var catalog: String
@@ -65,6 +122,12 @@ struct SlotMark: Equatable {
     var name: String { "mirror/\(slot)/\(catalog)" }
     /// Exists in the log while the slot's mirrors are paused.
     var pauseName: String { "mirror-paused/\(slot)/\(catalog)" }
+    var anchorName: String { "mirror-anchor/\(slot)/\(catalog)" }
+    /// An epoch has to grow, so the anchor's digest is stored below a counter.
+    var digestName: String { "mirror-digest/\(slot)/\(catalog)" }
+
+    /// Followed by the origin of the last applied transaction, whose number is the epoch.
+    private var transactionPrefix: String { "mirror-gtid/\(slot)/" }
 
     static func all(in engine: TableEngine) -> [SlotMark] {
         engine.sinkNames.compactMap { name in
@@ -72,16 +135,84 @@ struct SlotMark: Equatable {
             return parts.count == 3 && parts[0] == "mirror" ? SlotMark(slot: parts[1], catalog: parts[2]) : nil
         }
     }
+
+    func position(in engine: TableEngine) -> UInt64 { engine.sinkEpoch(name) ?? 0 }
+
+    func anchor(in engine: TableEngine) -> LogAnchor? {
+        guard let position = engine.sinkEpoch(anchorName), let digest = engine.sinkEpoch(digestName) else { return nil }
+        return LogAnchor(position: position, digest: digest)
+    }
+
+    func advance(to position: UInt64, _ anchor: LogAnchor?, in engine: TableEngine, _ transaction: MirrorTransaction)
+        throws(LeibrixError)
+    {
+        if position > self.position(in: engine) { try transaction.base.setSinkEpoch(name, position) }
+        guard let anchor, anchor.position > engine.sinkEpoch(anchorName) ?? 0 else { return }
+        let counter = ((engine.sinkEpoch(digestName) ?? 0) >> LogAnchor.digestBits) + 1
+        try transaction.base.setSinkEpoch(anchorName, anchor.position)
+        try transaction.base.setSinkEpoch(digestName, counter << LogAnchor.digestBits | anchor.digest)
+    }
+
+    func lastTransaction(in engine: TableEngine) -> GlobalTransaction? {
+        guard let name = engine.sinkNames.first(where: { $0.hasPrefix(transactionPrefix) }),
+            let number = engine.sinkEpoch(name)
+        else { return nil }
+        return GlobalTransaction(origin: String(name.dropFirst(transactionPrefix.count)), number: number)
+    }
+
+    /// With each change of the position. nil where it is not known.
+    func setLastTransaction(_ new: GlobalTransaction?, in engine: TableEngine, _ transaction: MirrorTransaction)
+        throws(LeibrixError)
+    {
+        let old = lastTransaction(in: engine)
+        if old == new { return }
+        if let old, old.origin != new?.origin || old.number > new?.number ?? 0 {
+            try transaction.base.dropSinkEpoch(transactionPrefix + old.origin)
+            // An epoch cannot go back. The next transaction is stored again.
+            if old.origin == new?.origin { return }
+        }
+        if let new { try transaction.base.setSinkEpoch(transactionPrefix + new.origin, new.number) }
+    }
+
+    func forget(in engine: TableEngine) throws(LeibrixError) {
+        let transaction = try MirrorTransaction(engine)
+        for name in [name, pauseName, anchorName, digestName] where engine.sinkEpoch(name) != nil {
+            try transaction.base.dropSinkEpoch(name)
+        }
+        try setLastTransaction(nil, in: engine, transaction)
+        try transaction.commit()
+    }
 }
 
 enum MirrorLimits {
     /// Changes that are folded in memory before they go into the open transaction.
     static let pendingRowsMax = 4_096
+    static let pendingBytesMax = 1 << 20
     /// While the log has more, source transactions share one commit for this long.
     static let groupCommitNanos: UInt64 = 25_000_000
     /// Between two checks of the source's schema, and between two commits of a position without rows.
     static let checkNanos: UInt64 = 2_000_000_000
+    /// A source that has sent nothing for this long is not shown as streaming.
+    static let silenceNanos: UInt64 = 10_000_000_000
+    /// A smaller transaction is not blamed when the tables' memory is full.
+    static let largeTransactionBytes = 1 << 20
+    /// One below a quarter of that memory is blamed only after so many failures: a checkpoint may make room.
+    static let memoryFailuresMax = 7
     static let lockWaitMS = 10_000
     static let retryMS = 100...10_000
     static let idleMS = 200
+    /// How long each attempt to open a snapshot waits for the source's transactions. An attempt that is abandoned
+    /// occupies the source until then, so the waits start short.
+    static let snapshotWaitsMS = [2_000, 4_000, 8_000, 16_000, 32_000, 64_000, 128_000]
+    /// A snapshot starts again when its tables are altered meanwhile.
+    static let snapshotAttemptsMax = 10
+    static let formerColumnsMax = 256
+    static let filterBytesMax = 16 << 10
+    /// The same for a verification, during which the catalog's log is not applied.
+    static let verifyWaitsMS = [500, 1_000, 2_000, 4_000, 8_000]
+    static let verifyIntervalMS: Int64 = 86_400_000
+    static let verifyRanges = 65_536
+    static let backgroundRowsPerSecond: UInt64 = 50_000
+    /// Background verification of one mirror rests at least this long, and ten times as long as it took.
+    static let verifyRestNanos: UInt64 = 5_000_000_000
 }

@@ -2,7 +2,8 @@ internal import Base
 internal import Catalog
 package import Columnar
 
-/// A table as its source describes it. Any difference between two descriptions calls for a new snapshot.
+/// A table as its source describes it, with the choice of columns that its mirror has. `Migration` says what a
+/// difference between two descriptions calls for.
 package struct SourceTable: Sendable, Equatable {
     package struct Column: Sendable, Equatable {
         package var name: String
@@ -11,19 +12,46 @@ package struct SourceTable: Sendable, Equatable {
         package var declared: String
         /// The n of char(n).
         package var paddedLength: Int?
+        /// Stays through a rename. nil where the source has no such numbers.
+        package var number: Int?
+        /// What its stored values rely on, such as the labels of an enum. Gaining one is harmless, losing one is not.
+        package var invariants: Set<String> = []
+        package var isMirrored = true
+        /// Added since the snapshot: older rows in the log lack it.
+        package var isAdded = false
+        /// Whether rows from before the column was added have NULL in it. Not stored.
+        package var startsNull = false
+        /// Why the column cannot be mirrored. Not stored.
+        package var refusal: String?
 
         package init(name: String, type: DataType, declared: String, paddedLength: Int? = nil) {
             (self.name, self.type, self.declared, self.paddedLength) = (name, type, declared, paddedLength)
+        }
+
+        func hasDefinition(of other: Column) -> Bool {
+            (name, type, declared, paddedLength, number)
+                == (other.name, other.type, other.declared, other.paddedLength, other.number)
         }
     }
 
     package var schema: String
     package var name: String
-    /// Changes when another table takes the name.
+    /// Changes when the rows are replaced without a trace in the log. Its first word names the table itself.
     package var identity: String
     package var columns: [Column]
     /// Column names. Without a key, changes identify a row by all of its values.
     package var key: [String]
+    /// Changes when the capture of its changes was interrupted. nil while they are not captured, or where it is not known.
+    package var capture: String?
+    /// Where all of these change together, the source has rewritten the table, and may have converted values.
+    package var rewriteMarks: [String] = []
+    /// Columns as they were before a migration: the log may still have rows of that time.
+    package var formerColumns: [Column] = []
+    /// With a column list, columns that the source gains are not mirrored.
+    var hasColumnList = false
+    /// The tables that it is a partition of, and its own partitions. Not stored.
+    package var ancestors: [[String]] = []
+    package var partitions: [[String]] = []
 
     package init(schema: String, name: String, identity: String, columns: [Column], key: [String]) {
         (self.schema, self.name, self.identity, self.columns, self.key) = (schema, name, identity, columns, key)
@@ -31,46 +59,68 @@ package struct SourceTable: Sendable, Equatable {
 
     package var path: [String] { [schema, name] }
     package var text: String { schema + "." + name }
+    var mirroredColumns: [Column] { columns.filter(\.isMirrored) }
 
-    /// Why a mirror of `old` cannot become one of this table; nil where columns were only added or reordered.
-    func incompatibility(with old: SourceTable) -> String? {
-        for column in old.columns {
-            guard let new = columns.first(where: { $0.name == column.name }) else {
-                return "column \"\(column.name)\" of \(text) was dropped or renamed"
+    /// Whether rows that were read under this description are valid under a later one.
+    func isContinued(by later: SourceTable) -> Bool {
+        identity == later.identity && key == later.key && (capture == nil || capture == later.capture)
+            && columns.elementsEqual(later.columns) {
+                $0.hasDefinition(of: $1) && $0.invariants.isSubset(of: $1.invariants)
             }
-            if new.type != column.type || new.paddedLength != column.paddedLength {
-                return "column \"\(column.name)\" of \(text) changed its type"
-            }
-        }
-        return key == old.key ? nil : "the key of \(text) changed"
     }
 
-    var layout: String {
-        let columns: [JSON] = columns.map {
-            [
-                "name": .string($0.name), "type": $0.type.coded, "declared": .string($0.declared),
-                "padded": .optional($0.paddedLength.map(Int64.init)),
-            ]
-        }
-        let json: JSON = [
-            "schema": .string(schema), "name": .string(name), "identity": .string(identity), "columns": .array(columns),
-            "key": .array(key.map(JSON.string)),
+    func isDescribed(by later: SourceTable) -> Bool {
+        isContinued(by: later) && capture == later.capture && rewriteMarks == later.rewriteMarks
+            && columns.map(\.invariants) == later.columns.map(\.invariants)
+    }
+}
+
+extension SourceTable {
+    var coded: JSON {
+        [
+            "schema": .string(schema), "name": .string(name), "identity": .string(identity),
+            "columns": .array(columns.map(\.coded)), "key": .array(key.map(JSON.string)),
+            "capture": .optional(capture),
+            "rewrite_marks": .array(rewriteMarks.map(JSON.string)),
+            "former_columns": .array(formerColumns.map(\.coded)), "has_column_list": .bool(hasColumnList),
         ]
-        return json.text()
     }
 
-    init?(layout: String) {
-        guard let json = try? JSON.parse(layout), let schema = json["schema"]?.string, let name = json["name"]?.string,
-            let identity = json["identity"]?.string, let key = json["key"]?.array
+    init?(coded json: JSON) {
+        func texts(_ name: String) -> [String] { json[name]?.array?.compactMap(\.string) ?? [] }
+        guard let schema = json["schema"]?.string, let name = json["name"]?.string,
+            let identity = json["identity"]?.string, let coded = json["columns"]?.array,
+            case let columns = coded.compactMap(Column.init(coded:)), columns.count == coded.count
         else { return nil }
-        self.init(schema: schema, name: name, identity: identity, columns: [], key: key.compactMap(\.string))
-        for column in json["columns"]?.array ?? [] {
-            guard let name = column["name"]?.string, let type = column["type"].flatMap(DataType.init(coded:)),
-                let declared = column["declared"]?.string
-            else { return nil }
-            columns.append(
-                Column(
-                    name: name, type: type, declared: declared, paddedLength: column["padded"]?.integer.map(Int.init)))
-        }
+        self.init(schema: schema, name: name, identity: identity, columns: columns, key: texts("key"))
+        (capture, rewriteMarks) = (json["capture"]?.string, texts("rewrite_marks"))
+        formerColumns = json["former_columns"]?.array?.compactMap(Column.init(coded:)) ?? []
+        hasColumnList = json["has_column_list"]?.bool ?? false
+        // The first format had the columns' numbers behind the three words of the identity.
+        let words = identity.split(separator: " ", omittingEmptySubsequences: false)
+        guard json["state"] == nil, words.count == 3 + columns.count else { return }
+        self.identity = words.prefix(3).joined(separator: " ")
+        for place in columns.indices { self.columns[place].number = Int(words[3 + place]) }
+    }
+}
+
+extension SourceTable.Column {
+    fileprivate var coded: JSON {
+        [
+            "name": .string(name), "type": type.coded, "declared": .string(declared),
+            "padded": .optional(paddedLength.map(Int64.init)), "number": .optional(number.map(Int64.init)),
+            "mirrored": .bool(isMirrored), "added": .bool(isAdded),
+            "invariants": .array(invariants.sorted().map(JSON.string)),
+        ]
+    }
+
+    fileprivate init?(coded json: JSON) {
+        guard let name = json["name"]?.string, let type = json["type"].flatMap(DataType.init(coded:)),
+            let declared = json["declared"]?.string
+        else { return nil }
+        self.init(name: name, type: type, declared: declared, paddedLength: json["padded"]?.integer.map(Int.init))
+        number = json["number"]?.integer.map(Int.init)
+        invariants = Set(json["invariants"]?.array?.compactMap(\.string) ?? [])
+        (isMirrored, isAdded) = (json["mirrored"]?.bool ?? true, json["added"]?.bool ?? false)
     }
 }

@@ -1,5 +1,6 @@
 // The binlog, by file and offset. MySQL has no slots: it purges its log by age, whoever reads it. The slot's name
-// holds the server's identity, because a position means nothing on another server.
+// holds the server's identity, because a position means nothing on another server. After a reset of the log it means
+// nothing on the same one: the anchor tells that. After a failover the last applied GTID leads to the new position.
 package import Base
 package import Catalog
 package import Columnar
@@ -7,164 +8,133 @@ package import Mirrors
 internal import Platform
 
 package final class MySQLChangeSource: ChangeSource {
-    private static let heartbeatNanos = 200_000_000
-
     package let repairsGaps = false
-    private let catalog: CatalogSpec
-    private var control: MySQLConnection?
-    /// Holds the snapshot, or the stream.
-    private var reading: MySQLConnection?
-    private var decoder: BinlogDecoder?
+    private let server: MySQLServer
+    private var snapshot: MySQLSnapshot?
+    private var stream: BinlogStream?
+    private var end = UInt64.max
+    private var firstAnchor: LogAnchor?
+    package private(set) var lastTransaction: GlobalTransaction?
     private var events: ArraySlice<ChangeEvent> = []
 
-    package init(_ catalog: CatalogSpec) { self.catalog = catalog }
-
-    @discardableResult
-    private func ask(_ sql: String, width: Int = 1) throws(LeibrixError) -> [[String]] {
-        if control == nil { control = try MySQLConnection.make(catalog) }
-        return try control?.rows(sql, width: width) ?? []
+    package init(_ catalog: CatalogSpec, check: @escaping CancellationCheck) {
+        server = MySQLServer(catalog, check: check)
     }
 
-    private func variable(_ name: String) throws(LeibrixError) -> String? {
-        try ask("SHOW GLOBAL VARIABLES LIKE '\(name)'", width: 2).first?[1]
+    package func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable? {
+        try server.describe(name)
     }
 
-    package func describe(_ name: [String]) throws(LeibrixError) -> SourceTable? {
-        let (schema, table) = (
-            sqlString(name.count > 1 ? name[0] : catalog["database"] ?? ""), sqlString(name[name.count - 1])
-        )
-        let condition = "WHERE table_schema = \(schema) AND table_name = \(table)"
-        guard
-            let found = try ask(
-                "SELECT table_schema, table_name, engine FROM information_schema.tables \(condition)", width: 3
-            ).first
-        else { return nil }
-        // MariaDB hides information_schema's foreign keys from a user who may only SELECT.
-        let created = try ask("SHOW CREATE TABLE \(sqlIdentifier(found[0])).\(sqlIdentifier(found[1]))", width: 2)
-        let cascades = (created.first?[1] ?? "").parts(between: "\n").filter { line in
-            line.contains(" FOREIGN KEY (") && (line.contains(" CASCADE") || line.contains(" SET "))
-        }
-        guard found[2] == "InnoDB", cascades.isEmpty else {
-            let reason =
-                cascades.isEmpty
-                ? "is not an InnoDB table" : "has a cascading foreign key, whose changes the binlog omits"
-            throw LeibrixError(
-                .incompatibleSchema, "\(found[0]).\(found[1]) \(reason)", hint: "CREATE DATASET reads any table.")
-        }
-        let columns = try ask(
-            """
-            SELECT column_name, concat(coalesce(character_set_name, 'binary'), ' ', column_type)
-            FROM information_schema.columns \(condition) ORDER BY ordinal_position
-            """, width: 2
-        ).map { (row) throws(LeibrixError) in
-            SourceTable.Column(name: row[0], type: try MySQLType(row[1]).dataType, declared: row[1])
-        }
-        let key = try ask(
-            """
-            SELECT column_name FROM information_schema.statistics \(condition)
-            AND index_name = 'PRIMARY' ORDER BY seq_in_index
-            """)
-        // The binlog shows every rename, so the name is identity enough.
-        return SourceTable(schema: found[0], name: found[1], identity: "", columns: columns, key: key.map { $0[0] })
+    package func schemaHorizon() throws(LeibrixError) -> UInt64? { try server.logEnd().packed }
+
+    package func isAltered(_ table: SourceTable, after position: UInt64) throws(LeibrixError) -> Bool {
+        let end = try server.logEnd().packed
+        guard end > position else { return false }
+        var isAltered = false
+        try server.statements(of: [FollowedTable(table: table, after: position)], at: BinlogPosition(packed: position))
+            .read(to: end) { event in
+                switch event {
+                case .altered, .invalidated: isAltered = true
+                default: break
+                }
+            }
+        return isAltered
     }
 
     private func slotPrefix() throws(LeibrixError) -> String {
-        let (uuid, id) = (try variable("server_uuid"), try variable("server_id"))
+        let (uuid, id) = (try server.variable("server_uuid"), try server.variable("server_id"))
         return "mysql_\((uuid ?? id ?? "").filter(\.isHexDigit))_"
     }
 
     package func makeSlotName() throws(LeibrixError) -> String { try slotPrefix() + Value.hexadecimal(Random.bytes(4)) }
 
-    /// The binlog's files, oldest first, with the position of each one's end.
-    private func files() throws(LeibrixError) -> [(name: String, end: BinlogPosition)] {
-        try ask("SHOW BINARY LOGS", width: 2).map { ($0[0], BinlogPosition(file: $0[0], offset: UInt64($0[1]) ?? 0)) }
-    }
-
-    package func beginSnapshot(of tables: [SourceTable], slot: String, isNew: Bool) throws(LeibrixError) -> UInt64 {
-        for (name, wanted) in [("log_bin", "ON"), ("binlog_format", "ROW"), ("binlog_row_image", "FULL")]
-        where try variable(name) != wanted {
-            throw LeibrixError(
-                .sourceUnavailable, "a mirror needs \(name) = \(wanted) at its source",
-                hint: "Change the server's setting.")
-        }
-        reading = try MySQLConnection.make(catalog)
-        try reading?.rows("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")
-        // No transaction commits between the snapshot and the look at the log's end. Rows are read without the lock.
-        try ask("FLUSH TABLES WITH READ LOCK")
-        try reading?.rows("START TRANSACTION WITH CONSISTENT SNAPSHOT")
-        let end = try files().last?.end
-        try ask("UNLOCK TABLES")
-        guard let end else { throw LogReader.malformed }
-        return end.packed
+    package func beginSnapshot(of tables: [SourceTable], slot: String, isNew: Bool, waitMS: Int) throws(LeibrixError)
+        -> UInt64
+    {
+        snapshot = nil
+        try server.requireRowLog()
+        let opened = try MySQLSnapshot(server, of: tables, waitMS: waitMS)
+        snapshot = opened
+        return opened.position
     }
 
     package func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
-        let types = try table.columns.map { (column) throws(LeibrixError) in try MySQLType(column.declared) }
-        let list = zip(types, table.columns).map { $0.selecting(sqlIdentifier($1.name)) }.joined(separator: ", ")
-        let name = table.path.map(sqlIdentifier).joined(separator: ".")
-        try reading?.query("SELECT \(list) FROM \(name)", width: types.count) { (texts) throws(LeibrixError) in
-            try row(
-                try zip(types, texts).map { (type, text) throws(LeibrixError) in
-                    try text.map(type.value(selected:)) ?? .null
-                })
-        }
+        guard let snapshot else { throw LeibrixError(.internal, "a table was scanned without a snapshot") }
+        try snapshot.scan(table, row)
     }
 
-    package func follow(_ tables: [FollowedTable], slot: String, after position: UInt64) throws(LeibrixError) {
-        let start = BinlogPosition(packed: position)
+    package func endSnapshot() { snapshot = nil }
+
+    package func follow(_ tables: [FollowedTable], slot: String, _ range: LogRange) throws(LeibrixError) {
+        let start = BinlogPosition(packed: range.after)
         guard slot.hasPrefix(try slotPrefix()) else {
             throw LeibrixError(.changesLost, "the catalog now leads to another MySQL server")
         }
-        guard let file = try files().first(where: { $0.end.file == start.file && $0.end.offset >= start.offset }) else {
-            throw LeibrixError(.changesLost, "binlog file \(start.file) was purged or reset before it was read")
+        (stream, events, end) = (nil, [], range.until ?? .max)
+        firstAnchor = try checked(range.anchor, before: start)
+        lastTransaction = range.lastTransaction
+        // A bounded range has transactions of its own, and others wait for it.
+        if lastTransaction == nil, (range.until ?? range.after) == range.after {
+            lastTransaction = try server.transaction(before: start)
         }
-        (decoder, events) = (try BinlogDecoder(tables, at: start), [])
-        reading = try MySQLConnection.make(catalog)
-        for word in ["master", "source"] {
-            try reading?.rows(
-                "SET @\(word)_binlog_checksum = 'NONE', @\(word)_heartbeat_period = \(Self.heartbeatNanos)")
-        }
-        try reading?.rows("SET @mariadb_slave_capability = 4")
-        try reading?.requestBinlog(
-            file: file.name, offset: start.offset, serverID: Random.integer(UInt32.self) | 1 << 31)
+        stream = try server.stream(tables, at: start)
     }
 
-    /// A heartbeat ends every wait.
+    package func position(after transaction: GlobalTransaction, movedFrom slot: String) throws(LeibrixError) -> UInt64?
+    {
+        if slot.hasPrefix(try slotPrefix()) { return nil }
+        return try server.position(after: transaction)
+    }
+
+    /// Without an anchor, or with one in a file that was read to its end and purged, the file's first event is the next.
+    private func checked(_ anchor: LogAnchor?, before start: BinlogPosition) throws(LeibrixError) -> LogAnchor? {
+        let files = try server.files().map(\.end)
+        guard let anchor, case let place = BinlogPosition(packed: anchor.position), place.file >= files.first?.file ?? 0
+        else { return try server.statements(of: [], at: start.fileStart).readAnchor() }
+        guard files.contains(where: { $0.file == place.file && $0.offset > place.offset }),
+            try server.statements(of: [], at: place).readAnchor() == anchor
+        else { throw BinlogStream.lost(start) }
+        return anchor
+    }
+
     package func next(waits: Bool) throws(LeibrixError) -> ChangeEvent? {
         while events.isEmpty {
-            guard let reading, waits || reading.isReadable else { return nil }
-            events = ArraySlice(try decoder?.events(in: try reading.readEvent()) ?? [])
+            guard let stream else { return nil }
+            if stream.decoder.position.packed >= end {
+                endFollowing()
+                return .commit(position: end, micros: nil)
+            }
+            guard waits || stream.isReadable else { return nil }
+            events = try stream.read()[...]
+            // The log may be busy with other tables for long.
+            if events.isEmpty { try server.check() }
+        }
+        if case .commit? = events.first, let stream, stream.decoder.transactionCount > 0 {
+            lastTransaction = stream.decoder.transaction
         }
         return events.popFirst()
     }
 
+    package var anchor: LogAnchor? { stream?.decoder.anchor ?? firstAnchor }
+
     package func bytes(after position: UInt64) throws(LeibrixError) -> Int64 {
         let start = BinlogPosition(packed: position)
-        return max(
-            0,
-            try files().filter { $0.end.file >= start.file }.reduce(-Int64(start.offset)) { $0 + Int64($1.end.offset) })
+        let files = try server.files().filter { $0.end.file >= start.file }
+        return max(0, files.reduce(-Int64(start.offset)) { $0 + Int64($1.end.offset) })
+    }
+
+    package func endFollowing() {
+        firstAnchor = anchor
+        stream = nil
     }
 
     /// The server keeps nothing for a reader.
     package func confirm(_ position: UInt64) {}
+    package func capture(only tables: [SourceTable], slot: String) {}
     package func dropSlot(_ slot: String) {}
 
-    package func close() { (control, reading) = (nil, nil) }
-}
-
-/// The file's number in the upper 28 bits, and the offset in it.
-struct BinlogPosition {
-    private static let offsetMask: UInt64 = 1 << 36 - 1
-    var packed: UInt64
-
-    init(packed: UInt64) { self.packed = packed }
-
-    init(file name: String, offset: UInt64) {
-        packed = (name.split(separator: ".").last.flatMap { UInt64($0) } ?? 0) << 36 | offset & Self.offsetMask
+    package func close() {
+        (snapshot, stream) = (nil, nil)
+        server.close()
     }
-
-    var file: UInt64 { packed >> 36 }
-    var offset: UInt64 { packed & Self.offsetMask }
-
-    mutating func advance(to offset: UInt64) { packed = max(packed, file << 36 | offset) }
 }

@@ -40,6 +40,9 @@ final class MySQLConnection {
 
     deinit { unsafe mysql_close(handle) }
 
+    /// Of the last call.
+    var errorNumber: UInt32 { unsafe mysql_errno(handle) }
+
     private var failure: LeibrixError {
         let text = unsafe String(cString: mysql_error(handle))
         return LeibrixError(
@@ -55,7 +58,7 @@ final class MySQLConnection {
         return rows
     }
 
-    /// Streams the result. After an error the connection is unusable.
+    /// Streams the result. After an error of `body` the connection is unusable.
     func query(_ sql: String, width: Int, _ body: ([[UInt8]?]) throws(LeibrixError) -> Void) throws(LeibrixError) {
         guard unsafe mysql_real_query(handle, sql, UInt(sql.utf8.count)) == 0 else { throw failure }
         guard let result = unsafe mysql_use_result(handle) else { return }

@@ -20,9 +20,9 @@ struct MySQLType {
     /// What stands in parentheses: lengths, or the labels of an ENUM or SET.
     let arguments: [String]
     let dataType: DataType
+    private(set) var isSupported = true
 
-    /// Throws `incompatibleSchema`.
-    init(_ declared: String) throws(LeibrixError) {
+    init(_ declared: String) {
         characterSet = String(declared.prefix { $0 != " " })
         name = String(declared.dropFirst(characterSet.count + 1).prefix(while: \.isLetter))
         let parentheses = declared.enclosed(by: "(", andLast: ")")
@@ -38,9 +38,8 @@ struct MySQLType {
         } else if characterSet.hasPrefix("utf8") || ["ascii", "latin1"].contains(characterSet) {
             dataType = .varchar
         } else {
-            throw LeibrixError(
-                .incompatibleSchema, "a column of type \(name) in character set \(characterSet) cannot be mirrored",
-                hint: "CREATE DATASET reads any table.")
+            dataType = .blob
+            isSupported = false
         }
     }
 

@@ -253,7 +253,9 @@ final class ServerParts: Sendable {
 
     /// A system table as this process has it. On a worker a tenant's streams are not in the first parts. Blocks.
     func systemTable(_ name: String, of tenant: String) -> SystemTable? {
-        tenants.opened(TenantPlace(tenant))?.streams?.systemTables.first { $0.name == name } ?? home.systemTable(name)
+        let own = tenants.opened(TenantPlace(tenant))
+        if name == "mirrors", let table = own?.systemTable(name) { return table }
+        return own?.streams?.systemTables.first { $0.name == name } ?? home.systemTable(name)
     }
 
     /// One line for each dataset of the default tenant that nothing can be read of yet. Other tenants neither take the

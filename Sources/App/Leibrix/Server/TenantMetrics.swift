@@ -31,6 +31,10 @@ struct TenantMetrics: NamedMetrics {
         Series(subject: "source", suffix: "failed", column: "error", help: "Whether it has an error."),
         Series(subject: "stream", suffix: "lag_bytes", column: "table_lag_bytes", help: "Table log not read yet."),
         Series(subject: "stream", suffix: "failed", column: "error", help: "Whether it has an error."),
+        Series(subject: "mirror", suffix: "lag_bytes", column: "lag_bytes", help: "Source log not applied yet."),
+        Series(subject: "mirror", suffix: "failed", column: "error", help: "Whether it has an error."),
+        Series(
+            subject: "mirror", suffix: "unverified", column: "verify_error", help: "Whether its verification failed."),
         Series(subject: "sink", suffix: "rows", column: "rows", help: "Rows that it has written."),
         Series(subject: "sink", suffix: "failed", column: "error", help: "Whether it has an error."),
     ]

@@ -52,7 +52,6 @@ final class TenantParts: Sendable {
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
         tables = try TableEngine(Self.tables(folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory))
-        mirrors = name == nil ? MirrorEngine(tables, tenant: tenant.name, store: principals.store, rules) : nil
         coordinator = cluster.flatMap { [tables] homes in
             let place = TenantPlace(tenant.name, database: name)
             return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
@@ -69,6 +68,9 @@ final class TenantParts: Sendable {
             name != nil
             ? nil
             : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
+        mirrors = streams.map { [tables] in
+            MirrorEngine(tables, $0, tenant: tenant.name, store: principals.store, rules)
+        }
         relations = try RelationCatalog(attachingTo: connection, name: "lbx")
         for schema in Self.schemas { relations.addSchema(schema) }
         let description = CatalogDescription(

@@ -91,9 +91,7 @@ extension Parser {
         }
         if accept("source") { return .stream(try inStreams { (parser) throws(LeibrixError) in try parser.alterSource() }) }
         if accept("sink") { return .stream(.pauseSink(try objectName("a sink"), isPaused: try pauseOrResume())) }
-        if accept("mirror") {
-            return .stream(.mirror(.pause(try objectName("a mirror"), isPaused: try pauseOrResume())))
-        }
+        if accept("mirror") { return try alterMirror() }
         if accept("table") { return .table(try alterTable()) }
         if accept("default", "privileges") { return .administration(try defaultPrivileges()) }
         if let word = functionWord() { return .table(try alterFunction(word)) }

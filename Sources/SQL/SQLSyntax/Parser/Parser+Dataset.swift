@@ -34,8 +34,10 @@ extension Parser {
     /// name [(column, …)] FROM source [WHERE condition] [WITH (…)]
     ///
     /// The list and the condition become the options `columns` and `where`.
-    mutating func datasetDefinition(ifNotExists: Bool) throws(LeibrixError) -> CreateDataset {
-        let name = try objectName("a dataset")
+    mutating func datasetDefinition(ifNotExists: Bool, of kind: String = "dataset") throws(LeibrixError)
+        -> CreateDataset
+    {
+        let name = try objectName("a \(kind)")
         var options: [StatementOption] = []
         func add(_ name: String, at position: Int, _ value: OptionValue) {
             let name = Identifier(name, position: position)
@@ -45,8 +47,9 @@ extension Parser {
             add("columns", at: position, .list(try nameList("a column").map { .string($0.name) }))
         }
         if isAt("as") {
-            let hint = "Write CREATE DATASET name (columns) FROM catalog.table WHERE condition, and compute in a view."
-            throw refusal(of: "CREATE DATASET … AS", hint, at: position)
+            let verb = "CREATE \(kind.uppercased())"
+            let hint = "Write \(verb) name (columns) FROM catalog.table WHERE condition, and compute in a view."
+            throw refusal(of: "\(verb) … AS", hint, at: position)
         }
         try expect("from")
         let source = try objectName("a source table", partsMax: Self.sourcePartsMax)

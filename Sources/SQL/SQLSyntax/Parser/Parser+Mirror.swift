@@ -1,14 +1,28 @@
 internal import Base
 
 extension Parser {
-    /// After CREATE MIRROR: [IF NOT EXISTS] name FROM catalog.schema.table
+    /// After CREATE MIRROR: [IF NOT EXISTS] name [(columns)] FROM catalog.schema.table [WHERE …] [WITH (…)]
     mutating func createMirror() throws(LeibrixError) -> Statement {
         let exists = try ifNotExists()
+        let copy = try datasetDefinition(ifNotExists: exists, of: "mirror")
+        return .stream(.mirror(.create(copy.name, source: copy.source, ifNotExists: exists, options: copy.options)))
+    }
+
+    /// After ALTER MIRROR: name PAUSE | RESUME | SET (…)
+    mutating func alterMirror() throws(LeibrixError) -> Statement {
         let name = try objectName("a mirror")
-        try expect("from")
-        let source = try objectName("a table of a catalog")
+        if isAt("set") { return .stream(.mirror(.set(name, options: try setOptions()))) }
+        return .stream(.mirror(.pause(name, isPaused: try pauseOrResume())))
+    }
+
+    /// VERIFY MIRROR name [REPAIR]
+    mutating func verifyMirror() throws(LeibrixError) -> Statement {
+        advance()
+        try expect("mirror")
+        let name = try objectName("a mirror")
+        let repairs = accept("repair")
         try expectEnd()
-        return .stream(.mirror(.create(name, source: source, ifNotExists: exists)))
+        return .stream(.mirror(.verify(name, repairs: repairs)))
     }
 
     /// After REFRESH MIRROR: name

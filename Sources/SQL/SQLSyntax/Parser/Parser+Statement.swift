@@ -5,7 +5,7 @@ extension Parser {
         "select", "with", "values", "from", "table", "show", "explain", "set", "reset", "begin", "start", "commit", "rollback",
         "insert", "update", "delete", "merge", "truncate", "vacuum", "analyze", "lock", "comment", "create", "alter", "drop", "refresh", "grant", "revoke", "prepare", "execute", "deallocate", "declare", "fetch", "move",
         "close", "copy", "discard", "subscribe", "restore", "listen", "notify", "unlisten", "savepoint", "release", "end", "abort", "do", "call", "describe", "summarize",
-        "pivot", "unpivot",
+        "pivot", "unpivot", "verify",
     ]
 
     /// Decides by the first word.
@@ -50,6 +50,7 @@ extension Parser {
         case "listen", "unlisten", "notify": return .notification(try notification(word))
         case "subscribe": return .stream(try inStreams { (parser) throws(LeibrixError) in try parser.subscribe() })
         case "restore": return .stream(try inStreams { (parser) throws(LeibrixError) in try parser.restore() })
+        case "verify": return try verifyMirror()
         case "create", "alter", "drop", "refresh", "grant", "revoke":
             return try administration(word)
         default: return .refused(try refused(word))

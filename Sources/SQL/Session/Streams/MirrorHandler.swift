@@ -7,9 +7,15 @@ internal import SQLSyntax
 /// The engine that keeps a tenant's mirrors. `check` throws once the statement is cancelled.
 package protocol MirrorAdministration: Sendable {
     func create(
-        schema: String, name: String, owner: String, source: [String],
+        schema: String, name: String, owner: String, source: [String], options: [SpecOption],
         check: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError)
     func refresh(_ table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    /// Returns a notice with the result. Throws where the rows differ and are not repaired.
+    func verify(_ table: TableDefinition, repairs: Bool, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> LeibrixError
+    func set(
+        _ options: [SpecOption], of table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError)
     /// Returns notices.
     func setPaused(_ isPaused: Bool, _ table: TableDefinition) async throws(LeibrixError) -> [LeibrixError]
@@ -17,14 +23,14 @@ package protocol MirrorAdministration: Sendable {
     func release(catalog: String) async throws(LeibrixError) -> LeibrixError?
 }
 
-/// CREATE, ALTER, REFRESH and DROP MIRROR.
+/// CREATE, ALTER, REFRESH, VERIFY and DROP MIRROR.
 struct MirrorHandler: StatementWork {
     let context: StatementContext
 
     /// Returns the statement's notices.
     func perform(_ statement: MirrorStatement) async throws(LeibrixError) -> [LeibrixError] {
         switch statement {
-        case .create(let name, let source, let ifNotExists):
+        case .create(let name, let source, let ifNotExists, let options):
             let mirrors = try administration()
             if let skipped = try context.names.taken(name, ifNotExists) { return skipped.notices }
             let new = try context.names.newName(name)
@@ -34,12 +40,22 @@ struct MirrorHandler: StatementWork {
             try await context.tracked { (control) async throws(LeibrixError) in
                 try await mirrors.create(
                     schema: new.schema, name: new.name, owner: context.user.name, source: source.parts.map(\.name),
-                    check: control.check)
+                    options: options.map(\.spec), check: control.check)
             }
         case .refresh(let name):
             let (mirrors, table) = (try administration(), try mirror(name))
             try await context.tracked { (control) async throws(LeibrixError) in
                 try await mirrors.refresh(table, check: control.check)
+            }
+        case .verify(let name, let repairs):
+            let (mirrors, table) = (try administration(), try mirror(name))
+            return try await context.tracked { (control) async throws(LeibrixError) in
+                [try await mirrors.verify(table, repairs: repairs, check: control.check)]
+            }
+        case .set(let name, let options):
+            let (mirrors, table) = (try administration(), try mirror(name))
+            try await context.tracked { (control) async throws(LeibrixError) in
+                try await mirrors.set(options.map(\.spec), of: table, check: control.check)
             }
         case .pause(let name, let isPaused): return try await administration().setPaused(isPaused, try mirror(name))
         case .drop(let name, let ifExists, let cascade):

@@ -5,7 +5,11 @@ internal import TableEngine
 
 /// One mirror cannot go on with the log. The open transaction is rolled back.
 enum MirrorInterruption: Error {
-    case needsSnapshot(TableID)
+    case needsSnapshot(TableID, reason: String)
+    /// Its source has another description.
+    case altered(TableID, Alteration?)
+    /// The log does not fit its rows or columns.
+    case rejected(TableID, LeibrixError)
     case failed(TableID, LeibrixError)
 }
 
@@ -16,19 +20,26 @@ final class ChangeApplier {
     private let ids: [TableID]
     private let tables: [TableChanges]
     private var transaction: MirrorTransaction?
+    /// Tables that may lack changes, so that a change of a missing row is no surprise.
+    private var doubted: Set<Int>
+    /// Tables whose doubt this applier has stored.
+    private var flagged: Set<Int> = []
     private(set) var position: UInt64
     private(set) var isBetweenTransactions = true
     /// When the source committed the last transaction.
     private(set) var commitMicros: Int64?
+    /// From what size on a table's part of the transaction is blamed when the tables' memory is full.
+    var blamedBytesMin = MirrorLimits.largeTransactionBytes
 
     /// `transaction` is one that has loaded snapshots.
     init(
         _ mirrors: [MirroredTable], _ engine: TableEngine, _ mark: SlotMark, at position: UInt64,
         continuing transaction: MirrorTransaction? = nil
-    ) {
+    ) throws {
         (self.engine, self.mark, self.position, self.transaction) = (engine, mark, position, transaction)
         ids = mirrors.map(\.id)
-        tables = mirrors.map(TableChanges.init)
+        tables = try mirrors.map { mirror in try blaming(mirror.id) { try TableChanges(mirror) } }
+        doubted = Set(mirrors.indices.filter { mirrors[$0].state.doubt != nil })
     }
 
     var hasChanges: Bool { transaction != nil }
@@ -37,30 +48,69 @@ final class ChangeApplier {
         isBetweenTransactions = false
         switch event {
         case .row(let table, let old, let new):
-            try tables[table].apply(old: old, new: new, try openTransaction())
+            let transaction = try openTransaction()
+            if try !blaming(ids[table], { try tables[table].apply(old: old, new: new, transaction) }) {
+                try doubt(table, "a row may have entered the filter with values that the log omits")
+            }
             if tables[table].isFull { try flush(table) }
         case .truncate(let table): try tables[table].truncate(try openTransaction())
-        case .invalidated(let table): throw MirrorInterruption.needsSnapshot(ids[table])
+        case .altered(let table, let alteration): throw MirrorInterruption.altered(ids[table], alteration)
+        case .invalidated(let table):
+            throw MirrorInterruption.needsSnapshot(ids[table], reason: "the log does not tell what became of its rows")
+        case .doubted(let table, let reason): try doubt(table, reason)
         case .unreadable(let table, let reason):
-            throw MirrorInterruption.failed(ids[table], LeibrixError(.incompatibleSchema, reason))
+            throw MirrorInterruption.rejected(ids[table], LeibrixError(.incompatibleSchema, reason))
         case .commit(let end, let micros):
             (position, commitMicros, isBetweenTransactions) = (max(position, end), micros ?? commitMicros, true)
         }
     }
 
-    func commit() throws {
+    func commit(readFrom source: any ChangeSource) throws {
         precondition(isBetweenTransactions)
         let transaction = try openTransaction()
         for table in tables.indices { try flush(table) }
-        if position > engine.sinkEpoch(mark.name) ?? 0 { try transaction.base.setSinkEpoch(mark.name, position) }
+        // A write is refused only once the memory is full, and then that of every mirror would be.
+        if tables.contains(where: { $0.bytes >= blamedBytesMin }), let limit = engine.memoryMax,
+            engine.countMemory() > limit
+        {
+            throw blame(forSize: LeibrixError(.memoryBudget, "the tables would exceed their \(limit) bytes of memory"))
+        }
+        try mark.advance(to: position, source.anchor, in: engine, transaction)
+        try mark.setLastTransaction(source.lastTransaction, in: engine, transaction)
         self.transaction = nil
-        try transaction.commit()
+        do throws(LeibrixError) { try transaction.commit() } catch { throw blame(forSize: error) }
+        for table in tables { table.bytes = 0 }
+    }
+
+    private func doubt(_ table: Int, _ reason: String) throws(LeibrixError) {
+        doubted.insert(table)
+        guard flagged.insert(table).inserted else { return }
+        try openTransaction().update(ids[table]) { $0.state.raiseDoubt(reason) }
     }
 
     private func flush(_ table: Int) throws {
         do throws(LeibrixError) { try tables[table].flush(try openTransaction()) } catch {
-            throw error.code == .constraint ? MirrorInterruption.failed(ids[table], error) : error
+            switch error.code {
+            case .constraint where doubted.contains(table):
+                throw MirrorInterruption.needsSnapshot(ids[table], reason: "the log has omitted changes")
+            case .constraint: throw MirrorInterruption.rejected(ids[table], error)
+            case .limitExceeded: throw MirrorInterruption.failed(ids[table], error)
+            default: throw blame(forSize: error)
+            }
         }
+    }
+
+    /// A transaction that does not fit would be replayed for ever, and hold up all mirrors: its largest part stops.
+    private func blame(forSize error: LeibrixError) -> any Error {
+        guard error.code == .limitExceeded || error.code == .memoryBudget,
+            let largest = tables.indices.max(by: { tables[$0].bytes < tables[$1].bytes }),
+            tables[largest].bytes >= (error.code == .memoryBudget ? blamedBytesMin : MirrorLimits.largeTransactionBytes)
+        else { return error }
+        return MirrorInterruption.failed(
+            ids[largest],
+            LeibrixError(
+                error.code, "a transaction of the source is too large: \(error.message)",
+                hint: "Raise table_memory, then REFRESH MIRROR; or use a dataset."))
     }
 
     private func openTransaction() throws(LeibrixError) -> MirrorTransaction {
@@ -68,5 +118,13 @@ final class ChangeApplier {
         let new = try MirrorTransaction(engine)
         transaction = new
         return new
+    }
+}
+
+/// What is wrong with one table stops that mirror alone.
+func blaming<T>(_ id: TableID, _ body: () throws -> T) throws -> T {
+    let lasting: [ErrorCode] = [.incompatibleSchema, .memoryBudget, .limitExceeded, .constraint]
+    do { return try body() } catch let error as LeibrixError where lasting.contains(error.code) {
+        throw MirrorInterruption.failed(id, error)
     }
 }

@@ -44,18 +44,29 @@ final class MirrorTransaction {
         try statement { (base) throws(LeibrixError) in
             var table = try definition(mirror.id)
             table.mirror = mirror.origin
+            table.mirror?.layout = mirror.layout
             return try base.alterTable(table)
         }
     }
 
-    /// Adds the columns that the source has gained, as NULL.
-    func widen(_ mirror: MirroredTable) throws(LeibrixError) {
+    /// Changes what is stored about a mirror, if it still exists.
+    func update(_ id: TableID, _ change: (inout MirroredTable) -> Void) throws(LeibrixError) {
+        guard let old = base.catalog.table(id).flatMap({ MirroredTable($0) }) else { return }
+        var new = old
+        change(&new)
+        if new.origin != old.origin || new.layout != old.layout { try storeOrigin(of: new) }
+    }
+
+    /// Gives a mirror its source's new columns. Added ones are NULL.
+    func reshape(_ id: TableID, _ migration: Migration) throws(LeibrixError) {
         try statement { (base) throws(LeibrixError) in
-            let old = try definition(mirror.id)
-            let new = mirror.widened(old)
+            let old = try definition(id)
+            let (new, sources) = migration.reshape(old)
             if new == old { return .done }
-            return try base.rewriteTable(
-                new, columns: new.columns.indices.map { $0 < old.columns.count ? .column($0) : .value(.null) })
+            let keepsRows =
+                new.storedTypes == old.storedTypes
+                && new.columns.map(\.attributeNumber) == old.columns.map(\.attributeNumber)
+            return keepsRows ? try base.alterTable(new) : try base.rewriteTable(new, columns: sources)
         }
     }
 

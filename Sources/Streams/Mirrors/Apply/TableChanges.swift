@@ -7,52 +7,78 @@ internal import TableEngine
 final class TableChanges {
     private let table: TableID
     private let index: TableID?
-    /// The source's column for each of the table's.
-    private let sources: [Int?]
-    /// The table's columns that identify a row.
-    private let key: [Int]
+    let mapping: RowMapping
     /// Stored rows to delete: their key, and how many have it.
     private var removed: [[Value]: (key: [Value], count: Int)] = [:]
     /// Rows to insert, in the source's order; nil where one was deleted again.
     private var added: [[Value]?] = []
     private var addedByKey: [[Value]: [Int]] = [:]
+    /// About how much was added to the open transaction.
+    var bytes = 0
+    private var pendingBytes = 0
 
-    init(_ mirror: MirroredTable) {
-        let definition = mirror.table
-        table = definition.id
-        index = definition.primaryKey?.index
-        sources = definition.columns.map { column in mirror.source.columns.firstIndex { $0.name == column.name } }
-        key = definition.primaryKey?.columns.compactMap(definition.position(ofAttribute:)) ?? Array(sources.indices)
+    init(_ mirror: MirroredTable) throws(LeibrixError) {
+        (table, index, mapping) = (mirror.id, mirror.table.primaryKey?.index, try RowMapping(mirror))
     }
 
-    var isFull: Bool { added.count + removed.count >= MirrorLimits.pendingRowsMax }
+    var isFull: Bool {
+        added.count + removed.count >= MirrorLimits.pendingRowsMax || pendingBytes >= MirrorLimits.pendingBytesMax
+    }
 
     /// A row of the snapshot, which no change refers to before the next flush.
-    func load(_ row: [Value]) { added.append(sources.map { $0.map { row[$0] } ?? .null }) }
+    func load(_ row: [Value]) {
+        let size = row.reduce(0) { $0 + Self.size(of: $1) }
+        (bytes, pendingBytes) = (bytes + size, pendingBytes + size)
+        added.append(row)
+    }
 
-    func apply(old: [Value?]?, new: [Value?]?, _ transaction: MirrorTransaction) throws(LeibrixError) {
+    /// False where the log lacks values of a row that the filter may admit: the row is left out.
+    func apply(old: [Value?]?, new: [Value?]?, _ transaction: MirrorTransaction) throws(LeibrixError) -> Bool {
         var previous: [Value]?
         if let old {
-            let row = sources.map { $0.flatMap { old[$0] } ?? Value.null }
-            let identity = identity(row)
-            if let position = addedByKey[identity]?.popLast() {
-                previous = added[position].take()
-            } else {
-                let values = key.map { row[$0] }
-                removed[identity, default: (values, 0)].count += 1
-                if index == nil {
-                    previous = row
-                } else if new?.contains(.none) == true, let found = try find([values], transaction.base).first {
-                    previous = try transaction.base.values(table, found)
-                }
-            }
+            let row = mapping.sources.map { $0.flatMap { old[$0] } ?? Value.null }
+            previous = try remove(row, needsValues: new?.contains(.none) == true, transaction.base)
         }
-        guard let new else { return }
-        let row = sources.indices.map { column -> Value in
-            sources[column].flatMap { new[$0] } ?? previous?[column] ?? Value.null
+        guard let new else { return true }
+        let known = mapping.sources.enumerated().map { column, source -> Value? in
+            guard let source else { return Value.null }
+            return new[source] ?? previous?[column]
+        }
+        let row = known.map { $0 ?? Value.null }
+        if let filter = mapping.filter {
+            if filter.columns.contains(where: { known[$0] == .none }) { return false }
+            guard try filter.admits(row) else { return true }
+            if known.contains(.none) { return false }
         }
         addedByKey[identity(row), default: []].append(added.count)
-        added.append(row)
+        load(row)
+        return true
+    }
+
+    /// Returns the row as it was, if that is known or needed.
+    private func remove(_ row: [Value], needsValues: Bool, _ base: TableTransaction) throws(LeibrixError) -> [Value]? {
+        let identity = identity(row)
+        if let position = addedByKey[identity]?.popLast() { return added[position].take() }
+        let key = mapping.key.map { row[$0] }
+        guard index != nil else {
+            if try mapping.filter?.admits(row) != false { removed[identity, default: (key, 0)].count += 1 }
+            return row
+        }
+        let stored = needsValues || mapping.filter != nil ? try find([key], base).first : nil
+        // The old row has only its key, so only the table tells whether the filter had admitted it.
+        if mapping.filter != nil, stored == nil || removed[identity] != nil { return nil }
+        removed[identity, default: (key, 0)].count += 1
+        guard needsValues, let stored else { return nil }
+        return try base.values(table, stored)
+    }
+
+    private static func size(of value: Value) -> Int {
+        switch value {
+        case .string(let text): 8 + text.utf8.count
+        case .blob(let bytes): 8 + bytes.count
+        case .list(let items): items.reduce(8) { $0 + size(of: $1) }
+        default: 8
+        }
     }
 
     func truncate(_ transaction: MirrorTransaction) throws(LeibrixError) {
@@ -75,7 +101,7 @@ final class TableChanges {
         clear()
     }
 
-    private func clear() { (removed, added, addedByKey) = ([:], [], [:]) }
+    private func clear() { (removed, added, addedByKey, pendingBytes) = ([:], [], [:], 0) }
 
     private func find(_ keys: [[Value]], _ base: TableTransaction) throws(LeibrixError) -> [RowID] {
         guard let index else { return [] }
@@ -99,14 +125,5 @@ final class TableChanges {
         return found
     }
 
-    private func identity(_ row: [Value]) -> [Value] { key.map { Self.hashable(row[$0]) } }
-
-    /// NaN has to equal itself, and a decimal's width does not matter.
-    private static func hashable(_ value: Value) -> Value {
-        switch value {
-        case .real, .double, .decimal: .optional(value.plainText)
-        case .list(let items): .list(items.map(hashable))
-        default: value
-        }
-    }
+    private func identity(_ row: [Value]) -> [Value] { mapping.identity(row) }
 }

@@ -1,107 +1,179 @@
 internal import Base
+internal import Catalog
 internal import Platform
 internal import TableEngine
 
-struct MirrorStatus: Sendable {
-    enum State: String { case connecting, snapshotting, streaming, retrying, paused }
-
-    var state = State.connecting
-    var lagBytes: Int64?
-    /// From the source's commit of the last applied transaction to its commit here.
-    var lagMicros: Int64?
-    var error: String?
-}
-
-/// The one thread that works on a catalog's mirrors. It follows the log, and yields to statements between commits.
+/// The threads that work on a catalog's mirrors: one follows the log, one takes the snapshots and verifications that
+/// are due, and others run statements. `CatalogState` has the two locks that order them.
 final class CatalogWorker: Sendable {
-    let status = Lock(MirrorStatus())
+    private struct Control {
+        var isStopping = false
+        /// Each PAUSE abandons the work that had begun before it.
+        var pauses = 0
+    }
+
+    private static let statementsMax = 8
+
+    let shared = CatalogState()
     private let catalog: String
     private let configuration: MirrorEngine.Configuration
-    private let pool = BlockingPool(name: "mirror", threads: 1)
-    private let isStopping = Lock(false)
+    private let follower = BlockingPool(name: "mirror", threads: 1)
+    private let background = BlockingPool(name: "mirror-task", threads: 1)
+    private let statements = BlockingPool(name: "mirror-sql", threads: statementsMax)
+    private let control = Lock(Control())
+    private let followerDue = Doorbell()
+    private var tables: TableEngine { configuration.tables }
+    private var isStopping: Bool { control.withLock { $0.isStopping } }
 
     init(_ catalog: String, _ configuration: MirrorEngine.Configuration) {
         (self.catalog, self.configuration) = (catalog, configuration)
-        schedule(retryMS: MirrorLimits.retryMS.lowerBound)
+        follower.start { [self] in followLog() }
+        background.start { [self] in runTasks() }
     }
 
-    func perform(check: @escaping CancellationCheck = {}, _ body: @escaping @Sendable (Replication) throws -> Void)
-        async throws(LeibrixError)
+    /// Runs a snapshot, a verification, or something that must not run beside one.
+    func runTask<T: Sendable>(
+        check: @escaping CancellationCheck = {}, _ body: @escaping @Sendable (Replication) throws -> T
+    )
+        async throws(LeibrixError) -> T
     {
-        try await pool.run { [self] () throws(LeibrixError) in try withReplication(check: check, body) }
+        try await statements.run { [self] () throws(LeibrixError) -> T in
+            defer { followerDue.ring() }
+            return try holding(shared.task, check: check, body)
+        }
+    }
+
+    func setPaused(_ isPaused: Bool) async throws(LeibrixError) {
+        if isPaused { control.withLock { $0.pauses += 1 } }
+        try await statements.run { [self] () throws(LeibrixError) in
+            defer { followerDue.ring() }
+            try holding(shared.log, isPausable: false) { try $0.setPaused(isPaused) }
+        }
     }
 
     /// Gives up slots that could not be dropped. Needs no source.
     func forget(_ marks: [SlotMark]) async throws(LeibrixError) {
-        try await pool.run { [self] () throws(LeibrixError) in
-            for mark in marks { try configuration.tables.forget(mark) }
-        }
+        try await statements.run { [self] () throws(LeibrixError) in for mark in marks { try mark.forget(in: tables) } }
     }
 
-    /// Returns when the thread has left the table engine. Blocks.
+    /// Returns when all threads have left the table engine. Blocks.
     func stop() {
-        isStopping.withLock { $0 = true }
-        let done = Doorbell()
-        pool.start { done.ring() }
-        done.wait()
+        retire()
+        for pool in [follower, background] {
+            let done = Doorbell()
+            pool.start { done.ring() }
+            done.wait()
+        }
+        for turn in [shared.task, shared.log] { try? turn.hold(check: {}, {}) }
     }
 
     /// The same without waiting, for a catalog that has no mirrors.
-    func retire() { isStopping.withLock { $0 = true } }
+    func retire() {
+        control.withLock { $0.isStopping = true }
+        followerDue.ring()
+        shared.taskDue.ring()
+    }
 
-    private var shouldYield: Bool { pool.queued > 0 || isStopping.withLock { $0 } }
-
-    private func schedule(retryMS: Int) {
-        pool.start { [self] in
-            if isStopping.withLock({ $0 }) { return }
+    private func followLog() {
+        var retryMS = MirrorLimits.retryMS.lowerBound
+        while !isStopping {
+            guard SlotMark.all(in: tables).contains(where: { $0.catalog == catalog }) else {
+                followerDue.wait(milliseconds: MirrorLimits.idleMS)
+                continue
+            }
             do throws(LeibrixError) {
-                try follow()
-                schedule(retryMS: MirrorLimits.retryMS.lowerBound)
+                try holding(shared.log) { try $0.follow() }
+                retryMS = MirrorLimits.retryMS.lowerBound
             } catch {
-                if error.code == .shuttingDown { return }
+                if [.shuttingDown, .cancelled].contains(error.code) { continue }
                 Log.warning("mirrors.retry", .text("catalog", catalog), .text("error", error.message))
-                let waitMS = status.withLock { status in
-                    defer { status = MirrorStatus(state: .retrying, error: error.message) }
-                    return status.state == .streaming ? MirrorLimits.retryMS.lowerBound : retryMS
+                let wasStreaming = shared.status.withLock { status in
+                    defer {
+                        status = MirrorStatus(state: .retrying, error: error.message, failures: status.failures + 1)
+                    }
+                    return status.state == .streaming
                 }
-                rest(waitMS)
-                schedule(retryMS: min(waitMS * 2, MirrorLimits.retryMS.upperBound))
+                if wasStreaming { retryMS = MirrorLimits.retryMS.lowerBound }
+                followerDue.wait(milliseconds: retryMS)
+                retryMS = min(retryMS * 2, MirrorLimits.retryMS.upperBound)
             }
         }
     }
 
-    private func follow() throws(LeibrixError) {
-        guard SlotMark.all(in: configuration.tables).contains(where: { $0.catalog == catalog }) else {
-            return rest(MirrorLimits.idleMS)
-        }
-        try withReplication { replication in
-            try replication.dropUnusedSlots()
-            try replication.follow { shouldYield }
-            while replication.isPaused, !shouldYield { rest(MirrorLimits.idleMS) }
+    private func runTasks() {
+        var schedule = TaskSchedule()
+        var (version, mirrors) = (UInt64.max, [MirroredTable]())
+        while !isStopping {
+            if case let current = tables.catalog, current.version != version {
+                version = current.version
+                mirrors = MirroredTable.all(in: current).filter { $0.origin.catalog == catalog }
+            }
+            let (clock, start) = (Clock.system, Clock.system.monotonicNanos())
+            guard !tables.isPaused(mirrors),
+                let task = schedule.next(of: mirrors, nanos: start, micros: clock.wallMicros())
+            else {
+                shared.taskDue.wait(milliseconds: MirrorLimits.idleMS)
+                continue
+            }
+            do throws(LeibrixError) {
+                try run(task)
+                schedule.ended(task, hasFailed: false, start...clock.monotonicNanos())
+                followerDue.ring()
+            } catch {
+                if [.shuttingDown, .cancelled].contains(error.code) { continue }
+                Log.warning("mirrors.task_failed", .text("catalog", catalog), .text("error", error.message))
+                shared.failures.withLock { failures in for id in task.ids { failures[id] = error.message } }
+                schedule.ended(task, hasFailed: true, start...clock.monotonicNanos())
+            }
         }
     }
 
-    private func rest(_ milliseconds: Int) {
-        for _ in 0..<milliseconds / 50 where !shouldYield { Pause.milliseconds(50) }
+    /// A task ends when its mirrors are dropped. A verification also gives way to statements.
+    private func run(_ task: TaskSchedule.Task) throws(LeibrixError) {
+        let (tables, shared) = (tables, shared)
+        let isRunning = Lock(false)
+        let check: CancellationCheck = { () throws(LeibrixError) in
+            let givesWay = task.isVerification && isRunning.withLock { $0 } && shared.task.isWanted
+            if givesWay || task.ids.contains(where: { tables.catalog.table($0) == nil }) {
+                throw LeibrixError(.cancelled, "the task was abandoned")
+            }
+        }
+        try holding(shared.task, check: check) { replication in
+            isRunning.withLock { $0 = true }
+            // A statement may have done the work meanwhile.
+            let mirrors = replication.running.filter {
+                task.ids.contains($0.id) && $0.isFollowed == task.isVerification
+            }
+            guard let first = mirrors.first else { return }
+            if task.isVerification { return try replication.verifyInBackground(first.id) }
+            try replication.snapshot(SnapshotRequest(ids: Set(mirrors.map(\.id))))
+        }
     }
 
-    private func withReplication(
-        check statement: @escaping CancellationCheck = {}, _ body: (Replication) throws -> Void
-    )
-        throws(LeibrixError)
-    {
+    private func holding<T>(
+        _ turn: Turn, isPausable: Bool = true, check caller: @escaping CancellationCheck = {},
+        _ body: (Replication) throws -> T
+    ) throws(LeibrixError) -> T {
+        let pauses = control.withLock { $0.pauses }
         let check: CancellationCheck = { [self] () throws(LeibrixError) in
-            if isStopping.withLock({ $0 }) { throw LeibrixError(.shuttingDown, "the server is shutting down") }
-            try statement()
+            let now = control.withLock { $0 }
+            if now.isStopping { throw LeibrixError(.shuttingDown, "the server is shutting down") }
+            if isPausable, now.pauses != pauses {
+                throw LeibrixError(.cancelled, "the mirrors of catalog \"\(catalog)\" are paused")
+            }
+            try caller()
         }
-        try check()
-        let source = try configuration.makeSource(catalog, check)
-        defer { source.close() }
-        let replication = Replication(
-            catalog: catalog, engine: configuration.tables, source: source, clock: .system, check: check
-        ) { [self] change in
-            status.withLock { change(&$0) }
+        do {
+            return try turn.hold(check: check) {
+                let source = try configuration.makeSource(catalog, check)
+                defer { source.close() }
+                return try body(
+                    Replication(
+                        catalog: catalog, engine: tables, source: source, shared: shared,
+                        dependent: configuration.findDependent, clock: .system, check: check))
+            }
+        } catch {
+            throw error as? LeibrixError ?? LeibrixError(.internal, "\(error)")
         }
-        do { try body(replication) } catch { throw error as? LeibrixError ?? LeibrixError(.internal, "\(error)") }
     }
 }

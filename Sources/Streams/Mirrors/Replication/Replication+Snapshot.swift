@@ -1,19 +1,32 @@
-// A snapshot is one local transaction:
+// A snapshot runs beside the thread that follows the log, and holds the log only for its short steps:
 //
-// 1. The tables are read at a position S of the source's log.
-// 2. The catalog's other mirrors, which stand at an earlier position, apply the log up to S or a little beyond.
-// 3. Rows, definitions and the position commit together.
+// 1. The slot is claimed, so that the source keeps its log from here on.
+// 2. The source opens a snapshot at a position S. This may wait for its open transactions.
+// 3. The mirrors leave the log, durably: after a failure or a crash they get another snapshot.
+// 4. Their rows are loaded in one local transaction, while the catalog's other mirrors go on to a position P.
+// 5. The log from S to P is applied to the loaded rows, or that from P to S to the others. The transaction commits.
 //
-// So readers never see a mirror half loaded, and all running mirrors of a catalog show one moment of the source.
+// So readers never see a mirror half loaded, and all followed mirrors of a catalog show one moment of the source.
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Platform
 internal import TableEngine
 
+struct SnapshotRequest {
+    var ids: Set<TableID>
+    var new: MirroredTable?
+    /// The mirror whose failure is thrown.
+    var requested: TableID?
+    /// Whether only the key ranges that differ are replaced.
+    var repairs = false
+}
+
+/// These methods expect `shared.task` to be held, and take the log themselves.
 extension Replication {
     /// `empty` has the mirror's name and owner.
-    func create(_ empty: TableDefinition, from name: [String]) throws {
-        guard let table = try source.describe(name) else {
+    func create(_ empty: TableDefinition, from name: [String], _ options: MirrorOptions) throws {
+        guard let table = try source.describe(name, slot: "") else {
             throw LeibrixError(
                 .undefinedSourceTable, "catalog \"\(catalog)\" has no table \(name.joined(separator: "."))",
                 hint: "Write catalog.schema.table.")
@@ -23,89 +36,188 @@ extension Replication {
                 .duplicateObject, "\(table.text) already has the mirror \"\(other.table.name)\"",
                 hint: "A view gives it a second name.")
         }
-        try snapshot(
-            [empty.id], creating: try MirroredTable(empty, of: table, catalog: catalog, engine), requested: empty.id)
+        let new = try MirroredTable(empty, of: table, options, catalog: catalog, engine)
+        try snapshot(SnapshotRequest(ids: [new.id], new: new, requested: new.id))
     }
 
-    /// Loads these mirrors again, and any other that turns out to need it. Throws the failure of `requested`.
-    func snapshot(_ ids: Set<TableID>, creating new: MirroredTable? = nil, requested: TableID? = nil) throws {
-        guard !isPaused else {
-            throw LeibrixError(
-                .objectInUse, "the mirrors of catalog \"\(catalog)\" are paused",
-                hint: "A snapshot advances all of them: ALTER MIRROR … RESUME first.", sqlState: "55000")
-        }
-        report { $0 = MirrorStatus(state: .snapshotting) }
-        var ids = ids
-        while true {
-            try check()
-            try dropUnusedSlots()
-            let others = running.filter { !ids.contains($0.id) }
+    func snapshot(_ request: SnapshotRequest) throws {
+        defer { shared.claim.withLock { $0 = nil } }
+        var request = request
+        for _ in 0..<MirrorLimits.snapshotAttemptsMax + request.ids.count {
+            defer { source.close() }
             do {
-                let wanted = (mirrors + [new].compactMap(\.self)).filter { ids.contains($0.id) }
-                if wanted.isEmpty { return }
-                try checkSchemas(others)
-                return try attemptSnapshot(of: try wanted.map(redescribed), creating: new?.id, beside: others)
-            } catch MirrorInterruption.needsSnapshot(let id) {
-                ids.insert(id)
-            } catch MirrorInterruption.failed(let id, let error) {
-                try stop([id], because: error)
-                if id == requested { throw error }
-                ids.remove(id)
-            } catch let error as LeibrixError where error.code == .changesLost && !others.isEmpty {
-                ids.formUnion(others.map(\.id))
+                return try attemptSnapshot(request)
+            } catch MirrorInterruption.failed(let id, let error), MirrorInterruption.rejected(let id, let error) {
+                try withLog { try stop([id], because: error) }
+                if id == request.requested { throw error }
+                request.ids.remove(id)
+            } catch is MirrorInterruption {
+                continue
+            } catch let error as LeibrixError where error.code == LeibrixError.scanYielded.code {
+                continue
+            } catch let error as LeibrixError where error.code == .changesLost {
+                try withLog { if shared.claim.withLock({ $0 }).map(isCurrent) == true { try loseLog(error) } }
+            }
+        }
+        throw LeibrixError(
+            .sourceUnavailable, "the source table was altered during each attempt to load it", hint: "Try again later.")
+    }
+
+    /// False once the other mirrors have moved to another server.
+    private func isCurrent(_ claim: CatalogState.Claim) -> Bool { followed.allSatisfy { $0.mark == claim.mark } }
+
+    private func wanted(by request: SnapshotRequest) -> [MirroredTable] {
+        (mirrors + [request.new].compactMap(\.self)).filter { request.ids.contains($0.id) }
+    }
+
+    private func attemptSnapshot(_ request: SnapshotRequest) throws {
+        guard let (claim, isNew) = try withLog({ try makeClaim(request) }) else { return }
+        let position = try openSnapshot(claim, isNew: isNew)
+        let plans = try withLog { try detach(request, claim) }
+        let transaction = try MirrorTransaction(engine)
+        let loaded = try plans.map { plan in
+            try blaming(plan.mirror.id) { try load(plan.mirror, plan.migration, request, claim.mark, transaction) }
+        }
+        source.endSnapshot()
+        for mirror in loaded { _ = try redescribe(mirror, from: mirror.source, claim.mark) }
+        try withLog {
+            if isCurrent(claim) { try advance(to: position) }
+            guard isCurrent(claim) else { throw LeibrixError(.changesLost, "the source has failed over") }
+            let end = max(position, claim.mark.position(in: engine))
+            let applier = try beginApplying(loaded, claim.mark, after: position, until: end, continuing: transaction)
+            while applier.position < end { try readGroup(into: applier, mayCommit: false) }
+            if let first = loaded.first { try blaming(first.id) { try applier.commit(readFrom: source) } }
+            reportStreaming(lagBytes: nil)
+        }
+        shared.failures.withLock { failures in for id in request.ids { failures[id] = nil } }
+    }
+
+    /// Step 1. nil where no mirror is left to load.
+    private func makeClaim(_ request: SnapshotRequest) throws -> (CatalogState.Claim, isNew: Bool)? {
+        shared.claim.withLock { $0 = nil }
+        try dropUnusedSlots()
+        let (wanted, existing) = (wanted(by: request), followed.first?.mark)
+        if wanted.isEmpty { return nil }
+        let mark = try existing ?? SlotMark(slot: source.makeSlotName(), catalog: catalog)
+        var claim = CatalogState.Claim(mark: mark, tables: [:])
+        for mirror in wanted {
+            claim.tables[mirror.id] = try blaming(mirror.id) {
+                let table = try describe(mirror, slot: mark.slot)
+                let isJoining = !mirror.isRunning || mirror.id == request.new?.id
+                try refuseOverlap(
+                    of: table, with: table.ancestors + (isJoining ? table.partitions : []), among: running)
+                return try migration(of: mirror, to: table, nil).table
+            }
+        }
+        if existing == nil {
+            // The name is durable before the slot exists, so that no crash leaves a slot that nobody knows of.
+            let transaction = try MirrorTransaction(engine)
+            try transaction.base.setSinkEpoch(mark.name, 0)
+            try transaction.commit()
+        }
+        shared.claim.withLock { [claim] in $0 = claim }
+        return (claim, existing == nil)
+    }
+
+    /// Step 2.
+    private func openSnapshot(_ claim: CatalogState.Claim, isNew: Bool) throws(LeibrixError) -> UInt64 {
+        var waits = MirrorLimits.snapshotWaitsMS[...]
+        while true {
+            do throws(LeibrixError) {
+                return try source.beginSnapshot(
+                    of: Array(claim.tables.values), slot: claim.mark.slot, isNew: isNew, waitMS: waits.removeFirst())
+            } catch {
+                guard error.code == .lockNotAvailable, !waits.isEmpty else { throw error }
             }
         }
     }
 
-    private func attemptSnapshot(of wanted: [MirroredTable], creating new: TableID?, beside others: [MirroredTable])
-        throws
+    /// Step 3.
+    private func detach(_ request: SnapshotRequest, _ claim: CatalogState.Claim) throws
+        -> [(mirror: MirroredTable, migration: Migration)]
     {
-        let mark = SlotMark(slot: try others.first?.origin.slot ?? source.makeSlotName(), catalog: catalog)
+        var plans: [(mirror: MirroredTable, migration: Migration)] = []
         let preparation = try MirrorTransaction(engine)
-        // The name is durable before the slot exists, so that no crash leaves a slot that nobody knows of.
-        if others.isEmpty { try preparation.base.setSinkEpoch(mark.name, 0) }
-        // Streams cannot follow a commit that changes both the columns and the rows of a table.
-        for mirror in wanted where engine.hasChangeReaders(mirror.id) { try preparation.widen(mirror) }
+        for mirror in wanted(by: request) {
+            guard let claimed = claim.tables[mirror.id] else { continue }
+            let table = try redescribe(mirror, from: claimed, claim.mark)
+            let migration = try blaming(mirror.id) { try self.migration(of: mirror, to: table, nil) }
+            // Streams cannot follow a commit that changes both the columns and the rows of a table.
+            if engine.hasChangeReaders(mirror.id) {
+                try blaming(mirror.id) { try preparation.reshape(mirror.id, migration) }
+            }
+            try preparation.update(mirror.id) {
+                $0.state.staleReason =
+                    $0.state.staleReason ?? (request.repairs ? "it is being repaired" : "it is being refreshed")
+            }
+            plans.append((mirror, migration))
+        }
         try preparation.commit()
-
-        let position = try source.beginSnapshot(of: wanted.map(\.source), slot: mark.slot, isNew: others.isEmpty)
-        let transaction = try MirrorTransaction(engine)
-        let loaded = try wanted.map { mirror in
-            try blaming(mirror) { try load(mirror, isNew: mirror.id == new, slot: mark.slot, transaction) }
-        }
-        try checkSchemas(loaded)
-        let start = others.isEmpty ? position : engine.sinkEpoch(mark.name) ?? 0
-        let applier = ChangeApplier(loaded + others, engine, mark, at: start, continuing: transaction)
-        if !others.isEmpty {
-            let tables =
-                loaded.map { FollowedTable(table: $0.source, after: position) }
-                + others.map { FollowedTable(table: $0.source, after: start) }
-            try source.follow(tables, slot: mark.slot, after: start)
-            while applier.position < position { try readGroup(into: applier) }
-        }
-        try blaming(wanted[0], applier.commit)
-        report { $0 = MirrorStatus(state: .streaming) }
+        return plans
     }
 
-    private func load(_ mirror: MirroredTable, isNew: Bool, slot: String, _ transaction: MirrorTransaction)
-        throws(LeibrixError) -> MirroredTable
+    /// Interrupts the snapshot if the table is no longer what it was opened for.
+    private func redescribe(_ mirror: MirroredTable, from earlier: SourceTable, _ mark: SlotMark) throws -> SourceTable
     {
-        var mirror = mirror
-        mirror.origin = MirrorOrigin(catalog: catalog, slot: slot, layout: mirror.source.layout)
+        let table = try blaming(mirror.id) { try describe(mirror, slot: mark.slot) }
+        guard earlier.isContinued(by: table) else { throw MirrorInterruption.altered(mirror.id, nil) }
+        return table
+    }
+
+    /// Step 4.
+    private func load(
+        _ old: MirroredTable, _ migration: Migration, _ request: SnapshotRequest, _ mark: SlotMark,
+        _ transaction: MirrorTransaction
+    ) throws(LeibrixError) -> MirroredTable {
+        let repairs = request.repairs && migration.reshape(old.table).table == old.table
         try transaction.statement { (base) throws(LeibrixError) in
-            isNew ? try base.createTable(mirror.table) : try base.truncate(mirror.id)
+            if old.id == request.new?.id { return try base.createTable(old.table) }
+            return repairs ? try base.lockTable(old.id) : try base.truncate(old.id)
         }
-        try transaction.widen(mirror)
+        try transaction.reshape(old.id, migration)
+        var mirror = old
+        mirror.table = try transaction.definition(old.id)
+        (mirror.source, mirror.origin.slot, mirror.origin.failure) = (migration.table, mark.slot, nil)
+        mirror.source.formerColumns = []
+        for place in mirror.source.columns.indices { mirror.source.columns[place].isAdded = false }
+
+        let checksums = repairs ? try deleteDifferentRanges(of: mirror, transaction) : nil
+        if checksums?.differentRanges != 0 { try insertRows(of: mirror, in: checksums, transaction) }
+        let now = clock.wallMicros()
+        mirror.state = MirrorState(
+            filter: old.state.filter, verifyIntervalMS: old.state.verifyIntervalMS, provenMicros: now)
+        mirror.state.verification = checksums.map {
+            Verification(result: .repaired, micros: now, differentRanges: Int64($0.differentRanges))
+        }
         try transaction.storeOrigin(of: mirror)
-        mirror.table = try transaction.definition(mirror.id)
-        let changes = TableChanges(mirror)
-        try source.scan(mirror.source) { (row) throws(LeibrixError) in
+        return mirror
+    }
+
+    private func deleteDifferentRanges(of mirror: MirroredTable, _ transaction: MirrorTransaction) throws(LeibrixError)
+        -> RangeChecksums
+    {
+        let checksums = try compare(mirror, with: transaction.base, isPaced: false)
+        try transaction.statement { (base) throws(LeibrixError) in
+            var rows: [RowID] = []
+            try base.forEachRow(of: mirror.id, check: check) { if checksums.differs(at: $1) { rows.append($0) } }
+            return try base.delete(mirror.id, rows)
+        }
+        return checksums
+    }
+
+    /// All rows, or those of the ranges that differ.
+    private func insertRows(of mirror: MirroredTable, in checksums: RangeChecksums?, _ transaction: MirrorTransaction)
+        throws(LeibrixError)
+    {
+        let changes = try TableChanges(mirror)
+        var count = 0
+        try source.scan(mirror.source) { (values) throws(LeibrixError) in
+            count += 1
+            if count % 1_024 == 0 { try check() }
+            guard let row = try changes.mapping.row(values), checksums?.differs(at: row) != false else { return }
             changes.load(row)
-            guard changes.isFull else { return }
-            try check()
-            try changes.flush(transaction)
+            if changes.isFull { try changes.flush(transaction) }
         }
         try changes.flush(transaction)
-        return mirror
     }
 }

@@ -3,142 +3,263 @@ internal import Catalog
 internal import Platform
 internal import TableEngine
 
-/// The work on one catalog's mirrors. It keeps no state: all of that is in the table engine, so any step can be
-/// abandoned, by an error or a crash, and begun again.
+/// The work on one catalog's mirrors. Its durable state is all in the table engine, so any step can be abandoned, by an
+/// error or a crash, and begun again. Unless it says otherwise, a method expects `shared.log` to be held.
 struct Replication {
     let catalog: String
     let engine: TableEngine
     let source: any ChangeSource
+    let shared: CatalogState
+    let dependent: MirrorEngine.FindDependent
     let clock: Clock
     let check: CancellationCheck
-    let report: ((inout MirrorStatus) -> Void) -> Void
 
     var mirrors: [MirroredTable] { MirroredTable.all(in: engine.catalog).filter { $0.origin.catalog == catalog } }
-    var running: [MirroredTable] { mirrors.filter { $0.origin.failure == nil } }
+    var running: [MirroredTable] { mirrors.filter(\.isRunning) }
+    /// They all have one slot, and stand at its position.
+    var followed: [MirroredTable] { mirrors.filter(\.isFollowed) }
+    var isPaused: Bool { engine.isPaused(mirrors) }
 
-    private var pauseName: String? { running.first.map { SlotMark(slot: $0.origin.slot, catalog: catalog).pauseName } }
-    var isPaused: Bool { pauseName.flatMap(engine.sinkEpoch) != nil }
+    func stored(_ id: TableID) throws(LeibrixError) -> MirroredTable {
+        guard let mirror = engine.catalog.table(id).flatMap({ MirroredTable($0) }) else {
+            throw LeibrixError(.undefinedRelation, "the mirror was dropped")
+        }
+        return mirror
+    }
+
+    func update(_ ids: [TableID], _ change: (inout MirroredTable) -> Void) throws(LeibrixError) {
+        let transaction = try MirrorTransaction(engine)
+        for id in ids { try transaction.update(id, change) }
+        try transaction.commit()
+        shared.taskDue.ring()
+    }
+
+    /// For a snapshot or a verification: takes the log from the thread that follows it.
+    func withLog<T>(_ body: () throws -> T) throws -> T {
+        try shared.log.hold(check: check) {
+            defer { source.endFollowing() }
+            guard !isPaused else {
+                throw LeibrixError(
+                    .objectInUse, "the mirrors of catalog \"\(catalog)\" are paused",
+                    hint: "This advances all of them: ALTER MIRROR … RESUME first.", sqlState: "55000")
+            }
+            return try body()
+        }
+    }
+
+    func pause(milliseconds: Int) throws(LeibrixError) {
+        for _ in 0..<milliseconds / 50 {
+            try check()
+            Pause.milliseconds(50)
+        }
+    }
 
     func setPaused(_ wanted: Bool) throws(LeibrixError) {
-        guard let pauseName, wanted != isPaused else { return }
+        guard wanted != isPaused else { return }
         let transaction = try MirrorTransaction(engine)
-        try wanted ? transaction.base.setSinkEpoch(pauseName, 1) : transaction.base.dropSinkEpoch(pauseName)
+        for name in Set(running.map(\.mark.pauseName)) {
+            try wanted ? transaction.base.setSinkEpoch(name, 1) : transaction.base.dropSinkEpoch(name)
+        }
         try transaction.commit()
-        report { $0 = MirrorStatus() }
+        shared.status.withLock { $0 = MirrorStatus() }
     }
 
-    /// Drops the slots that no running mirror reads: they would make the source keep its log for ever.
+    /// Drops the slots that nobody reads: they would make the source keep its log for ever.
     func dropUnusedSlots() throws(LeibrixError) {
         source.close()
-        for mark in SlotMark.all(in: engine) where mark.catalog == catalog && mark.slot != running.first?.origin.slot {
+        var used = (isPaused ? running : followed).map(\.mark)
+        if let claim = shared.claim.withLock({ $0 }) { used.append(claim.mark) }
+        for mark in SlotMark.all(in: engine) where mark.catalog == catalog && !used.contains(mark) {
             try source.dropSlot(mark.slot)
-            try engine.forget(mark)
+            try mark.forget(in: engine)
         }
     }
 
-    /// Applies the log until the set of mirrors changes, one needs attention, or `shouldYield` says so.
-    func follow(until shouldYield: () -> Bool) throws {
-        do {
-            try applyLog(until: shouldYield)
-        } catch MirrorInterruption.needsSnapshot(let id) {
-            try snapshot([id])
-        } catch MirrorInterruption.failed(let id, let error) {
-            try stop([id], because: error)
-        } catch let error as LeibrixError where error.code == .changesLost {
-            Log.warning("mirrors.gap", .text("catalog", catalog), .text("error", error.message))
-            let all = Set(running.map(\.id))
-            if source.repairsGaps { try snapshot(all) } else { try stop(all, because: error) }
+    /// Applies the log until the set of mirrors changes, one needs attention, or somebody else wants the log.
+    func follow() throws {
+        try dropUnusedSlots()
+        try handlingInterruptions { followed.isEmpty || isPaused ? try watch() : try applyLog() }
+    }
+
+    /// Without a log to apply, tables that are still captured must not come to harm their source.
+    private func watch() throws {
+        let version = engine.catalog.version
+        var schemas = SchemaCheck()
+        try inspect(&schemas, at: nil)
+        let end = clock.monotonicNanos() + MirrorLimits.checkNanos
+        while !shared.log.isWanted, version == engine.catalog.version, clock.monotonicNanos() < end {
+            try pause(milliseconds: 50)
         }
     }
 
-    private func applyLog(until shouldYield: () -> Bool) throws {
+    private func applyLog() throws {
         var version = engine.catalog.version
-        let followed = running
-        guard let slot = followed.first?.origin.slot, !isPaused else { return }
-        let mark = SlotMark(slot: slot, catalog: catalog)
-        let start = engine.sinkEpoch(mark.name) ?? 0
-        try checkSchemas(followed)
-        try source.follow(followed.map { FollowedTable(table: $0.source, after: start) }, slot: slot, after: start)
-        let applier = ChangeApplier(followed, engine, mark, at: start)
+        let followed = followed
+        guard let mark = followed.first?.mark else { return }
+        let start = mark.position(in: engine)
+        var schemas = SchemaCheck()
+        try inspect(&schemas, at: start)
+        let applier = try beginApplying(followed, mark, after: start, until: nil)
         var checkDue: UInt64 = 0
-        while !shouldYield() {
+        while !shared.log.isWanted {
             if version != engine.catalog.version {
                 version = engine.catalog.version
-                if running.map(\.id) != followed.map(\.id) { return }
+                if self.followed.map(\.id) != followed.map(\.id) { return }
             }
-            try readGroup(into: applier)
+            try readGroup(into: applier, mayCommit: true)
             let isCheckDue = clock.monotonicNanos() >= checkDue
             // The position is committed without rows, too: the slot must advance while only other tables are busy.
             guard applier.hasChanges || isCheckDue else { continue }
             let delay = applier.hasChanges ? applier.commitMicros : nil
-            try applier.commit()
-            if let delay { report { $0.lagMicros = max(0, clock.wallMicros() &- delay) } }
+            try applier.commit(readFrom: source)
+            if let delay { shared.status.withLock { $0.lagMicros = max(0, clock.wallMicros() &- delay) } }
             guard isCheckDue else { continue }
-            try source.confirm(applier.position)
-            try checkSchemas(followed)
+            // A snapshot will read the log again from its own position.
+            if shared.claim.withLock({ $0 == nil }) { try source.confirm(applier.position) }
+            try inspect(&schemas, at: applier.position)
             let behind = try source.bytes(after: applier.position)
-            report { $0 = MirrorStatus(state: .streaming, lagBytes: behind, lagMicros: behind == 0 ? 0 : $0.lagMicros) }
+            // After a failure, connecting is not enough: the log may fail again at the same place.
+            if applier.position > start || behind == 0 || shared.status.withLock({ $0.state != .retrying }) {
+                reportStreaming(lagBytes: behind)
+            }
             checkDue = clock.monotonicNanos() + MirrorLimits.checkNanos
         }
     }
 
+    func reportStreaming(lagBytes: Int64?) {
+        let now = clock.monotonicNanos()
+        shared.status.withLock {
+            $0 = MirrorStatus(
+                state: .streaming, lagBytes: lagBytes, lagMicros: lagBytes == 0 ? 0 : $0.lagMicros, heardNanos: now)
+        }
+    }
+
+    /// Applies the log to the followed mirrors up to exactly a position, unless they are beyond it.
+    func advance(to end: UInt64) throws {
+        while case let followed = followed, let mark = followed.first?.mark, mark.position(in: engine) < end {
+            defer { source.endFollowing() }
+            try handlingInterruptions {
+                let applier = try beginApplying(followed, mark, after: mark.position(in: engine), until: end)
+                while applier.position < end {
+                    try readGroup(into: applier, mayCommit: true)
+                    try applier.commit(readFrom: source)
+                }
+            }
+        }
+    }
+
+    func beginApplying(
+        _ mirrors: [MirroredTable], _ mark: SlotMark, after start: UInt64, until end: UInt64?,
+        continuing transaction: MirrorTransaction? = nil
+    ) throws -> ChangeApplier {
+        let applier = try ChangeApplier(mirrors, engine, mark, at: start, continuing: transaction)
+        let last = start == mark.position(in: engine) ? mark.lastTransaction(in: engine) : nil
+        try source.follow(
+            mirrors.map { FollowedTable(table: $0.source, after: start) }, slot: mark.slot,
+            LogRange(after: start, until: end, anchor: mark.anchor(in: engine), lastTransaction: last))
+        return applier
+    }
+
+    private var blamedBytesMin: Int {
+        // A snapshot may be what fills the memory.
+        if shared.claim.withLock({ $0 != nil }) { return .max }
+        let isLasting = shared.status.withLock { $0.failures } >= MirrorLimits.memoryFailuresMax
+        return max(MirrorLimits.largeTransactionBytes, isLasting ? 0 : (engine.memoryMax ?? 0) / 4)
+    }
+
     /// Reads the source transactions that are there, whole ones only.
-    func readGroup(into applier: ChangeApplier) throws {
+    func readGroup(into applier: ChangeApplier, mayCommit: Bool) throws {
         let deadline = clock.monotonicNanos() + MirrorLimits.groupCommitNanos
+        if mayCommit { applier.blamedBytesMin = blamedBytesMin }
         var waits = true
         while true {
             try check()
             let event = try source.next(waits: waits)
-            if let event { try applier.apply(event) }
+            let now = clock.monotonicNanos()
+            if let event {
+                shared.status.withLock { $0.heardNanos = now }
+                // The rows before a logged schema change cannot be read again once the mirror has been migrated.
+                if case .altered(let table, .some) = event, mayCommit {
+                    guard applier.isBetweenTransactions else { return try applier.apply(.invalidated(table: table)) }
+                    try applier.commit(readFrom: source)
+                }
+                try applier.apply(event)
+            }
             waits = !applier.isBetweenTransactions
-            if !waits, event == nil || clock.monotonicNanos() >= deadline { return }
+            if !waits, event == nil || now >= deadline { return }
         }
     }
 
-    /// A log does not show every change of a schema, and none until the table's next write.
-    func checkSchemas(_ mirrors: [MirroredTable]) throws {
-        for mirror in mirrors where try redescribed(mirror).source != mirror.source {
-            throw MirrorInterruption.needsSnapshot(mirror.id)
-        }
-    }
-
-    /// The mirror with its source as it is now.
-    func redescribed(_ mirror: MirroredTable) throws -> MirroredTable {
-        try blaming(mirror) {
-            guard let table = try source.describe(mirror.source.path) else {
-                throw LeibrixError(.incompatibleSchema, "\(mirror.source.text) no longer exists")
+    /// Deals with the mirror that `body` stopped at, so that the others can go on.
+    func handlingInterruptions(_ body: () throws -> Void) throws {
+        do {
+            do { try body() } catch MirrorInterruption.altered(let id, let alteration) {
+                try migrate(try stored(id), alteration)
+            } catch MirrorInterruption.rejected(let id, let error) {
+                let mirror = try stored(id)
+                if mirror.source.isContinued(by: try blaming(id, { try describe(mirror) })) {
+                    throw MirrorInterruption.failed(id, error)
+                }
+                throw MirrorInterruption.needsSnapshot(id, reason: "\(mirror.source.text) was altered")
             }
-            if let reason = table.incompatibility(with: mirror.source) {
-                throw LeibrixError(.incompatibleSchema, reason, hint: "Drop the mirror and create it again.")
-            }
-            return MirroredTable(table: mirror.table, origin: mirror.origin, source: table)
+        } catch MirrorInterruption.needsSnapshot(let id, let reason) {
+            try leaveLog([id], because: reason)
+        } catch MirrorInterruption.failed(let id, let error) {
+            try stop([id], because: error)
+        } catch let error as LeibrixError where error.code == .changesLost {
+            try loseLog(error)
         }
     }
 
-    /// What is wrong with one table stops that mirror alone.
-    func blaming<T>(_ mirror: MirroredTable, _ body: () throws -> T) throws -> T {
-        let lasting: [ErrorCode] = [.incompatibleSchema, .memoryBudget, .limitExceeded, .constraint]
-        do { return try body() } catch let error as LeibrixError where lasting.contains(error.code) {
-            throw MirrorInterruption.failed(mirror.id, error)
-        }
+    func loseLog(_ error: LeibrixError) throws(LeibrixError) {
+        if try failOver() { return }
+        Log.warning("mirrors.gap", .text("catalog", catalog), .text("error", error.message))
+        let all = followed.map(\.id)
+        if source.repairsGaps { try leaveLog(all, because: error.message) } else { try stop(all, because: error) }
     }
 
-    func stop(_ ids: Set<TableID>, because error: LeibrixError) throws(LeibrixError) {
+    /// Continues at another server, behind the last applied transaction. That server may have ordered transactions
+    /// differently, or have some of its own, so the mirrors are verified.
+    private func failOver() throws(LeibrixError) -> Bool {
+        let followed = followed
+        guard let old = followed.first?.mark, let last = old.lastTransaction(in: engine),
+            let position = try source.position(after: last, movedFrom: old.slot)
+        else { return false }
+        let new = SlotMark(slot: try source.makeSlotName(), catalog: catalog)
         let transaction = try MirrorTransaction(engine)
-        for var mirror in mirrors where ids.contains(mirror.id) {
-            Log.warning("mirrors.stopped", .text("mirror", mirror.table.name), .text("error", error.message))
-            mirror.origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
-            try transaction.storeOrigin(of: mirror)
+        try new.advance(to: position, nil, in: engine, transaction)
+        try new.setLastTransaction(last, in: engine, transaction)
+        for mirror in followed {
+            try transaction.update(mirror.id) {
+                $0.origin.slot = new.slot
+                $0.state.raiseDoubt("its source has failed over")
+            }
         }
         try transaction.commit()
+        Log.info("mirrors.failover", .text("catalog", catalog))
+        return true
+    }
+
+    /// The mirrors keep their rows until their next snapshot, which is taken in the background.
+    func leaveLog(_ ids: [TableID], because reason: String) throws(LeibrixError) {
+        try update(ids) { mirror in
+            guard mirror.isFollowed else { return }
+            Log.info("mirrors.snapshot_due", .text("mirror", mirror.table.name), .text("reason", reason))
+            mirror.state.staleReason = reason
+        }
+    }
+
+    func stop(_ ids: [TableID], because error: LeibrixError) throws(LeibrixError) {
+        try update(ids) { mirror in
+            Log.warning("mirrors.stopped", .text("mirror", mirror.table.name), .text("error", error.message))
+            mirror.origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
+        }
     }
 }
 
 extension TableEngine {
-    func forget(_ mark: SlotMark) throws(LeibrixError) {
-        let transaction = try MirrorTransaction(self)
-        try transaction.base.dropSinkEpoch(mark.name)
-        if sinkEpoch(mark.pauseName) != nil { try transaction.base.dropSinkEpoch(mark.pauseName) }
-        try transaction.commit()
+    /// Of one catalog's mirrors.
+    func isPaused(_ mirrors: [MirroredTable]) -> Bool {
+        mirrors.contains { $0.isRunning && sinkEpoch($0.mark.pauseName) != nil }
     }
 }

@@ -24,8 +24,8 @@ struct BinaryJSON {
         case 0...3: return try container(bytes, isObject: type < 2, word: type & 1 == 0 ? 2 : 4, depth: depth)
         case 4: return [1: "true", 2: "false"][try reader.byte()] ?? "null"
         case 5...10: return try reader.integerText(2 << ((type - 5) / 2), isUnsigned: type & 1 == 0)
-        case 11: return "\(Double(bitPattern: try reader.littleEndian(8)))".filter { $0 != "+" }
-        case 12: return JSON.string(try reader.text(try Self.length(&reader))).text()
+        case 11: return Self.text(Double(bitPattern: try reader.littleEndian(8)))
+        case 12: return Self.quoted(try reader.text(try Self.length(&reader)))
         case 15: return try Self.opaque(try reader.byte(), try reader.take(try Self.length(&reader)))
         default: throw LogReader.malformed
         }
@@ -43,7 +43,7 @@ struct BinaryJSON {
             var item = ""
             if isObject {
                 var key = LogReader(bytes.dropFirst(Int(try keys.littleEndian(word))))
-                item = JSON.string(try key.text(try keys.littleEndian(2))).text() + ": "
+                item = Self.quoted(try key.text(try keys.littleEndian(2))) + ": "
             }
             let type = try entries.byte()
             let isInline = (4...(word == 2 ? 6 : 8)).contains(type)
@@ -60,7 +60,11 @@ struct BinaryJSON {
             return try reader.decimalText(precision: Int(try reader.byte()), scale: Int(try reader.byte()))
         }
         guard [7, 10, 11, 12].contains(type) else {
-            return JSON.string("base64:type\(type):\(Base64.encode(Array(bytes)))").text()
+            // The server breaks lines after 76 characters.
+            let lines = stride(from: 0, to: bytes.count, by: 57).map {
+                Base64.encode(Array(bytes.dropFirst($0).prefix(57)))
+            }
+            return quoted("base64:type\(type):" + lines.joined(separator: "\n"))
         }
         let packed = Int64(bitPattern: try reader.littleEndian(8))
         let (bits, micros) = (Int(packed.magnitude >> 24), Int(packed.magnitude & 0xFF_FFFF))
@@ -69,6 +73,42 @@ struct BinaryJSON {
             ? (packed < 0 ? "-" : "") + PackedTime.time(bits, micros: micros)
             : PackedTime.dateTime(bits, micros: micros)
         return JSON.string(type == 10 ? String(text.prefix(10)) : text).text()
+    }
+
+    /// The shortest digits, with an exponent only below 1e-15, and for whole numbers from 1e15 on.
+    private static func text(_ number: Double) -> String {
+        let parts = "\(number.magnitude)".split(separator: "e")
+        let written = parts[0].filter { $0 != "." }
+        var digits = String(written.drop { $0 == "0" })
+        // The number is 0.DIGITS × 10^point.
+        let point =
+            parts[0].prefix { $0 != "." }.count - (written.count - digits.count)
+            + (parts.count > 1 ? Int(parts[1]) ?? 0 : 0)
+        while digits.last == "0" { digits.removeLast() }
+        let sign = number.sign == .minus ? "-" : ""
+        if digits.isEmpty { return sign + "0.0" }
+        if point < -14 || point > 15 && digits.count <= point {
+            return "\(sign)\(digits.prefix(1))\(digits.count > 1 ? "." : "")\(digits.dropFirst())e\(point - 1)"
+        }
+        if point <= 0 { return sign + "0." + String(repeating: "0", count: -point) + digits }
+        digits += String(repeating: "0", count: max(0, point + 1 - digits.count))
+        return "\(sign)\(digits.prefix(point)).\(digits.dropFirst(point))"
+    }
+
+    private static let escapes: [Unicode.Scalar: String] = [
+        "\"": "\\\"", "\\": "\\\\", "\u{8}": "\\b", "\u{C}": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t",
+    ]
+
+    private static func quoted(_ text: String) -> String {
+        var result = "\""
+        for scalar in text.unicodeScalars {
+            if scalar.value >= 32, scalar != "\"", scalar != "\\" {
+                result.unicodeScalars.append(scalar)
+            } else {
+                result += escapes[scalar] ?? "\\u00\(scalar.value < 16 ? "0" : "")\(String(scalar.value, radix: 16))"
+            }
+        }
+        return result + "\""
     }
 
     /// Seven bits a byte, lowest first.

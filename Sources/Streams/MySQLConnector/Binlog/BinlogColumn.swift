@@ -24,6 +24,7 @@ struct BinlogColumn {
         case decimal = 246
         case blob = 252
         case string = 254
+        case geometry = 255
     }
 
     /// MySQL's latin1 is Windows-1252: these are the bytes 0x80 to 0x9F.
@@ -37,20 +38,45 @@ struct BinlogColumn {
     init(_ number: UInt8, _ type: MySQLType, _ metadata: inout LogReader) throws(LeibrixError) {
         (code, self.type) = (Code(rawValue: number), type)
         switch code {
-        case .float, .double, .timestamp, .dateTime, .time, .json, .blob: first = Int(try metadata.byte())
+        case .float, .double, .timestamp, .dateTime, .time, .json, .blob, .geometry: first = Int(try metadata.byte())
         case .varchar, .bit, .decimal, .string: (first, second) = (Int(try metadata.byte()), Int(try metadata.byte()))
         default: break
         }
     }
 
-    func value(_ reader: inout LogReader) throws(LeibrixError) -> Value {
+    /// Of the length before a text or bytes; nil for other types.
+    private var lengthBytes: Int? {
         switch code {
-        case .varchar: try string(lengthBytes: second > 0 ? 2 : 1, &reader)
-        case .blob: try string(lengthBytes: first, &reader)
+        case .varchar: second > 0 ? 2 : 1
+        case .blob, .geometry: first
         // Two bits of the first byte are the inverted high bits of the length.
-        case .string where type.name != "enum" && type.name != "set":
-            try string(lengthBytes: first & 0x30 == 0x30 ? 1 : 2, &reader)
-        default: try type.value(try text(&reader))
+        case .string where type.name != "enum" && type.name != "set": first & 0x30 == 0x30 ? 1 : 2
+        default: nil
+        }
+    }
+
+    /// `trueLabel` is asked for a label of an ENUM or SET that may be misspelt, by its place.
+    func value(_ reader: inout LogReader, trueLabel: (Int) throws(LeibrixError) -> String) throws(LeibrixError) -> Value
+    {
+        if let lengthBytes { return try string(lengthBytes: lengthBytes, &reader) }
+        guard code == .string else { return try type.value(try text(&reader)) }
+        let number = try reader.littleEndian(second)
+        let chosen = type.arguments.indices.filter { type.name == "enum" ? $0 + 1 == number : number >> $0 & 1 == 1 }
+        let labels = try chosen.map { (place) throws(LeibrixError) -> String in
+            let label = type.arguments[place]
+            return type.characterSet == "utf8mb4" && label.utf8.contains(UInt8(ascii: "?"))
+                ? try trueLabel(place) : label
+        }
+        return .string(labels.joined(separator: ","))
+    }
+
+    func skip(_ reader: inout LogReader) throws(LeibrixError) {
+        if let lengthBytes = code == .json ? first : lengthBytes {
+            try reader.take(try reader.littleEndian(lengthBytes))
+        } else if code == .string {
+            try reader.take(second)
+        } else {
+            _ = try text(&reader)
         }
     }
 
@@ -95,12 +121,6 @@ struct BinlogColumn {
             let bits = Int(try reader.bigEndian(3 + fractionBytes)) - 0x80_0000 << shift
             return (bits < 0 ? "-" : "")
                 + PackedTime.time(abs(bits) >> shift, micros: (abs(bits) & (1 << shift - 1)) * fractionUnit)
-        case .string:
-            let number = try reader.littleEndian(second)
-            let chosen = type.arguments.indices.filter {
-                type.name == "enum" ? $0 + 1 == number : number >> $0 & 1 == 1
-            }
-            return chosen.map { type.arguments[$0] }.joined(separator: ",")
         default: throw LeibrixError(.notSupported, "a column of type \(type.name) has an unknown binlog format")
         }
     }

@@ -5,8 +5,8 @@
 //   rows       id u48 · flags u16 · [size u16 · extra] · count packed · present bits (twice for updates) ·
 //              (null bits · values)…
 //
-// Rows carry no column names. Any statement that mentions a followed table therefore invalidates it, so rows are never
-// read with another layout than the one that wrote them.
+// Rows carry no column names. A statement that changes a followed table's columns therefore interrupts it, so rows are
+// never read with another layout than the one that wrote them.
 internal import Base
 internal import CMariaDB
 internal import Columnar
@@ -28,9 +28,13 @@ struct BinlogDecoder {
         case insert = 30
         case update = 31
         case delete = 32
+        case gtid = 33
+        case anonymousGTID = 34
         case xaPrepare = 38
         case partialUpdate = 39
         case compressedTransaction = 40
+        case taggedGTID = 42
+        case mariaGTID = 162
         case mariaCompressedQuery = 165
         case mariaCompressedInsert = 166
         case mariaCompressedUpdate = 167
@@ -39,18 +43,38 @@ struct BinlogDecoder {
 
     private static let transactionBytesMax: UInt64 = 256 << 20
 
+    /// LOG_EVENT_THREAD_SPECIFIC_F: a name in the statement may be that of a temporary table.
+    private static let usesTemporaryTables: UInt64 = 4
+
+    /// What the log itself does not tell.
+    struct Lookups {
+        /// The tables that an XA transaction changes which was prepared before the stream began. nil if unknown.
+        var prepared: (_ xid: String) throws(LeibrixError) -> Set<Int>?
+        /// A label of an ENUM or SET. nil if unknown.
+        var label: (_ table: Int, _ column: Int, _ place: Int) throws(LeibrixError) -> String?
+    }
+
     private let tables: [FollowedTable]
     private let types: [[MySQLType]]
-    private var position: BinlogPosition
+    private let ignoresCase: Bool
+    /// Without them, only statements are decoded.
+    private let lookups: Lookups?
+    private(set) var position: BinlogPosition
+    private(set) var anchor: LogAnchor?
+    /// Of the last transaction that has begun, and how many have.
+    private(set) var transaction: GlobalTransaction?
+    private(set) var transactionCount = 0
     private var checksumBytes = 0
     /// The followed tables that the open transaction has changed, by the log's id.
     private var mapped: [UInt64: (table: Int, columns: [BinlogColumn])] = [:]
+    /// The same, with those whose rows are skipped.
+    private var touched: Set<Int> = []
+    /// The tables of XA transactions that have ended and are not decided yet.
+    private(set) var prepared: [String: Set<Int>] = [:]
 
-    init(_ tables: [FollowedTable], at position: BinlogPosition) throws(LeibrixError) {
-        (self.tables, self.position) = (tables, position)
-        types = try tables.map { (followed) throws(LeibrixError) in
-            try followed.table.columns.map { (column) throws(LeibrixError) in try MySQLType(column.declared) }
-        }
+    init(_ tables: [FollowedTable], at position: BinlogPosition, ignoresCase: Bool, _ lookups: Lookups?) {
+        (self.tables, self.position, self.ignoresCase, self.lookups) = (tables, position, ignoresCase, lookups)
+        types = tables.map { $0.table.columns.map { MySQLType($0.declared) } }
     }
 
     /// The tables whose snapshots end before the current event does.
@@ -65,9 +89,14 @@ struct BinlogDecoder {
     private mutating func decode(_ event: ArraySlice<UInt8>, isNested: Bool) throws(LeibrixError) -> [ChangeEvent] {
         var reader = LogReader(event)
         let (micros, kind) = (Int64(try reader.littleEndian(4)) * 1_000_000, Kind(rawValue: try reader.byte()))
-        try reader.take(8)
-        let end = try reader.littleEndian(4)
-        try reader.take(2)
+        let server = try reader.littleEndian(4)
+        let (size, end, flags) = (try reader.littleEndian(4), try reader.littleEndian(4), try reader.littleEndian(2))
+        if !isNested, end > size, [.format, .xid, .query, .compressedTransaction].contains(kind) {
+            // The server rewrites parts of a format event; its time is that of the file's creation.
+            let bytes = event.prefix(9) + (kind == .format ? [] : event.dropFirst(19).prefix(256))
+            let digest = bytes.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+            anchor = LogAnchor(position: position.at(end - size).packed, digest: digest ^ digest >> 32)
+        }
         // MariaDB may leave the offset out of the events inside a transaction.
         if !isNested { position.advance(to: end == 0 && kind == .tableMap ? position.offset + 1 : end) }
         switch kind {
@@ -76,46 +105,102 @@ struct BinlogDecoder {
             let offset = try reader.littleEndian(8)
             position = BinlogPosition(file: try reader.text(reader.rest.count), offset: offset)
             return []
+        case .gtid, .anonymousGTID, .taggedGTID, .mariaGTID:
+            transaction = try Self.name(kind, server: server, &reader)
+            transactionCount += 1
+            return []
         case .heartbeat: return mapped.isEmpty ? [commit(nil)] : []
         case .xid: return [commit(micros)]
-        case .query, .loadQuery: return try statement(&reader, micros)
+        case .query: return try statement(&reader, micros, flags: flags)
+        case .loadQuery: return doubts
         case .incident, .mariaCompressedQuery: return wanted.map { .invalidated(table: $0) }
         case .xaPrepare:
-            return mapped.values.map { .unreadable(table: $0.table, reason: "XA transactions cannot be mirrored") }
+            let refusals = mapped.values.map {
+                ChangeEvent.unreadable(table: $0.table, reason: "XA transactions cannot be mirrored")
+            }
+            return refusals + [commit(nil)]
         case .compressedTransaction: return isNested ? [] : try decompress(&reader)
         case .tableMap: return try map(&reader)
         case let kind?:
             guard let (table, columns) = mapped[try reader.littleEndian(6)] else { return [] }
             do throws(LeibrixError) { return try rows(kind, of: table, columns, &reader) } catch {
-                return [.unreadable(table: table, reason: error.message)]
+                switch error.code {
+                case .changesLost: return [.invalidated(table: table)]
+                case .sourceUnavailable, .cancelled, .shuttingDown, .statementTimeout: throw error
+                default: return [.unreadable(table: table, reason: error.message)]
+                }
             }
         }
     }
 
+    /// MySQL: flags u8 · UUID · number u64. MariaDB: number u64 · domain u32.
+    private static func name(_ kind: Kind?, server: UInt64, _ reader: inout LogReader) throws(LeibrixError)
+        -> GlobalTransaction?
+    {
+        if kind == .mariaGTID {
+            let (number, domain) = (try reader.littleEndian(8), try reader.littleEndian(4))
+            return GlobalTransaction(origin: "\(domain)-\(server)", number: number)
+        }
+        guard kind == .gtid else { return nil }
+        let origin = Value.hexadecimal(Array(try reader.take(17).dropFirst()))
+        return GlobalTransaction(origin: origin, number: try reader.littleEndian(8))
+    }
+
     private mutating func commit(_ micros: Int64?) -> ChangeEvent {
-        mapped = [:]
+        (mapped, touched) = ([:], [])
         return .commit(position: position.packed, micros: micros)
     }
 
-    private mutating func statement(_ reader: inout LogReader, _ micros: Int64) throws(LeibrixError) -> [ChangeEvent] {
+    private mutating func statement(_ reader: inout LogReader, _ micros: Int64, flags: UInt64) throws(LeibrixError)
+        -> [ChangeEvent]
+    {
         try reader.take(8)
         let schemaLength = try reader.littleEndian(1)
         try reader.take(2)
-        try reader.take(try reader.littleEndian(2) + schemaLength + 1)
-        let text = try reader.text(reader.rest.count).lowercased()
-        if text == "commit" { return [commit(micros)] }
-        if text.hasPrefix("rollback") { return mapped.values.map { .invalidated(table: $0.table) } }
-        let words = Self.words(text)
-        if ["begin", "savepoint", "analyze", "optimize", "grant", "revoke", "flush"].contains(words.first ?? "") {
+        try reader.take(try reader.littleEndian(2))
+        let schema = try reader.text(schemaLength)
+        try reader.take(1)
+        let isCertain = flags & Self.usesTemporaryTables == 0
+        var events: [ChangeEvent] = []
+        switch LoggedStatement(reader.rest, schema: schema) {
+        case .insideTransaction: return []
+        case .changeRows: return doubts
+        case .commit: return [commit(micros)]
+        case .rollback(let endsTransaction):
+            events = mapped.values.map { .invalidated(table: $0.table) }
+            return endsTransaction ? events + [commit(nil)] : events
+        case .endXA(let xid):
+            prepared[xid] = touched
             return []
+        case .decideXA(let xid, let isCommit):
+            var changed = prepared.removeValue(forKey: xid)
+            if changed == nil, isCommit, let lookups { changed = try lookups.prepared(xid) ?? Set(tables.indices) }
+            if isCommit { events = wanted.filter { changed?.contains($0) == true }.map { .invalidated(table: $0) } }
+        case .harmless: break
+        case .truncate(let name):
+            events = named([name]).map { isCertain ? .truncate(table: $0) : .invalidated(table: $0) }
+        case .alter(let name, var alteration):
+            alteration.position = position.packed
+            events = named([name]).map { isCertain ? .altered(table: $0, alteration) : .invalidated(table: $0) }
+        case .replace(let names): events = named(names).map { .invalidated(table: $0) }
+        case .dropSchema(let name):
+            events = wanted.filter { isSame(name, tables[$0].table.schema) }.map { .invalidated(table: $0) }
         }
-        return wanted.filter { Self.words(tables[$0].table.name.lowercased()).allSatisfy(words.contains) }.map {
-            .invalidated(table: $0)
-        }
+        return touched.isEmpty ? events + [commit(nil)] : events
     }
 
-    private static func words(_ text: String) -> [Substring] {
-        text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
+    private var doubts: [ChangeEvent] {
+        wanted.map { .doubted(table: $0, reason: "a session has logged a statement instead of its rows") }
+    }
+
+    private func named(_ names: [LoggedStatement.Name]) -> [Int] {
+        wanted.filter { table in names.contains { $0.elementsEqual(tables[table].table.path, by: isSame) } }
+    }
+
+    /// A statement is in its client's character set: a name that is not UTF-8 may be any that is not ASCII.
+    private func isSame(_ written: String, _ name: String) -> Bool {
+        if written.unicodeScalars.contains("\u{FFFD}") { return name.utf8.contains { $0 >= 128 } }
+        return ignoresCase ? written.lowercased() == name.lowercased() : written == name
     }
 
     private mutating func map(_ reader: inout LogReader) throws(LeibrixError) -> [ChangeEvent] {
@@ -124,7 +209,9 @@ struct BinlogDecoder {
         let schema = try reader.terminatedText()
         try reader.take(1)
         let path = [schema, try reader.terminatedText()]
-        guard let table = wanted.first(where: { tables[$0].table.path == path }) else { return [] }
+        guard let table = tables.firstIndex(where: { $0.table.path == path }) else { return [] }
+        touched.insert(table)
+        guard lookups != nil, wanted.contains(table) else { return [] }
         let codes = try reader.take(try reader.packed())
         guard codes.count == types[table].count else {
             return [
@@ -159,9 +246,18 @@ struct BinlogDecoder {
             throw LeibrixError(.notSupported, "a row was logged without binlog_row_image = FULL")
         }
         func image() throws(LeibrixError) -> [Value?] {
-            try zip(columns, try reader.bits(columns.count)).map { (column, isNull) throws(LeibrixError) in
-                isNull ? Value.null : try column.value(&reader)
+            var values = [Value?](repeating: Value.null, count: columns.count)
+            for (column, isNull) in try reader.bits(columns.count).enumerated() where !isNull {
+                guard tables[table].table.columns[column].isMirrored else {
+                    try columns[column].skip(&reader)
+                    continue
+                }
+                values[column] = try columns[column].value(&reader) { (place) throws(LeibrixError) -> String in
+                    if let label = try lookups?.label(table, column, place) { return label }
+                    throw LeibrixError(.changesLost, "no row has this label any more")
+                }
             }
+            return values
         }
         var events: [ChangeEvent] = []
         while !reader.rest.isEmpty {
@@ -172,7 +268,7 @@ struct BinlogDecoder {
 
     /// (field packed · length packed · value packed)… 0 | zstd. Field 3 is the uncompressed size.
     private mutating func decompress(_ reader: inout LogReader) throws(LeibrixError) -> [ChangeEvent] {
-        if wanted.isEmpty { return [] }
+        if tables.isEmpty { return [] }
         var size: UInt64 = 0
         while case let field = try reader.packed(), field != 0 {
             var value = LogReader(try reader.take(try reader.packed()))

@@ -15,39 +15,40 @@ struct PgOutputDecoder {
     /// From 1970 to 2000.
     private static let epochMicros: Int64 = 946_684_800_000_000
 
-    let tables: [FollowedTable]
+    private let tables: [FollowedTable]
+    private let end: UInt64
     private let numbers: [UInt64: Int]
-    /// Tables whose last description in the log has the expected columns.
-    private var matching: Set<Int> = []
+    /// For each column in a table's last description in the log, its place today. None if the description is unknown.
+    private var places: [Int: [Int?]] = [:]
     /// Where the open transaction commits.
     private var commitLSN: UInt64?
+    private(set) var hasEnded = false
 
-    init(_ tables: [FollowedTable]) {
-        self.tables = tables
+    init(_ tables: [FollowedTable], until end: UInt64? = nil) {
+        (self.tables, self.end) = (tables, end ?? .max)
         numbers = Dictionary(zip(tables.map(\.table.oid), tables.indices)) { $1 }
     }
 
     mutating func events(in message: [UInt8]) throws(LeibrixError) -> [ChangeEvent] {
         var reader = LogReader(message[...])
         if try reader.byte() == UInt8(ascii: "k") {
-            return commitLSN == nil ? [.commit(position: try reader.bigEndian(8), micros: nil)] : []
+            return commitLSN == nil ? [progress(to: try reader.bigEndian(8), micros: nil)] : []
         }
         try reader.take(24)
         let kind = UnicodeScalar(try reader.byte())
         switch kind {
-        case "B": commitLSN = try reader.bigEndian(8)
+        case "B":
+            commitLSN = try reader.bigEndian(8)
+            if commitLSN ?? 0 >= end { return [progress(to: end, micros: nil)] }
         case "C":
             commitLSN = nil
             try reader.take(9)
-            return [
-                .commit(
-                    position: try reader.bigEndian(8),
-                    micros: Int64(bitPattern: try reader.bigEndian(8)) &+ Self.epochMicros)
-            ]
+            let position = try reader.bigEndian(8)
+            return [progress(to: position, micros: Int64(bitPattern: try reader.bigEndian(8)) &+ Self.epochMicros)]
         case "R": try relation(&reader)
         case "I", "U", "D":
             guard let table = try wantedTable(&reader) else { break }
-            guard matching.contains(table) else { return [.invalidated(table: table)] }
+            guard places[table] != nil else { return [.altered(table: table, nil)] }
             do throws(LeibrixError) { return [try row(of: table, isUpdate: kind == "U", &reader)] } catch {
                 return [.unreadable(table: table, reason: error.message)]
             }
@@ -63,6 +64,11 @@ struct PgOutputDecoder {
         return []
     }
 
+    private mutating func progress(to position: UInt64, micros: Int64?) -> ChangeEvent {
+        hasEnded = position >= end
+        return .commit(position: min(position, end), micros: micros)
+    }
+
     private func wantedTable(_ reader: inout LogReader) throws(LeibrixError) -> Int? {
         numbers[try reader.bigEndian(4)].flatMap { commitLSN ?? 0 >= tables[$0].after ? $0 : nil }
     }
@@ -71,39 +77,53 @@ struct PgOutputDecoder {
         guard let table = numbers[try reader.bigEndian(4)] else { return }
         for _ in 0..<2 { _ = try reader.terminatedText() }
         try reader.take(1)
-        var columns: [[String]] = []
+        let described = tables[table].table
+        var found: [Int?] = []
+        places[table] = nil
         for _ in 0..<(try reader.bigEndian(2)) {
             try reader.take(1)
             let (name, type, modifier) = (try reader.terminatedText(), try reader.bigEndian(4), try reader.bigEndian(4))
-            columns.append([name, "\(type) \(Int32(truncatingIfNeeded: modifier))"])
+            let declared = "\(type) \(Int32(truncatingIfNeeded: modifier))"
+            let known = (described.columns + described.formerColumns).first {
+                $0.name == name && $0.declared == declared
+            }
+            guard let known else { return }
+            found.append(described.columns.firstIndex { $0.number == known.number })
         }
-        if columns == tables[table].table.columns.map({ [$0.name, $0.declared] }) {
-            matching.insert(table)
-        } else {
-            matching.remove(table)
-        }
+        let isComplete = described.columns.indices.allSatisfy { found.contains($0) || described.columns[$0].isAdded }
+        if isComplete { places[table] = found }
     }
 
     private func row(of table: Int, isUpdate: Bool, _ reader: inout LogReader) throws(LeibrixError) -> ChangeEvent {
         var (old, new): ([Value?]?, [Value?]?)
         while !reader.rest.isEmpty {
             let isNew = try reader.byte() == UInt8(ascii: "N")
-            let values = try tuple(tables[table].table.columns, &reader)
+            let values = try tuple(tables[table].table.columns, places[table] ?? [], &reader)
             if isNew { new = values } else { old = values }
         }
         // An update that keeps the key sends no old tuple.
         return .row(table: table, old: isUpdate ? old ?? new : old, new: new)
     }
 
-    private func tuple(_ columns: [SourceTable.Column], _ reader: inout LogReader) throws(LeibrixError) -> [Value?] {
-        guard try reader.bigEndian(2) == columns.count else { throw LogReader.malformed }
-        return try columns.map { (column) throws(LeibrixError) -> Value? in
+    private func tuple(_ columns: [SourceTable.Column], _ places: [Int?], _ reader: inout LogReader)
+        throws(LeibrixError)
+        -> [Value?]
+    {
+        guard try reader.bigEndian(2) == places.count else { throw LogReader.malformed }
+        var values = [Value?](repeating: Value.null, count: columns.count)
+        for place in places {
+            let place = place.flatMap { columns[$0].isMirrored ? $0 : nil }
             switch UnicodeScalar(try reader.byte()) {
-            case "n": Value.null
-            case "u": Value?.none
-            case "t": try column.value(postgres: try reader.text(try reader.bigEndian(4)))
+            case "n": break
+            case "u": if let place { values[place] = Value?.none }
+            case "t":
+                let bytes = try reader.take(try reader.bigEndian(4))
+                if let place {
+                    values[place] = try columns[place].value(postgres: String(decoding: bytes, as: UTF8.self))
+                }
             default: throw LogReader.malformed
             }
         }
+        return values
     }
 }

@@ -7,19 +7,26 @@ package import Mirrors
 internal import Platform
 
 package final class PostgresChangeSource: ChangeSource {
-    private static let statusNanos: UInt64 = 1_000_000_000
+    private static let controlSilenceSeconds = 30
+    /// A server that decodes a large transaction of other tables answers rarely.
+    private static let replicationSilenceSeconds = 120
+    private static let controlLockWaitMS = 500
+    private static let probeNanos: UInt64 = 250_000_000
 
     package let repairsGaps = true
+    package let anchor: LogAnchor? = nil
+    package let lastTransaction: GlobalTransaction? = nil
     private let address: PostgresAddress
     private let check: CancellationCheck
-    private var control: LibPQConnection?
-    /// Holds the snapshot, or the stream.
-    private var replication: LibPQConnection?
+    private var control: SourceConnection?
+    private var snapshot: SourceConnection?
+    private var stream: SourceConnection?
     private var slot = ""
     private var decoder = PgOutputDecoder([])
     private var events: ArraySlice<ChangeEvent> = []
+    /// Zero confirms nothing.
     private var confirmed: UInt64 = 0
-    private var statusDue: UInt64 = 0
+    private var status: (due: UInt64, period: UInt64) = (0, 0)
 
     package init(_ catalog: CatalogSpec, check: @escaping CancellationCheck) {
         address = PostgresAddress(
@@ -27,57 +34,94 @@ package final class PostgresChangeSource: ChangeSource {
         self.check = check
     }
 
-    private func connection() throws(LeibrixError) -> LibPQConnection {
-        if let control { return control }
-        let new = try LibPQConnection(address, check: check)
-        control = new
-        return new
+    private func withControl<T>(_ body: (SourceConnection) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        if control == nil {
+            let new = try SourceConnection(
+                address, isReplication: false, silenceSeconds: Self.controlSilenceSeconds, check: check)
+            // The planner overestimates recursive queries, and would compile them each time.
+            try new.rows("SET lock_timeout = \(Self.controlLockWaitMS); SET jit = off")
+            control = new
+        }
+        // After an error the connection is not kept.
+        guard let connection = control.take() else { throw LogReader.malformed }
+        let result = try body(connection)
+        control = connection
+        return result
     }
 
-    /// The first column of a result, without its NULLs.
+    /// The first column of a result.
     @discardableResult
     private func ask(_ sql: String) throws(LeibrixError) -> [String] {
-        try connection().rows(sql).compactMap { $0.first ?? nil }
+        try withControl { (connection) throws(LeibrixError) in try connection.rows(sql).map { $0[0] } }
     }
 
-    package func describe(_ name: [String]) throws(LeibrixError) -> SourceTable? {
-        try connection().describe(schema: name.count > 1 ? name[0] : "public", name: name[name.count - 1])
+    package func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable? {
+        try withControl { (connection) throws(LeibrixError) in
+            try connection.describe(
+                schema: name.count > 1 ? name[0] : "public", name: name[name.count - 1], publication: slot)
+        }
     }
+
+    /// The log has no DDL.
+    package func schemaHorizon() -> UInt64? { nil }
+    package func isAltered(_ table: SourceTable, after position: UInt64) -> Bool { false }
 
     package func makeSlotName() -> String { "leibrix_" + Value.hexadecimal(Random.bytes(8)) }
 
-    package func beginSnapshot(of tables: [SourceTable], slot: String, isNew: Bool) throws(LeibrixError) -> UInt64 {
+    package func beginSnapshot(of tables: [SourceTable], slot: String, isNew: Bool, waitMS: Int) throws(LeibrixError)
+        -> UInt64
+    {
+        snapshot = nil
+        let connection = try SourceConnection(
+            address, isReplication: true, silenceSeconds: Self.replicationSilenceSeconds + waitMS / 1_000, check: check)
+        // The server itself has to give up: while it waits for a lock, it does not notice that its client has gone.
+        try connection.rows("SET row_security = off; SET statement_timeout = 0; SET lock_timeout = \(waitMS)")
         // The publication comes first: the log is decoded with the catalog as it was at each position.
-        if isNew { try ask("CREATE PUBLICATION \(slot) WITH (publish_via_partition_root = true)") }
-        let published = try published(in: slot)
-        for table in tables where !published.contains(table.oid) {
-            try ask("ALTER PUBLICATION \(slot) ADD TABLE \(table.relation)")
+        if isNew, try ask("SELECT 1 FROM pg_publication WHERE pubname = '\(slot)'").isEmpty {
+            try ask("CREATE PUBLICATION \(slot) WITH (publish_via_partition_root = true)")
         }
-        let connection = try LibPQConnection(address, isReplication: true, check: check)
-        replication = connection
-        try connection.rows("SET row_security = off; SET statement_timeout = 0")
+        try checkPublication(slot)
+        let published = try published(in: slot)
+        for table in tables where published[table.oid] == nil {
+            try connection.rows("ALTER PUBLICATION \(slot) ADD TABLE \(table.relation)")
+        }
         try connection.rows("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ")
         // Only a new slot gives a snapshot with its exact position.
         let name = isNew ? slot : makeSlotName() + " TEMPORARY"
         let made = try connection.rows("CREATE_REPLICATION_SLOT \(name) LOGICAL pgoutput USE_SNAPSHOT")
-        let halves = (made.first?.dropFirst().first ?? nil)?.split(separator: "/").compactMap { UInt64($0, radix: 16) }
+        let halves = made.first?.dropFirst().first?.split(separator: "/").compactMap { UInt64($0, radix: 16) }
         guard let halves, halves.count == 2 else { throw LogReader.malformed }
+        snapshot = connection
         return halves[0] << 32 | halves[1]
     }
 
     package func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
-        let list = table.columns.map { sqlIdentifier($0.name) }.joined(separator: ", ")
-        try replication?.query("SELECT \(list) FROM \(table.relation)") { (texts) throws(LeibrixError) in
+        guard let snapshot else { throw LeibrixError(.internal, "a table was scanned without a snapshot") }
+        let list = table.columns.map { $0.isMirrored ? sqlIdentifier($0.name) : "NULL" }.joined(separator: ", ")
+        let process = try snapshot.rows("SELECT pg_backend_pid()").first.flatMap { Int($0[0]) } ?? 0
+        let waiters = "SELECT 1 FROM pg_locks WHERE NOT granted AND \(process) = ANY (pg_blocking_pids(pid))"
+        var probeDue = Clock.system.monotonicNanos() + Self.probeNanos
+        try snapshot.query("SELECT \(list) FROM \(table.relation)") { (texts) throws(LeibrixError) in
             guard texts.count == table.columns.count else { throw LogReader.malformed }
             try row(
                 try zip(table.columns, texts).map { (column, text) throws(LeibrixError) in
                     try text.map(column.value(postgres:)) ?? .null
                 })
+            guard Clock.system.monotonicNanos() >= probeDue else { return }
+            guard try ask(waiters).isEmpty else { throw .scanYielded }
+            probeDue = Clock.system.monotonicNanos() + Self.probeNanos
         }
     }
 
-    package func follow(_ tables: [FollowedTable], slot: String, after position: UInt64) throws(LeibrixError) {
-        (replication, self.slot, decoder, events, confirmed) = (nil, slot, PgOutputDecoder(tables), [], position)
+    package func endSnapshot() { snapshot = nil }
+
+    package func follow(_ tables: [FollowedTable], slot: String, _ range: LogRange) throws(LeibrixError) {
+        let position = range.after
+        (stream, self.slot, decoder, events, confirmed) = (
+            nil, slot, PgOutputDecoder(tables, until: range.until), [], 0
+        )
+        // Keepalives tell that the end of a range is reached, and others wait for that.
+        status = (0, range.until == nil ? 1_000_000_000 : 20_000_000)
         try waitUntilInactive(slot)
         let usable = try ask(
             """
@@ -87,22 +131,20 @@ package final class PostgresChangeSource: ChangeSource {
         if usable.isEmpty {
             throw LeibrixError(.changesLost, "replication slot \(slot) is missing, invalidated, or at another position")
         }
-        for oid in try checkPublication() {
-            for name in try ask("SELECT \(oid)::regclass") {
-                try ask("ALTER PUBLICATION \(slot) DROP TABLE ONLY \(name)")
-            }
-        }
+        try checkPublication(slot)
+        if range.until == position { return }
         let start = [position >> 32, position & 0xFFFF_FFFF].map { String($0, radix: 16) }.joined(separator: "/")
-        replication = try LibPQConnection(address, isReplication: true, check: check)
-        try replication?.rows(
+        stream = try SourceConnection(
+            address, isReplication: true, silenceSeconds: Self.replicationSilenceSeconds, check: check)
+        try stream?.rows(
             "START_REPLICATION SLOT \(slot) LOGICAL \(start) (proto_version '1', publication_names '\(slot)')")
     }
 
     package func next(waits: Bool) throws(LeibrixError) -> ChangeEvent? {
-        while events.isEmpty {
+        while events.isEmpty, !decoder.hasEnded {
             // Also inside a long transaction, or the server would time the connection out.
-            if Clock.system.monotonicNanos() >= statusDue { try confirm(confirmed) }
-            guard let message = try replication?.copyData(waits: waits) else { return nil }
+            if Clock.system.monotonicNanos() >= status.due { try confirm(confirmed) }
+            guard let message = try stream?.receive(waits: waits) else { return nil }
             events = try decoder.events(in: message)[...]
         }
         return events.popFirst()
@@ -110,43 +152,63 @@ package final class PostgresChangeSource: ChangeSource {
 
     /// r · written u64 · flushed u64 · applied u64 · time u64 · 1, which asks for a keepalive
     package func confirm(_ position: UInt64) throws(LeibrixError) {
-        (confirmed, statusDue) = (position, Clock.system.monotonicNanos() + Self.statusNanos)
+        (confirmed, status.due) = (position, Clock.system.monotonicNanos() + status.period)
         let numbers = [position, position, position, 0].flatMap { number in
             (1...8).map { UInt8(truncatingIfNeeded: number >> (64 - 8 * $0)) }
         }
-        try replication?.putCopyData([UInt8(ascii: "r")] + numbers + [1])
+        try stream?.send([UInt8(ascii: "r")] + numbers + [1])
     }
 
     package func bytes(after position: UInt64) throws(LeibrixError) -> Int64 {
-        _ = try checkPublication()
+        try checkPublication(slot)
         return try ask("SELECT greatest(0, pg_current_wal_flush_lsn() - '0/0' - \(position))").first.flatMap {
             Int64($0)
         } ?? 0
     }
 
+    package func position(after transaction: GlobalTransaction, movedFrom slot: String) -> UInt64? { nil }
+
+    package func endFollowing() { stream = nil }
+
+    package func capture(only tables: [SourceTable], slot: String) throws(LeibrixError) {
+        for (oid, name) in try published(in: slot) where !tables.contains(where: { $0.oid == oid }) {
+            do throws(LeibrixError) { try ask("ALTER PUBLICATION \(slot) DROP TABLE ONLY \(name)") } catch {
+                // Somebody has the table locked: the next check tries again.
+                guard error.code == .lockNotAvailable else { throw error }
+            }
+        }
+    }
+
+    /// The publication goes first, since it is what can make the source refuse writes.
     package func dropSlot(_ slot: String) throws(LeibrixError) {
+        try ask("DROP PUBLICATION IF EXISTS \(slot)")
         try waitUntilInactive(slot)
         try ask("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '\(slot)'")
-        try ask("DROP PUBLICATION IF EXISTS \(slot)")
     }
 
-    package func close() { (control, replication) = (nil, nil) }
+    package func close() { (control, snapshot, stream) = (nil, nil, nil) }
 
-    private func published(in slot: String) throws(LeibrixError) -> Set<UInt64> {
-        let found = try connection().rows(
-            "SELECT prrelid FROM pg_publication p LEFT JOIN pg_publication_rel ON prpubid = p.oid WHERE pubname = '\(slot)'"
-        )
-        if found.isEmpty { throw LeibrixError(.changesLost, "publication \(slot) was dropped") }
-        return Set(found.joined().compactMap { $0.flatMap { UInt64($0) } })
-    }
-
-    /// Returns the published tables that nobody follows any more.
-    private func checkPublication() throws(LeibrixError) -> Set<UInt64> {
-        let (published, followed) = (try published(in: slot), decoder.tables.map(\.table.oid))
-        guard published.isSuperset(of: followed) else {
-            throw LeibrixError(.changesLost, "a table was removed from publication \(slot)")
+    /// The names of a publication's tables, by OID.
+    private func published(in slot: String) throws(LeibrixError) -> [UInt64: String] {
+        let found = try withControl { (connection) throws(LeibrixError) in
+            try connection.rows(
+                """
+                SELECT prrelid, prrelid::regclass FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid
+                WHERE pubname = '\(slot)'
+                """, width: 2)
         }
-        return published.subtracting(followed)
+        return Dictionary(found.map { (UInt64($0[0]) ?? 0, $0[1]) }) { $1 }
+    }
+
+    private func checkPublication(_ slot: String) throws(LeibrixError) {
+        let whole = try ask(
+            """
+            SELECT 1 FROM pg_publication p WHERE pubname = '\(slot)'
+            AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot AND NOT EXISTS (
+              SELECT FROM pg_publication_rel r WHERE prpubid = p.oid
+              AND coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NOT NULL)
+            """)
+        if whole.isEmpty { throw LeibrixError(.changesLost, "publication \(slot) was dropped or restricted") }
     }
 
     /// The server takes a moment to notice that the last connection is closed.

@@ -1,50 +1,9 @@
-// A source table's description and values. Snapshot and log both give PostgreSQL's text, and share one conversion.
+// A source table's types and values. Snapshot and log both give PostgreSQL's text, and share one conversion.
 internal import Base
 internal import Catalog
 internal import Columnar
 internal import Mirrors
 internal import PostgresInput
-
-extension LibPQConnection {
-    /// The identity is the table's OID, then what else changes its rows without a trace in the log: the numbers of
-    /// its columns and the files of its partitions.
-    func describe(schema: String, name: String) throws(LeibrixError) -> SourceTable? {
-        let found = try rows(
-            """
-            SELECT c.oid, c.relkind::text || c.relpersistence::text, c.relreplident,
-              (SELECT md5(string_agg(pg_relation_filenode(relid)::text, ',' ORDER BY relid))
-               FROM pg_partition_tree(c.oid) WHERE isleaf AND level > 0),
-              a.attnum, a.attname, a.atttypid || ' ' || a.atttypmod, coalesce(nullif(t.typbasetype, 0), t.oid),
-              greatest(a.atttypmod, t.typtypmod), i.indnkeyatts,
-              array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum)
-            FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-            JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
-            JOIN pg_type t ON t.oid = a.atttypid
-            LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indimmediate
-              AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
-            WHERE n.nspname = \(sqlString(schema)) AND c.relname = \(sqlString(name)) ORDER BY a.attnum
-            """
-        ).map { $0.map { $0 ?? "" } }
-        guard let first = found.first else { return nil }
-        guard found.allSatisfy({ $0.count == 11 }), ["rp", "pp"].contains(first[1]) else {
-            throw LeibrixError(
-                .incompatibleSchema, "\(schema).\(name) is not a logged table",
-                hint: "CREATE DATASET reads views and unlogged tables.")
-        }
-        let key = found.compactMap { row in Int(row[10]).map { ($0, row[5]) } }.sorted(by: <).map(\.1)
-        // Publishing such a table would make the source refuse its own UPDATE and DELETE.
-        guard key.count == Int(first[9]) || key.isEmpty && first[1] == "rp" && first[2] == "f" else {
-            throw LeibrixError(
-                .incompatibleSchema, "\(schema).\(name) has no usable replica identity",
-                hint: "Give it a primary key, or REPLICA IDENTITY FULL.")
-        }
-        let columns = found.map {
-            SourceTable.Column(name: $0[5], declared: $0[6], oid: UInt32($0[7]) ?? 0, modifier: Int(Int32($0[8]) ?? -1))
-        }
-        let identity = ([first[0], first[1], first[3]] + found.map { $0[4] }).joined(separator: " ")
-        return SourceTable(schema: schema, name: name, identity: identity, columns: columns, key: key)
-    }
-}
 
 extension SourceTable {
     var oid: UInt64 { UInt64(identity.prefix { $0 != " " }) ?? 0 }
@@ -54,7 +13,7 @@ extension SourceTable {
 }
 
 extension SourceTable.Column {
-    fileprivate init(name: String, declared: String, oid: UInt32, modifier: Int) {
+    init(name: String, declared: String, oid: UInt32, modifier: Int) {
         let type = Self.stored(PostgresType[oid]?.dataType, modifier: modifier)
         self.init(
             name: name, type: type, declared: declared, paddedLength: oid == 1042 && modifier > 4 ? modifier - 4 : nil)
@@ -82,11 +41,18 @@ extension SourceTable.Column {
         if type.base == .varchar { return .string(text) }
         if type == .integer || type == .bigInt, let number = Int64(text) { return .integer(number) }
         do throws(LeibrixError) {
+            if case .list = type, text.hasPrefix("[") {
+                throw LeibrixError(.notSupported, "an array does not start at index 1")
+            }
+            if type == .interval, text.hasSuffix("infinity") {
+                throw LeibrixError(.notSupported, "an interval is infinite")
+            }
             let value = try ValueInput(zone: .utc).value(text, type)
             if case .list(let items) = value, case .list? = items.first {
                 throw LeibrixError(.notSupported, "an array has more than one dimension")
             }
-            return value
+            // The log may have rows from before the column was widened.
+            return value.widened(to: type)
         } catch {
             throw LeibrixError(
                 .incompatibleSchema, "column \"\(name)\" has a value that cannot be mirrored: \(error.message)")

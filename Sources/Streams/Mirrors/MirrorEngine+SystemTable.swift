@@ -1,0 +1,76 @@
+internal import Base
+package import Catalog
+internal import Columnar
+internal import Platform
+internal import TableEngine
+
+extension MirrorEngine {
+    /// leibrix.mirrors
+    package func systemTable(tenant: String) -> SystemTable {
+        let texts = ["tenant", "schema", "mirror", "catalog", "source", "slot", "state", "error"].map {
+            DataType.Field($0, .varchar)
+        }
+        let numbers = ["position", "lag_bytes", "lag_ms"].map { DataType.Field($0, .bigInt) }
+        let verification = [
+            DataType.Field("verify_interval", .varchar), DataType.Field("verified_at", .timestampTZ),
+            DataType.Field("verify_result", .varchar), DataType.Field("verify_error", .varchar),
+        ]
+        return SystemTable(schema: "leibrix", name: "mirrors", columns: texts + numbers + verification) {
+            [weak self] () throws(LeibrixError) in
+            guard let self else { return [] }
+            let all = MirroredTable.all(in: tables.catalog)
+            return all.map { mirror in
+                let names = [tenant, mirror.table.schema, mirror.table.name, mirror.origin.catalog, mirror.source.text]
+                let isPaused = self.tables.isPaused(all.filter { $0.origin.catalog == mirror.origin.catalog })
+                return names.map(Value.string) + self.progress(of: mirror, isPaused: isPaused)
+                    + self.verification(of: mirror)
+            }
+        }
+    }
+
+    private func progress(of mirror: MirroredTable, isPaused: Bool) -> [Value] {
+        let status = isPaused && mirror.isRunning ? MirrorStatus(state: .paused) : status(of: mirror)
+        let position = mirror.isFollowed ? tables.sinkEpoch(mirror.mark.name) : nil
+        return [
+            .optional(mirror.isRunning ? mirror.origin.slot : nil), .string(status.state.rawValue.uppercased()),
+            .optional(status.error), .optional(position.map { Int64(clamping: $0) }), .optional(status.lagBytes),
+            .optional(status.lagMicros.map { $0 / 1_000 }),
+        ]
+    }
+
+    private func status(of mirror: MirroredTable) -> MirrorStatus {
+        if let failure = mirror.origin.failure { return MirrorStatus(state: .stopped, error: failure) }
+        if let reason = mirror.state.staleReason {
+            guard let failure = taskFailure(of: mirror) else {
+                return MirrorStatus(state: .snapshotting, error: "it waits for a snapshot: \(reason)")
+            }
+            return MirrorStatus(state: .retrying, error: failure)
+        }
+        var status = state(of: mirror.origin.catalog)?.status.withLock { $0 } ?? MirrorStatus()
+        guard status.state == .streaming else { return status }
+        let silence = Clock.system.monotonicNanos() - status.heardNanos
+        if silence > MirrorLimits.silenceNanos {
+            return MirrorStatus(
+                state: .retrying, error: "the source has not been heard from for \(silence / 1_000_000_000) s")
+        }
+        status.error = mirror.state.doubt.map { "it may differ from its source until it is verified: \($0)" }
+        return status
+    }
+
+    private func taskFailure(of mirror: MirroredTable) -> String? {
+        state(of: mirror.origin.catalog)?.failures.withLock { $0[mirror.id] }
+    }
+
+    private func verification(of mirror: MirroredTable) -> [Value] {
+        let last = mirror.state.verification
+        var error = mirror.isFollowed ? taskFailure(of: mirror).map { "it could not be verified: \($0)" } : nil
+        if let last, last.result == .different {
+            error =
+                "it differs from its source in \(last.differentRanges) key ranges. VERIFY MIRROR … REPAIR reloads them."
+        }
+        return [
+            .optional(mirror.state.verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description }),
+            .optional(micros: last?.micros), .optional(last?.result.rawValue.uppercased()), .optional(error),
+        ]
+    }
+}

@@ -1,0 +1,54 @@
+internal import Catalog
+
+/// Decides which snapshot or verification runs next in the background. Pure.
+struct TaskSchedule {
+    struct Task: Sendable, Equatable {
+        var ids: [TableID]
+        var isVerification: Bool
+    }
+
+    private struct Backoff {
+        var failures = 0
+        var untilNanos: UInt64 = 0
+    }
+
+    private var snapshots: [TableID: Backoff] = [:]
+    private var verifications: [TableID: Backoff] = [:]
+
+    mutating func next(of mirrors: [MirroredTable], nanos: UInt64, micros: Int64) -> Task? {
+        let stale = mirrors.filter { $0.isRunning && !$0.isFollowed }.map(\.id)
+        snapshots = snapshots.filter { stale.contains($0.key) }
+        verifications = verifications.filter { entry in mirrors.contains { $0.id == entry.key } }
+        // Together they come back at one moment of the source. After a failure one must not hold up the others.
+        let untried = stale.filter { snapshots[$0] == nil }
+        if !untried.isEmpty { return Task(ids: untried, isVerification: false) }
+        let waiting = snapshots.filter { $0.value.untilNanos <= nanos }
+        if let id = waiting.min(by: { $0.value.untilNanos < $1.value.untilNanos })?.key {
+            return Task(ids: [id], isVerification: false)
+        }
+        let due = mirrors.filter { mirror in
+            let elapsedMS = (micros - mirror.state.provenMicros) / 1_000
+            return mirror.isFollowed && verifications[mirror.id]?.untilNanos ?? 0 <= nanos
+                && (mirror.state.doubt != nil || elapsedMS >= mirror.state.verifyIntervalMS ?? .max)
+        }
+        return due.min { $0.state.provenMicros < $1.state.provenMicros }.map {
+            Task(ids: [$0.id], isVerification: true)
+        }
+    }
+
+    mutating func ended(_ task: Task, hasFailed: Bool, _ nanos: ClosedRange<UInt64>) {
+        for id in task.ids {
+            let failures =
+                hasFailed ? min(((task.isVerification ? verifications : snapshots)[id]?.failures ?? 0) + 1, 7) : 0
+            guard task.isVerification else {
+                let waitMS = min(MirrorLimits.retryMS.lowerBound << failures, MirrorLimits.retryMS.upperBound)
+                snapshots[id] =
+                    hasFailed
+                    ? Backoff(failures: failures, untilNanos: nanos.upperBound + UInt64(waitMS) * 1_000_000) : nil
+                continue
+            }
+            let rest = max(MirrorLimits.verifyRestNanos << UInt64(failures), 10 * (nanos.upperBound - nanos.lowerBound))
+            verifications[id] = Backoff(failures: failures, untilNanos: nanos.upperBound + rest)
+        }
+    }
+}

@@ -1,0 +1,48 @@
+internal import Analyzer
+internal import Base
+internal import Columnar
+internal import SQLPlanning
+
+/// A mirror's WHERE clause. It is evaluated here: a filter in a publication would make the source refuse updates.
+final class RowFilter {
+    private static let clocks = ["now", "transaction_timestamp", "current_timestamp", "localtimestamp", "current_date"]
+
+    private let program: ScalarProgram
+    private var frame = ScalarFrame()
+
+    /// nil without a condition. Rows have the values of `columns`. Throws `incompatibleSchema`.
+    init?(_ condition: String?, columns: [SourceTable.Column]) throws(LeibrixError) {
+        guard let condition else { return nil }
+        let scope = ScalarScope(columns: columns.map { ScalarScope.Column($0.name, $0.type) })
+        guard condition.utf8.count <= MirrorLimits.filterBytesMax, let expression = Expression(stored: condition),
+            !expression.contains(where: { Self.readsClock($0, scope) }),
+            let program = ScalarProgram.bind(expression, in: scope), program.type == .boolean
+        else {
+            throw LeibrixError(
+                .incompatibleSchema, "the WHERE clause is no condition that a mirror can evaluate on its columns",
+                hint:
+                    "Use mirrored columns, constants, comparisons, IN, LIKE, CASE and simple functions, in up to 16 KB; "
+                    + "no subquery or now().")
+        }
+        self.program = program
+    }
+
+    private static func readsClock(_ expression: Expression, _ scope: ScalarScope) -> Bool {
+        switch expression.kind {
+        case .call(let call): clocks.contains(call.name.lowercased())
+        case .column(let path): scope.column(path) == nil
+        default: false
+        }
+    }
+
+    /// The places of the columns that it reads.
+    var columns: [Int] { program.columns }
+
+    func admits(_ row: [Value]) throws(LeibrixError) -> Bool {
+        do throws(LeibrixError) {
+            return try program.evaluate(ScalarArrayRow(row.map { Scalar($0) }), ScalarContext(), &frame).isTrue
+        } catch {
+            throw LeibrixError(.incompatibleSchema, "the WHERE clause fails for a row: \(error.message)")
+        }
+    }
+}

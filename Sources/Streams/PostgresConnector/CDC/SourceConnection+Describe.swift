@@ -1,0 +1,158 @@
+// A table's description, from the system catalogs alone: these queries take no lock on the table, so DDL that waits at
+// the source holds up no mirror.
+internal import Base
+internal import Catalog
+internal import Mirrors
+
+extension SourceConnection {
+    /// The identity is the table's OID, its kind, and the files of its partitions, which change its rows without a trace
+    /// in the log.
+    func describe(schema: String, name: String, publication: String) throws(LeibrixError) -> SourceTable? {
+        let found = try rows(
+            """
+            SELECT c.oid, c.relkind::text || c.relpersistence::text, c.relreplident, pg_relation_filenode(c.oid),
+              a.attnum, a.attname, a.atttypid || ' ' || a.atttypmod, coalesce(nullif(t.typbasetype, 0), t.oid),
+              greatest(a.atttypmod, t.typtypmod), i.indnkeyatts,
+              array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum),
+              a.attnotnull OR a.atthasdef OR a.atthasmissing, a.xmin
+            FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+            JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
+            JOIN pg_type t ON t.oid = a.atttypid
+            LEFT JOIN pg_index i ON \(Self.isIdentityIndex)
+            WHERE n.nspname = \(sqlString(schema)) AND c.relname = \(sqlString(name)) ORDER BY a.attnum
+            """, width: 13)
+        guard let first = found.first, let oid = UInt32(first[0]) else { return nil }
+        guard ["rp", "pp"].contains(first[1]) else {
+            throw LeibrixError(
+                .incompatibleSchema, "\(schema).\(name) is not a logged table",
+                hint: "CREATE DATASET reads views and unlogged tables.")
+        }
+        let key = found.compactMap { row in Int(row[10]).map { ($0, row[5]) } }.sorted(by: <).map(\.1)
+        guard key.count == Int(first[9]) || key.isEmpty && first[1] == "rp" && first[2] == "f" else {
+            throw Self.unusableIdentity(
+                of: "\(schema).\(name)", hint: "Give it a primary key, or REPLICA IDENTITY FULL.")
+        }
+        let family = try family(of: oid, key: key)
+        let invariants = try invariants(of: oid, publication: publication)
+        let columns = found.map { row in
+            var column = SourceTable.Column(
+                name: row[5], declared: row[6], oid: UInt32(row[7]) ?? 0, modifier: Int(Int32(row[8]) ?? -1))
+            (column.number, column.invariants) = (Int(row[4]), Set(invariants[row[4]] ?? []))
+            column.startsNull = row[11] == "f" && !family.filledColumns.contains(row[4])
+            return column
+        }
+        let identity = [first[0], first[1], family.files].joined(separator: " ")
+        var table = SourceTable(schema: schema, name: name, identity: identity, columns: columns, key: key)
+        (table.capture, table.ancestors, table.partitions) = (
+            invariants["0"]?.first, family.ancestors, family.partitions
+        )
+        // TRUNCATE and VACUUM FULL change only the file; ALTER COLUMN … USING also a column's row in the catalog.
+        table.rewriteMarks = [first[3], found.map { $0[12] }.joined(separator: " ")]
+        return table
+    }
+
+    private static let isIdentityIndex = """
+        i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
+          AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
+        """
+
+    /// Publishing such a table would make the source refuse its own UPDATE and DELETE.
+    private static func unusableIdentity(of table: String, hint: String) -> LeibrixError {
+        LeibrixError(.incompatibleSchema, "\(table) has no usable replica identity", hint: hint)
+    }
+
+    private struct Family {
+        var files = ""
+        var ancestors: [[String]] = []
+        var partitions: [[String]] = []
+        /// Numbers of the columns that were added to a partition with a default.
+        var filledColumns: Set<String> = []
+    }
+
+    /// Checks the table and all below it: PostgreSQL looks at the replica identity of the partition that is written.
+    private func family(of oid: UInt32, key: [String]) throws(LeibrixError) -> Family {
+        let members = try rows(
+            """
+            WITH RECURSIVE below(oid, level) AS (
+              SELECT \(oid)::oid, 0 UNION SELECT inhrelid, 1 FROM pg_inherits JOIN below ON inhparent = oid
+            ), above(oid, level) AS (
+              SELECT \(oid)::oid, 0 UNION SELECT inhparent, -1 FROM pg_inherits JOIN above ON inhrelid = oid
+            )
+            SELECT m.level, n.nspname, c.relname, c.relkind::text || c.relpersistence::text, c.relispartition,
+              c.relreplident,
+              EXISTS (SELECT FROM pg_index i, LATERAL (
+                  SELECT array_agg(attname::text) FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = ''
+                  AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])) k(names)
+                WHERE \(Self.isIdentityIndex) AND cardinality(names) = i.indnkeyatts
+                AND names @> ARRAY[\(key.map { sqlString($0) }.joined(separator: ", "))]::text[]),
+              current_setting('server_version_num')::int >= 180000
+                AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped),
+              (SELECT string_agg(r.attnum::text, ' ') FROM pg_attribute a JOIN pg_attribute r USING (attname)
+               WHERE a.attrelid = c.oid AND a.atthasmissing AND r.attrelid = \(oid)),
+              (SELECT md5(string_agg(pg_relation_filenode(oid)::text, ',' ORDER BY oid)) FROM below WHERE level > 0)
+            FROM (TABLE below UNION TABLE above) m JOIN pg_class c ON c.oid = m.oid
+            JOIN pg_namespace n ON n.oid = c.relnamespace ORDER BY m.level, c.oid
+            """, width: 10)
+        var family = Family(files: members.first?[9] ?? "")
+        for member in members {
+            let (level, path, kind) = (member[0], [member[1], member[2]], member[3])
+            if level == "-1" {
+                if kind.hasPrefix("p") { family.ancestors.append(path) }
+                continue
+            }
+            if level == "1" { family.partitions.append(path) }
+            family.filledColumns.formUnion(member[8].split(separator: " ").map { String($0) })
+            try check(
+                member, named: (level == "1" && member[4] == "t" ? "partition " : "") + path.joined(separator: "."))
+        }
+        return family
+    }
+
+    private func check(_ member: [String], named name: String) throws(LeibrixError) {
+        let (isPartition, isFull, hasKey) = (member[4] == "t", member[5] == "f", member[6] == "t")
+        guard member[0] == "0" || isPartition else {
+            throw LeibrixError(
+                .incompatibleSchema, "\(name) inherits from the table, and a mirror would lack its rows",
+                hint: "Mirror the tables that inherit and join them with UNION ALL, or CREATE DATASET.")
+        }
+        if member[3].hasPrefix("p") { return }
+        guard member[3] == "rp" else {
+            throw LeibrixError(
+                .incompatibleSchema, "\(name) is not a logged table", hint: "CREATE DATASET reads any table.")
+        }
+        if isFull, member[7] == "t" {
+            throw Self.unusableIdentity(
+                of: "\(name), with REPLICA IDENTITY FULL and a generated column,",
+                hint: "Give it a primary key and REPLICA IDENTITY DEFAULT.")
+        }
+        guard isFull || hasKey else {
+            throw Self.unusableIdentity(
+                of: name,
+                hint: "Give each partition the key of its table as replica identity, or REPLICA IDENTITY FULL.")
+        }
+    }
+
+    /// By column number: the labels of enums and the attributes of composite types, however deep in its type. Number 0
+    /// is the table's entry in the publication, which is new when it has left it meanwhile.
+    private func invariants(of oid: UInt32, publication: String) throws(LeibrixError) -> [String: [String]] {
+        let found = try rows(
+            """
+            WITH RECURSIVE used(number, type) AS (
+              SELECT attnum, atttypid FROM pg_attribute WHERE attrelid = \(oid) AND attnum > 0 AND atttypid >= 16384
+              UNION SELECT number, part FROM used JOIN pg_type t ON t.oid = type, LATERAL (
+                SELECT t.typbasetype UNION ALL SELECT t.typelem
+                UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0
+                UNION ALL SELECT rngsubtype FROM pg_range r WHERE t.typtype IN ('r', 'm')
+                  AND t.oid::text IN (rngtypid::text, to_jsonb(r) ->> 'rngmultitypid')) p(part)
+              WHERE part >= 16384
+            )
+            SELECT number, e.oid || ':' || left(md5(enumlabel::text), 8) FROM used JOIN pg_enum e ON enumtypid = type
+            UNION ALL SELECT number, type || ':' || string_agg(attnum || ' ' || atttypid, ',' ORDER BY attnum)
+              FROM used JOIN pg_type t ON t.oid = type JOIN pg_attribute ON attrelid = t.typrelid AND attnum > 0
+              GROUP BY number, type
+            UNION ALL SELECT 0, r.oid || ':' || p.xmin FROM pg_publication p JOIN pg_publication_rel r ON prpubid = p.oid
+              WHERE pubname = \(sqlString(publication)) AND prrelid = \(oid)
+            """, width: 2)
+        return Dictionary(grouping: found) { $0[0] }.mapValues { $0.map { $0[1] } }
+    }
+}

@@ -1,0 +1,65 @@
+internal import Base
+internal import Mirrors
+internal import Platform
+
+/// A connection to a mirror's source that gives up when the server has been silent for too long. TCP keepalives do not
+/// notice a server that is frozen.
+final class SourceConnection {
+    private final class Deadline: Sendable {
+        let nanos = Lock<UInt64>(.max)
+    }
+
+    private let base: LibPQConnection
+    private let deadline = Deadline()
+    private let silenceNanos: UInt64
+
+    init(_ address: PostgresAddress, isReplication: Bool, silenceSeconds: Int, check: @escaping CancellationCheck)
+        throws(LeibrixError)
+    {
+        let (deadline, silenceNanos) = (deadline, UInt64(silenceSeconds) * 1_000_000_000)
+        self.silenceNanos = silenceNanos
+        deadline.nanos.withLock { $0 = Clock.system.monotonicNanos() + silenceNanos }
+        base = try LibPQConnection(address, isReplication: isReplication) { () throws(LeibrixError) in
+            try check()
+            guard Clock.system.monotonicNanos() > deadline.nanos.withLock({ $0 }) else { return }
+            throw LeibrixError(
+                .sourceUnavailable, "PostgreSQL has not answered for \(silenceSeconds) s", hint: "Check the server.")
+        }
+    }
+
+    private func renew() {
+        deadline.nanos.withLock { [silenceNanos] in $0 = Clock.system.monotonicNanos() + silenceNanos }
+    }
+
+    /// NULL is the empty text. Every row has `width` values.
+    @discardableResult
+    func rows(_ sql: String, width: Int? = nil) throws(LeibrixError) -> [[String]] {
+        var rows: [[String]] = []
+        try query(sql) { rows.append($0.map { $0 ?? "" }) }
+        guard rows.allSatisfy({ $0.count == width ?? max($0.count, 1) }) else { throw LogReader.malformed }
+        return rows
+    }
+
+    /// After an error the connection is unusable.
+    func query(_ sql: String, _ row: ([String?]) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        renew()
+        do throws(LeibrixError) {
+            try base.query(sql) { (values) throws(LeibrixError) in
+                try row(values)
+                renew()
+            }
+        } catch  where error.sqlState == "55P03" {
+            throw LeibrixError(
+                .lockNotAvailable, "the source's open transactions have not ended in time: \(error.message)",
+                hint: "pg_stat_activity there shows the oldest ones.")
+        }
+    }
+
+    func send(_ message: [UInt8]) throws(LeibrixError) { try base.putCopyData(message) }
+
+    func receive(waits: Bool) throws(LeibrixError) -> [UInt8]? {
+        let message = try base.copyData(waits: waits)
+        if message != nil { renew() }
+        return message
+    }
+}
