@@ -17,6 +17,14 @@ extension TableEngine {
         for store in stores {
             let horizon = snapshots.horizon(newest: snapshot)
             while store.collect(horizon) {}
+            // The group that takes rows is never dropped or compacted. After a large rollback it may be what fills the
+            // memory, and then no write could replace it.
+            store.locked { state in
+                guard memory.isOver, let hot = state.hot, hot.uncommitted == 0, hot.collected * 2 > hot.rows else {
+                    return
+                }
+                _ = try? store.addGroup(state)
+            }
             store.dropEnded(newest: snapshot, horizon: horizon)
             store.freezeFull(newest: snapshot, horizon: horizon)
         }

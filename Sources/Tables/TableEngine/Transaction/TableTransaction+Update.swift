@@ -47,7 +47,7 @@ extension TableTransaction {
         if let stopped { return stopped }
         do throws(LeibrixError) {
             for (place, row) in rows.enumerated() where ended[place] {
-                try engine.requireMemory()
+                if !onlyMoves { try engine.requireMemory() }
                 let blocker = try store.locked { (state) throws(LeibrixError) in
                     try follow(store, state, row, columns, values, place)
                 }
