@@ -1,17 +1,26 @@
-"""Mirrors of a real MariaDB, or of MySQL 8 with TEST_MYSQL=8. usage: mysql.py LEIBRIX FOLDER [CHECK...]"""
+"""Mirrors of a real MariaDB, or of MySQL 8 with TEST_MYSQL=8. usage: mysql.py LEIBRIX FOLDER [CHECK...]
+
+TEST_GTID=ON turns MySQL's GTIDs on, and TEST_EARLIER names the executable of an earlier release to upgrade from.
+"""
+import contextlib
 import datetime as dt
 import getpass
 import os
 import signal
 import subprocess
+import threading
 
 from check import done, equal
-from peers import DEPS, KILLS, Leibrix, Peer, checked, eventually, repeating, running
+from peers import DEPS, EARLIER, KILLS, Leibrix, Peer, checked, eventually, repeating, running
 
 # isort: split
 import pymysql
 
 IS_MYSQL = os.environ.get("TEST_MYSQL") == "8"
+USER = """CREATE USER cdc@localhost IDENTIFIED BY 'secret';
+    GRANT SELECT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO cdc@localhost"""
+CATALOG = """CREATE CATALOG {} WITH (type = 'mysql', host = '127.0.0.1', port = {}, user = 'cdc', password = 'secret',
+    database = 'shop')"""
 DOCUMENT = """'{"a": [1, -70000, 5000000000, 1.5, true, null], "bb": {"é": "x\\\\n"}}'"""
 VALUES = {
     "tinyint": (-128, 127), "tinyint unsigned": (0, 255), "smallint unsigned": (0, 65535), "mediumint": (-8388608, 1),
@@ -23,12 +32,19 @@ VALUES = {
     "time(6)": ("'-00:00:00.000001'", "'25:00'"), "char(100)": ("'😀 '", "''"), "varchar(20)": ("'a''b'", "''"),
     "varchar(300) CHARACTER SET latin1": ("'€é'", "''"), "mediumtext": ("repeat('x', 300)", "''"),
     "binary(3)": ("x'01'", "''"), "blob": ("x'00ff'", "''"), "enum('a,b','it''s')": (1, 2), "set('a','b','c')": (5, 0),
+    "json NULL": ("'[0.00001, 1e-15, 1.5e-16, 1e14, 1e15, 1234567890123456.7, -1e300, 0.0, 100.0]'",
+                  "json_array(char(1, 8, 12, 31, 47, 127 USING utf8mb4), CAST(repeat('x', 60) AS binary))"),
+    "enum('👍','👎','?') COLLATE utf8mb4_bin": (2, 3), "set('a','🙂','b?') COLLATE utf8mb4_bin": (7, 2),
     "json": (DOCUMENT, "json_array(1.50, date '2026-01-01', repeat('x', 70000), 70000)"),
 }
 
 
 class MySQL(Peer):
     stop_signal = signal.SIGKILL
+
+    def __init__(self, number=1, *options):
+        self.options = [f"--server-id={number}", *options]
+        super().__init__()
 
     def prepare(self):
         common = ["--no-defaults", f"--user={getpass.getuser()}", f"--datadir={self.folder}/data"]
@@ -38,8 +54,10 @@ class MySQL(Peer):
             install = ["mariadb-install-db", *common, "--auth-root-authentication-method=normal"]
         subprocess.run(install, check=True, capture_output=True)
         return [program, *common, "--bind-address=127.0.0.1", f"--port={self.port}", f"--socket={self.folder}/socket",
-                "--loose-mysqlx=OFF", "--server-id=1", "--log-bin=log", "--binlog-format=ROW",
-                "--default-time-zone=+00:00", "--character-set-server=utf8mb4", "--performance-schema=OFF"]
+                "--loose-mysqlx=OFF", *self.options, "--log-bin=log", "--binlog-format=ROW",
+                "--default-time-zone=+00:00", "--character-set-server=utf8mb4", "--performance-schema=OFF",
+                "--binlog-ignore-db=unlogged", f"--loose-gtid-mode={os.environ.get('TEST_GTID', 'OFF')}",
+                "--loose-enforce-gtid-consistency=ON"]
 
     def session(self):
         """A function that runs statements, and returns the rows of the last."""
@@ -67,10 +85,23 @@ def same(name, columns="id, a, b"):
 with running:
     mysql, server = MySQL(), Leibrix()
     source = mysql.session()
-    source("""CREATE USER cdc@localhost IDENTIFIED BY 'secret';
-        GRANT SELECT, RELOAD, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO cdc@localhost""")
-    server.execute(f"""CREATE CATALOG shop WITH (type = 'mysql', host = '127.0.0.1', port = {mysql.port}, user = 'cdc',
-        password = 'secret', database = 'shop')""")
+    source(USER)
+    server.execute(CATALOG.format("shop", mysql.port))
+
+    def upgrade():
+        """a mirror of an earlier release goes on without a snapshot"""
+        source("GRANT RELOAD ON *.* TO cdc@localhost")
+        with server.earlier_release():
+            source("CREATE TABLE kept (id int, a int, b int); INSERT INTO kept VALUES (1, 2, 3)")
+            server.execute("CREATE MIRROR kept FROM shop.kept")
+        source("REVOKE RELOAD ON *.* FROM cdc@localhost; INSERT INTO kept VALUES (4, 5, 6)")
+        server.restart()
+        same("kept")
+        server.execute("VERIFY MIRROR kept")
+        equal(server.reloads("kept"), 0)
+
+    if EARLIER:
+        checked(upgrade)
 
     @checked
     def types():
@@ -87,9 +118,10 @@ with running:
         same("typed", "id")
         server.expect("SELECT DISTINCT bits, never FROM typed", [(513, None)])
         for n, kind in enumerate(VALUES):
-            got = server.rows(f"SELECT c{n}{'::text' if kind == 'json' else ''} FROM typed ORDER BY id")
+            got = server.rows(f"SELECT c{n}{'::text' if 'json' in kind else ''} FROM typed ORDER BY id")
             got = [(v.replace(tzinfo=None) if isinstance(v, dt.datetime) else v,) for (v,) in got]
             equal((kind, got), (kind, source(f"SELECT c{n} FROM typed ORDER BY id")))
+        server.execute("VERIFY MIRROR typed")
 
     @checked
     def load():
@@ -110,6 +142,7 @@ with running:
                 source("FLUSH BINARY LOGS")
                 goal = applied() + 30
                 eventually(lambda: applied() > goal)
+                server.run("VERIFY MIRROR account;\nVERIFY MIRROR history;\nREFRESH MIRROR account")
                 server.restart()
         # Slow restarts leave a long backlog: only a mirror that stands still fails.
         while (reached := applied()) < source("SELECT count(*) FROM history")[0][0]:
@@ -131,9 +164,97 @@ with running:
             RENAME TABLE swapped TO retired, ghost TO swapped; INSERT INTO swapped VALUES (6, 6, 6)""")
         same("moved", "id, a, b, c")
         same("swapped")
+        server.execute("CREATE VIEW of_moved AS SELECT a FROM moved")
         source("TRUNCATE swapped; ALTER TABLE moved DROP a")
         same("swapped")
         server.reports("mirror", "moved", "STOPPED", "was dropped")
+
+    @checked
+    def harmless():
+        """a snapshot takes no lock, and only DDL on the table itself causes one"""
+        mirror("orders")
+        source("CREATE TABLE slow (n int); INSERT INTO slow VALUES (1); DO get_lock('gate', 0)")
+        slow = threading.Thread(target=mysql.session(), args=["UPDATE slow SET n = get_lock('gate', 60)"])
+        slow.start()
+        eventually(lambda: bool(source("SELECT 1 FROM information_schema.processlist WHERE state = 'User lock'")))
+        server.execute("REFRESH MIRROR orders")
+        source("""CREATE TABLE stats (orders int); ALTER TABLE stats ADD x int COMMENT 'orders, DROP orders';
+            CREATE DATABASE other; CREATE TABLE other.orders LIKE orders;
+            USE other; TRUNCATE orders; DROP TABLE orders; USE shop;
+            CREATE VIEW seen AS SELECT * FROM orders; CREATE INDEX by_a ON orders (a);
+            ALTER TABLE orders ADD KEY (b), COMMENT 'x';
+            INSERT INTO orders VALUES (4, 5, 6)""")
+        same("orders")
+        assert slow.is_alive()
+        source("DO release_lock('gate'); /* flush rows */ TRUNCATE `shop`.orders; INSERT INTO orders VALUES (7, 8, 9)")
+        slow.join()
+        same("orders")
+        equal(server.reloads("orders"), 0)
+        source("CREATE TABLE next LIKE orders; -- begin\n/*!40000 RENAME TABLE orders TO past, next TO orders */")
+        same("orders")
+        equal(server.reloads("orders"), 1)
+
+    @checked
+    def committing():
+        """snapshots are exact while transactions are in the binlog and not visible yet"""
+        source("CREATE TABLE hot (id int PRIMARY KEY, a int, b int)")
+        delay = "binlog_commit_wait_usec = {0}, GLOBAL binlog_commit_wait_count = {0}"
+        if IS_MYSQL:
+            delay = "binlog_group_commit_sync_delay = {}"
+        source(f"SET GLOBAL {delay.format(30000)}")
+        with contextlib.ExitStack() as writers:
+            for first, writer in enumerate(mysql.session() for _ in range(3)):
+                writers.enter_context(repeating(lambda n, first=first, writer=writer: writer(
+                    f"INSERT INTO hot VALUES ({3 * n + first}, 0, 0);"
+                    f"UPDATE hot SET id = -id - 1 WHERE id = {3 * n + first}")))
+            server.execute("CREATE MIRROR hot FROM shop.hot")
+            for _ in range(3 * KILLS):
+                server.run("VERIFY MIRROR hot;\nREFRESH MIRROR hot")
+        source(f"SET GLOBAL {delay.format(0)}")
+        same("hot")
+
+    @checked
+    def migrations():
+        """columns are added, renamed, widened and dropped without a reload; a column list leaves others out"""
+        mirror("evolving")
+        for number, sql in enumerate(["ADD c varchar(5) FIRST", "RENAME COLUMN a TO `x y`, DROP COLUMN b",
+                                      "CHANGE id id bigint, MODIFY c varchar(300)"]):
+            source(f"UPDATE evolving SET id = id + 10; ALTER TABLE evolving {sql}")
+            source(f"INSERT INTO evolving (id) VALUES ({number})")
+            same("evolving", "id")
+        source("UPDATE evolving SET c = 'long enough', id = 5000000000 WHERE id = 2")
+        server.expect("SELECT * FROM evolving ORDER BY id", source("SELECT id, `x y`, c FROM evolving ORDER BY id"))
+        server.is_sound("evolving")
+        equal(server.reloads("evolving"), 0)
+        source("CREATE TABLE places (id int PRIMARY KEY, at point, j json, a int)")
+        source("INSERT INTO places VALUES (1, NULL, NULL, 1)")
+        server.refuses("CREATE MIRROR places FROM shop.places", "of type point")
+        server.execute("CREATE MIRROR places (id, a) FROM shop.places WHERE a > 0")
+        source("INSERT INTO places VALUES (2, point(1, 2), '[]', 2); UPDATE places SET a = 0 WHERE id = 1")
+        server.expect("TABLE places", [(2, 2)])
+
+    @checked
+    def unlogged():
+        """rows that the binlog omits are found: prepared XA transactions, triggers of logged statements, sql_log_bin"""
+        mirror("audited")
+        source("""CREATE TABLE late (id int PRIMARY KEY, a int, b int); CREATE TABLE cause (n int);
+            CREATE TRIGGER effect AFTER INSERT ON cause FOR EACH ROW INSERT INTO audited VALUES (new.n, 0, 0)""")
+        xa = mysql.session()
+        xa("XA START 'early'; INSERT INTO late VALUES (1, 1, 1); XA END 'early'; XA PREPARE 'early'")
+        server.execute("CREATE MIRROR late FROM shop.late")
+        xa("XA COMMIT 'early'")
+        same("late")
+        mysql.session()("SET binlog_format = STATEMENT; INSERT INTO cause VALUES (7)")
+        same("audited")
+        server.is_sound("audited")
+        equal(server.reloads("audited"), 0)
+        writer = mysql.session()
+        with repeating(lambda n: writer(f"INSERT INTO audited VALUES ({100 + n}, 0, 0)")):
+            mysql.session()("""SET sql_log_bin = 0; DELETE FROM audited WHERE id = 7;
+                UPDATE audited SET a = 0 WHERE id = 1; INSERT INTO audited VALUES (8, 8, 8)""")
+            server.refuses("VERIFY MIRROR audited", "differs from shop.audited")
+            server.run("VERIFY MIRROR audited REPAIR;\nVERIFY MIRROR audited")
+        same("audited")
 
     @checked
     def refusals():
@@ -142,6 +263,8 @@ with running:
             mirror(name)
         source("CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES minimal (id) ON DELETE CASCADE)")
         server.refuses("CREATE MIRROR child FROM shop.child", "cascading")
+        source("CREATE DATABASE unlogged; CREATE TABLE unlogged.t (id int)")
+        server.refuses("CREATE MIRROR t FROM shop.unlogged.t", "out of the binlog")
         server.execute("REFRESH MIRROR minimal")
         mysql.session()("""XA START 'x'; UPDATE prepared SET a = 0; XA END 'x'; XA PREPARE 'x'; XA ROLLBACK 'x';
             SET binlog_row_image = MINIMAL; UPDATE minimal SET a = 0""")
@@ -162,5 +285,62 @@ with running:
         source("UPDATE behind SET b = 9")
         same("behind")
         server.expect("SELECT state, lag_bytes FROM leibrix.mirrors WHERE mirror = 'behind'", [("STREAMING", 0)])
+
+    @checked
+    def reset():
+        """a binlog that was reset stops the mirror, also when it has grown past the position again"""
+        statement = "RESET BINARY LOGS AND GTIDS" if IS_MYSQL else "RESET MASTER"
+        for (name,) in server.rows("SELECT mirror FROM leibrix.mirrors"):
+            server.execute(f"DROP MIRROR {name} CASCADE")
+        server.__exit__()
+        source(f"CREATE TABLE regrown (id int PRIMARY KEY); {statement}")
+        server.restart()
+        server.execute("CREATE MIRROR regrown FROM shop.regrown")
+        source("INSERT INTO regrown VALUES (1)")
+        same("regrown", "id")
+        server.__exit__()
+        source(f"{statement}; INSERT INTO regrown VALUES (2); INSERT INTO regrown VALUES (3)")
+        server.restart()
+        server.reports("mirror", "regrown", "STOPPED", "reset")
+        server.execute("VERIFY MIRROR regrown REPAIR")
+        same("regrown", "id")
+
+    @checked
+    def failover():
+        """a replica must log what it replicates; once promoted, it continues the mirrors by GTID without a reload"""
+        replica = MySQL(2, "--log-slave-updates=OFF")
+        promoted = replica.session()
+        file, offset, *_ = source("SHOW BINARY LOG STATUS" if IS_MYSQL else "SHOW MASTER STATUS")[0]
+        role, verb = ("source", "CHANGE REPLICATION SOURCE") if IS_MYSQL else ("master", "CHANGE MASTER")
+        promoted(f"""{USER}; {verb} TO {role}_host = '127.0.0.1', {role}_port = {mysql.port}, {role}_user = 'root',
+            {role}_log_file = '{file}', {role}_log_pos = {offset}; START REPLICA""")
+        source("CREATE TABLE moving (id int, a int, b int)")
+        eventually(lambda: promoted("SHOW TABLES LIKE 'moving'"), [("moving",)])
+        server.execute(CATALOG.format("standby", replica.port))
+        server.refuses("CREATE MIRROR m FROM standby.moving", "is a replica")
+        if IS_MYSQL and os.environ.get("TEST_GTID") != "ON":
+            return
+        replica.stop_signal = signal.SIGTERM
+        replica.stop()
+        replica.command[replica.command.index("--log-slave-updates=OFF")] = "--log-slave-updates=ON"
+        replica.start()
+        promoted = replica.session()
+        server.execute("CREATE MIRROR moving FROM shop.moving")
+        source("INSERT INTO moving VALUES (1, 1, 1); INSERT INTO moving VALUES (2, 2, 2)")
+        same("moving")
+        server.__exit__()
+        source("INSERT INTO moving VALUES (3, 3, 3)")
+        eventually(lambda: promoted("SELECT count(*) FROM moving"), [(3,)])
+        promoted("STOP REPLICA; RESET REPLICA ALL; FLUSH BINARY LOGS; INSERT INTO moving VALUES (4, 4, 4)")
+        mysql.stop()
+        replica.stop()
+        replica.command[replica.command.index(f"--port={replica.port}")] = f"--port={mysql.port}"
+        replica.port, replica.stop_signal = mysql.port, signal.SIGKILL
+        replica.start()
+        server.restart()
+        server.expect("SELECT id FROM moving ORDER BY id", [(1,), (2,), (3,), (4,)])
+        server.is_sound("moving")
+        equal(server.rows("SELECT verify_result FROM leibrix.mirrors WHERE mirror = 'moving'"), [("EQUAL",)])
+        equal(server.reloads("moving"), 0)
 
 done()

@@ -24,6 +24,7 @@ PACKAGES = glob.glob(f"{DEPS}/venv-connectors/lib/*/site-packages")[0]
 sys.path.append(PACKAGES)
 PROGRAM, FOLDER, *ONLY = sys.argv[1:]
 KILLS = int(os.environ.get("TEST_KILLS", "1"))
+EARLIER = os.environ.get("TEST_EARLIER")
 os.makedirs(FOLDER, exist_ok=True)
 running = contextlib.ExitStack()
 
@@ -105,7 +106,8 @@ class Broker(Peer):
 
 
 class Postgres(Peer):
-    BIN = "/usr/lib/postgresql/15/bin"
+    VERSION = int(os.environ.get("TEST_POSTGRES", "15"))
+    BIN = "/usr/lib/postgresql/15/bin" if VERSION == 15 else f"{DEPS}/postgresql-{VERSION}/bin"
     stop_signal = signal.SIGINT
     user = "postgres" if os.getuid() == 0 else None
 
@@ -168,6 +170,24 @@ class Leibrix(own_server.Server):
         error = f"CASE WHEN strpos(coalesce(error, ''), '{words}') = 0 THEN coalesce(error, '') END"
         query = f"SELECT {kind}, state, {error} FROM leibrix.{kind}s WHERE {kind} = '{name}'"
         self.expect(query, [(name, state, None)])
+
+    def reloads(self, mirror):
+        """How often a mirror has needed a new snapshot."""
+        with open(f"{self.folder}/log") as log:
+            return log.read().count(f'"mirrors.snapshot_due","mirror":"{mirror}"')
+
+    def is_sound(self, mirror):
+        """Waits until a mirror follows its source, and no doubt is left."""
+        self.expect(f"SELECT state, error FROM leibrix.mirrors WHERE mirror = '{mirror}'", [("STREAMING", None)])
+
+    @contextlib.contextmanager
+    def earlier_release(self):
+        """Runs TEST_EARLIER on this server's directory for a while."""
+        self.command[0] = EARLIER
+        self.restart()
+        yield
+        self.__exit__()
+        self.command[0] = PROGRAM
 
     def sink_identity(self):
         """The name of the only sink at its target."""

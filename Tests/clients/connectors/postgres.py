@@ -1,11 +1,26 @@
-"""Mirrors of a real PostgreSQL, and sinks into it. usage: postgres.py LEIBRIX FOLDER [CHECK...]"""
+"""Mirrors of a real PostgreSQL, and sinks into it. usage: postgres.py LEIBRIX FOLDER [CHECK...]
+
+TEST_POSTGRES names another major version, and TEST_EARLIER the executable of an earlier release to upgrade from.
+"""
+import contextlib
+import os
+import signal
+import subprocess
+import urllib.request
+
 from check import done, equal
-from peers import KILLS, Leibrix, Postgres, checked, eventually, repeating, running
+from peers import EARLIER, KILLS, Leibrix, Postgres, checked, eventually, repeating, running
 
 # isort: split
 import psycopg
 
 SLOTS = "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication"
+PGBENCH_SECONDS = os.environ.get("TEST_PGBENCH_SECONDS")
+UNSAFE = """CREATE TABLE {0} (id int NOT NULL, n int) PARTITION BY LIST (id);
+    CREATE TABLE {0}1 PARTITION OF {0} DEFAULT;
+    CREATE UNIQUE INDEX {0}_key ON {0} (id); ALTER TABLE {0} REPLICA IDENTITY USING INDEX {0}_key;
+    INSERT INTO {0} VALUES (1, 1)"""
+LARGE = "(SELECT string_agg(md5(g::text), '') FROM generate_series(1, 500) g)"
 ORDERS = {
     "id bigint PRIMARY KEY": "g", "n int": "0", "placed_at timestamptz": "now() - g * interval '1 day'",
     "shipped_at timestamp": "now()", "order_date date": "current_date - g", "sku varchar(20)": "'é''\\' || g",
@@ -17,9 +32,13 @@ ORDERS = {
 }
 
 
-def mirror(name, columns="id int PRIMARY KEY, n int", rows="VALUES (1, 1), (2, 2)"):
-    source.execute(f"CREATE TABLE {name} ({columns}); INSERT INTO {name} {rows}")
+def mirror(name, columns="id int PRIMARY KEY, n int", rows="VALUES (1, 1), (2, 2)", then=""):
+    source.execute(f"CREATE TABLE {name} ({columns}); INSERT INTO {name} {rows}; {then}")
     server.execute(f"CREATE MIRROR {name} FROM shop.public.{name}")
+
+
+def published(name):
+    return bool(source.rows(f"SELECT 1 FROM pg_publication_rel WHERE prrelid = '{name}'::regclass"))
 
 
 def same(name):
@@ -34,6 +53,25 @@ def orders(first, last):
 with running:
     source, server = Postgres(), Leibrix()
     server.execute(f"CREATE CATALOG shop WITH (type = 'postgres', {source.options})")
+
+    def upgrade():
+        """mirrors of an earlier release go on without a snapshot, and one that harms its source is stopped"""
+        with server.earlier_release():
+            source.execute(f"CREATE TYPE tone AS ENUM ('low'); {UNSAFE.format('stored')}")
+            mirror("kept", "id int, n tone", "VALUES (1, 'low')", "ALTER TABLE kept REPLICA IDENTITY FULL")
+            server.run("CREATE MIRROR stored FROM shop.stored;\nALTER MIRROR kept PAUSE")
+        source.execute("INSERT INTO kept VALUES (2, 'low')")
+        server.restart()
+        server.reports("mirror", "stored", "STOPPED", "replica identity")
+        eventually(lambda: published("stored"), False)
+        source.execute("UPDATE stored SET n = 2")
+        server.execute("ALTER MIRROR kept RESUME")
+        same("kept")
+        equal((server.reloads("kept"), server.rows("SELECT max(verify_interval) FROM leibrix.mirrors")), (0, [(None,)]))
+        server.run("VERIFY MIRROR kept;\nDROP MIRROR kept;\nDROP MIRROR stored")
+
+    if EARLIER:
+        checked(upgrade)
 
     @checked
     def load():
@@ -59,6 +97,7 @@ with running:
             for kill in range(KILLS + 1):
                 goal = applied() + 30
                 eventually(lambda: applied() > goal)
+                server.run("VERIFY MIRROR orders;\nVERIFY MIRROR history;\nREFRESH MIRROR history")
                 if kill % 2:
                     server.execute("CHECKPOINT")
                 server.restart()
@@ -92,6 +131,7 @@ with running:
             mirror(name)
         mirror("odd", "id int PRIMARY KEY, n numeric(5,1)")
         server.execute("CREATE MATERIALIZED VIEW summed AS SELECT sum(n) FROM viewed")
+        server.execute("CREATE VIEW of_shrunk AS SELECT n FROM shrunk")
         source.execute("""ALTER TABLE shrunk DROP n; UPDATE odd SET n = 'NaN'; ALTER TABLE grown ADD x serial;
             ALTER TABLE viewed ADD x int DEFAULT 7; INSERT INTO viewed VALUES (3, 3, 3)""")
         server.reports("mirror", "shrunk", "STOPPED", '"n" of public.shrunk was dropped')
@@ -106,6 +146,231 @@ with running:
         source.execute("UPDATE odd SET n = 5; UPDATE viewed SET n = 1")
         same("odd")
         same("viewed")
+
+    @checked
+    def harmless():
+        """a table whose publication would make the source refuse writes is refused, or released when it becomes one"""
+        source.execute(f"""{UNSAFE.format("unsafe")};
+            CREATE TABLE derived (n int, twice int GENERATED ALWAYS AS (n * 2) STORED); INSERT INTO derived VALUES (1);
+            ALTER TABLE derived REPLICA IDENTITY FULL;
+            CREATE TABLE mixed (id int PRIMARY KEY, n int) PARTITION BY LIST (id);
+            CREATE TABLE mixed1 PARTITION OF mixed DEFAULT; INSERT INTO mixed VALUES (1, 1)""")
+        server.refuses("CREATE MIRROR unsafe FROM shop.unsafe", "public.unsafe1 has no usable replica identity")
+        if source.VERSION >= 18:
+            server.refuses("CREATE MIRROR derived FROM shop.derived", "generated column")
+        else:
+            server.execute("CREATE MIRROR derived FROM shop.derived")
+        source.execute("UPDATE unsafe SET n = 2; UPDATE derived SET n = 2; ALTER TABLE unsafe1 REPLICA IDENTITY FULL")
+        server.run("CREATE MIRROR unsafe FROM shop.unsafe;\nCREATE MIRROR mixed FROM shop.mixed")
+        server.refuses("CREATE MIRROR m FROM shop.mixed1", "shares partitions")
+        source.execute("UPDATE unsafe SET n = 3")
+        same("unsafe")
+        server.execute("ALTER MIRROR mixed PAUSE")
+        source.execute("ALTER TABLE mixed1 REPLICA IDENTITY NOTHING")
+        server.reports("mirror", "mixed", "STOPPED", "replica identity")
+        eventually(lambda: published("mixed"), False)
+        source.execute("DELETE FROM mixed; ALTER TABLE mixed1 REPLICA IDENTITY DEFAULT")
+        server.run("ALTER MIRROR unsafe RESUME;\nCREATE MIRROR mixed1 FROM shop.mixed1")
+        server.refuses("REFRESH MIRROR mixed", "shares partitions")
+
+    @checked
+    def unlogged():
+        """changes that the log does not show lead to the source's rows, or stop the mirror"""
+        source.execute("CREATE TYPE stage AS ENUM ('paid'); CREATE TYPE pair AS (a int)")
+        source.execute("CREATE TYPE size AS ENUM ('s')")
+        mirror("staged", "id int PRIMARY KEY, n stage[]", "VALUES (1, '{paid}')")
+        mirror("paired", "id int PRIMARY KEY, n pair", "VALUES (1, '(1)')")
+        mirror("sized", "id int PRIMARY KEY, n size", "VALUES (1, 's')")
+        mirror("bounded", "id int PRIMARY KEY, n int[]", "VALUES (1, '{5}')")
+        mirror("spans", "id int PRIMARY KEY, n interval", "VALUES (1, '1 day')")
+        for name in "absent", "parent", "converted":
+            mirror(name)
+        ((slot,),) = server.rows("SELECT slot FROM leibrix.mirrors WHERE mirror = 'absent'")
+        source.execute(f"""ALTER TYPE stage RENAME VALUE 'paid' TO 'settled'; ALTER TYPE pair ADD ATTRIBUTE b int;
+            ALTER TYPE size ADD VALUE 'm'; UPDATE bounded SET n = '[0:1]={{5,6}}';
+            CREATE TABLE heir () INHERITS (parent);
+            ALTER TABLE converted ALTER n TYPE int USING n * 10; ALTER PUBLICATION {slot} DROP TABLE absent""")
+        source.execute("INSERT INTO absent VALUES (3, 3); INSERT INTO sized VALUES (2, 'm')")
+        # The mirror may have been faster.
+        with contextlib.suppress(psycopg.errors.DuplicateObject, psycopg.errors.UniqueViolation):
+            source.execute(f"ALTER PUBLICATION {slot} ADD TABLE absent")
+        server.reports("mirror", "bounded", "STOPPED", "index 1")
+        server.reports("mirror", "parent", "STOPPED", "public.heir inherits")
+        server.refuses("REFRESH MIRROR parent", "inherits")
+        for name in "staged", "paired", "sized", "absent", "converted":
+            same(name)
+        equal(server.reloads("sized"), 0)
+        if source.VERSION >= 17:
+            source.execute("UPDATE spans SET n = '-infinity'")
+            server.reports("mirror", "spans", "STOPPED", "an interval is infinite")
+
+    @checked
+    def migrations():
+        """columns are added, renamed, widened and dropped without a reload, also behind a backlog"""
+        mirror("evolving", "id int PRIMARY KEY, n numeric(5,1), old text, gone int", "VALUES (1, 1.5, 'a', 1)")
+        mirror("guarded")
+        server.run("""CREATE INDEX ON evolving (gone);
+            CREATE VIEW ids AS SELECT id FROM guarded;
+            CREATE MATERIALIZED VIEW guarded_sum AS SELECT sum(n) FROM guarded;
+            ALTER MIRROR evolving PAUSE""")
+        for sql in ("INSERT INTO evolving VALUES (2, 2, 'b', 2)",
+                    "ALTER TABLE guarded ADD x int", "UPDATE guarded SET x = 1",
+                    "ALTER TABLE evolving ADD extra text; INSERT INTO evolving VALUES (3, 3, 'c', 3, 'x')",
+                    "ALTER TABLE evolving RENAME old TO new; ALTER TABLE evolving DROP gone",
+                    "ALTER TABLE evolving ALTER id TYPE bigint, ALTER n TYPE numeric(20,3)",
+                    "INSERT INTO evolving VALUES (5000000000, 0.125, 'd', 'y')",
+                    "UPDATE evolving SET new = 'z' WHERE id = 1"):
+            source.execute(sql)
+        server.execute("ALTER MIRROR evolving RESUME")
+        for name in "evolving", "guarded":
+            same(name)
+            server.is_sound(name)
+            equal(server.reloads(name), 0)
+        equal(server.rows("SELECT verify_result FROM leibrix.mirrors WHERE mirror = 'evolving'"), [("EQUAL",)])
+        server.restart()
+        equal(server.rows("SELECT new, n::text FROM evolving WHERE id = 1"), [("z", "1.500")])
+        source.execute("UPDATE guarded SET n = 5")
+        server.expect("TABLE guarded_sum", [(10,)])
+        source.execute("ALTER TABLE guarded RENAME n TO m; ALTER TABLE evolving ALTER n TYPE text")
+        server.reports("mirror", "guarded", "STOPPED", "guarded_sum depends on it")
+        server.reports("mirror", "evolving", "STOPPED", "changed its type")
+
+    @checked
+    def selections():
+        """a column list and a row filter hold for the snapshot and the log, whose updates move rows in and out"""
+        source.execute(f"""CREATE TABLE wide (id int PRIMARY KEY, secret int[], region text, body text);
+            INSERT INTO wide VALUES (1, '{{{{1}}}}', 'eu', 'a'), (2, NULL, 'us', 'b'),
+                (3, NULL, 'us', {LARGE}), (4, NULL, NULL, 'd')""")
+        for clause, words in {"(region) FROM shop.wide": "lacks", "(id, none) FROM shop.wide": "does not have",
+                              "(id) FROM shop.wide WHERE region = 'eu'": "WHERE", "FROM shop.wide WHERE id": "WHERE",
+                              "FROM shop.wide WHERE now() > now()": "WHERE",
+                              "FROM shop.wide WITH (verify_interval = 'often')": "verify_interval"}.items():
+            server.refuses(f"CREATE MIRROR m {clause}", words)
+        condition = "region IN ('eu', 'uk') AND id < 9"
+        server.execute(f"CREATE MIRROR european (region, id, body) FROM shop.wide WHERE {condition}")
+        for sql in ("SELECT", "UPDATE wide SET region = 'uk' WHERE id = 2; UPDATE wide SET region = 'us' WHERE id = 1",
+                    "DELETE FROM wide WHERE id = 4; ALTER TABLE wide DROP secret, ADD other int DEFAULT 1",
+                    "INSERT INTO wide VALUES (5, 'eu'), (10, 'eu'); UPDATE wide SET id = 11 WHERE id = 5",
+                    "UPDATE wide SET region = 'eu' WHERE id = 3"):
+            source.execute(sql)
+            wanted = source.rows(f"SELECT region, id, body FROM wide WHERE {condition} ORDER BY id")
+            server.expect("SELECT * FROM european ORDER BY id", wanted)
+        server.execute("VERIFY MIRROR european")
+        equal(server.reloads("european"), 0)
+
+    @checked
+    def verification():
+        """under load, a change behind the log's back is found, also in the background, and its ranges are repaired"""
+        source.execute("CREATE TABLE donor (); ALTER TABLE donor ADD x int DEFAULT 2")
+        mirror("audited", then="""ALTER TABLE audited ADD x int DEFAULT 1;
+            INSERT INTO audited SELECT generate_series(3, 200), 0""")
+        result = "SELECT verify_result, verify_error IS NOT NULL FROM leibrix.mirrors WHERE mirror = 'audited'"
+        writer = psycopg.connect(source.uri, autocommit=True)
+        with repeating(lambda n: writer.execute(f"UPDATE audited SET n = n + 1 WHERE id = {3 + n % 198}")):
+            server.execute("VERIFY MIRROR audited")
+            equal(server.rows(result), [("EQUAL", False)])
+            # The two oldest rows take their x from the catalog.
+            source.execute("""UPDATE pg_attribute SET attmissingval = (SELECT attmissingval FROM pg_attribute
+                WHERE attrelid = 'donor'::regclass AND attname = 'x')
+                WHERE attrelid = 'audited'::regclass AND attname = 'x'""")
+            server.execute("ALTER MIRROR audited SET (verify_interval = '1s')")
+            server.expect(result, [("DIFFERENT", True)])
+            server.execute("ALTER MIRROR audited SET (verify_interval = 'off')")
+            login = {"Authorization": "Basic YWRtaW46cA=="}
+            request = urllib.request.Request(f"http://127.0.0.1:{server.http_port}/metrics", None, login)
+            with urllib.request.urlopen(request) as page:
+                metrics = page.read().decode()
+            for name, value in {"unverified": 1, "failed": 0}.items():
+                assert f'leibrix_mirror_{name}{{tenant="default",mirror="audited"}} {value}' in metrics
+            server.refuses("VERIFY MIRROR audited", "differs from public.audited")
+            server.execute("VERIFY MIRROR audited REPAIR")
+            equal(server.rows(result), [("REPAIRED", False)])
+            server.execute("VERIFY MIRROR audited")
+        same("audited")
+
+    @checked
+    def stalls():
+        """neither a snapshot that waits for an open transaction, nor one that is too large, holds up other mirrors"""
+        small = Leibrix("--table-memory", "8MB", folder=f"{server.folder}/small")
+        source.execute("""CREATE TABLE lively (id int PRIMARY KEY); CREATE TABLE huge (id int PRIMARY KEY, body text);
+            CREATE TABLE events (id int PRIMARY KEY) PARTITION BY LIST (id)""")
+        source.execute("INSERT INTO huge VALUES (0, 'kept')")
+        small.execute(f"CREATE CATALOG shop WITH (type = 'postgres', {source.options})")
+        for name in "lively", "huge", "events":
+            small.execute(f"CREATE MIRROR {name} FROM shop.{name}")
+        with psycopg.connect(source.uri) as blocker:
+            blocker.execute("SELECT txid_current()")
+            source.execute("CREATE TABLE events1 PARTITION OF events DEFAULT; INSERT INTO events VALUES (1)")
+            small.reports("mirror", "events", "SNAPSHOTTING", "partitions changed")
+            source.execute("INSERT INTO lively VALUES (1)")
+            small.expect("TABLE lively", [(1,)])
+            small.run("ALTER MIRROR lively PAUSE;\nALTER MIRROR lively RESUME")
+        small.expect("TABLE events", [(1,)])
+        source.execute("INSERT INTO huge SELECT g, repeat(md5(g::text), 100) FROM generate_series(1, 4000) g")
+        source.execute("INSERT INTO lively VALUES (2)")
+        small.reports("mirror", "huge", "STOPPED", "too large")
+        small.expect("SELECT count(*) FROM lively", [(2,)])
+        small.restart()
+        equal(small.rows("TABLE huge"), [(0, "kept")])
+        small.run("DROP MIRROR lively;\nDROP MIRROR huge;\nDROP MIRROR events;\nDROP CATALOG shop")
+        small.__exit__()
+
+    @checked
+    def silence():
+        """a frozen source is not STREAMING, and does not hold up PAUSE"""
+        mirror("frozen")
+        processes = [source.process.pid, *(pid for (pid,) in source.rows("SELECT pid FROM pg_stat_activity"))]
+        try:
+            for pid in processes:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGSTOP)
+            server.reports("mirror", "frozen", "RETRYING")
+            server.execute("ALTER MIRROR frozen PAUSE")
+        finally:
+            for pid in processes:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGCONT)
+        server.execute("ALTER MIRROR frozen RESUME")
+        server.is_sound("frozen")
+
+    @checked
+    def readers():
+        """a plain read never fails or errs while its table is truncated, or gains and loses columns"""
+        server.run("CREATE TABLE shifting (id int);\nINSERT INTO shifting VALUES (0)")
+        writer = server.connect()
+
+        def change(n):
+            writer.execute(f"BEGIN; TRUNCATE shifting; INSERT INTO shifting (id) VALUES ({n * 1000}); COMMIT")
+            writer.execute("ALTER TABLE shifting DROP x" if n % 2 else "ALTER TABLE shifting ADD x text")
+
+        with repeating(change):
+            for _ in range(60 * KILLS):
+                equal(len(server.rows("SELECT * FROM shifting ORDER BY 1")), 1)
+                equal(len(server.rows("SELECT *, rank() OVER () FROM shifting WHERE id % 1000 = 0")), 1)
+                equal(server.rows("SELECT count(*) FROM shifting WHERE id >= 0 HAVING min(id) = max(id)"), [(1,)])
+
+    def pgbench():
+        """verification raises no false alarm under pgbench, and costs the source one scan"""
+        command = [f"{source.BIN}/pgbench", source.uri]
+        subprocess.run([*command, "-iq"], check=True, capture_output=True)
+        source.execute("ALTER TABLE pgbench_history REPLICA IDENTITY FULL")
+        names = [f"pgbench_{name}" for name in ("accounts", "branches", "tellers", "history")]
+        for name in names:
+            server.execute(f"CREATE MIRROR {name} FROM shop.{name}")
+        rounds = 0
+        command += ["-n", "-c4", "-R200", f"-T{PGBENCH_SECONDS}"]
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL) as load:
+            while load.poll() is None:
+                rounds += 1
+                for name in names:
+                    server.execute(f"VERIFY MIRROR {name}")
+        equal(load.returncode, 0)
+        # The snapshot, the primary key and VACUUM may add one each.
+        ((scans,),) = source.rows("SELECT seq_scan FROM pg_stat_user_tables WHERE relname = 'pgbench_accounts'")
+        assert rounds <= scans <= rounds + 3, (rounds, scans)
+
+    if PGBENCH_SECONDS:
+        checked(pgbench)
 
     @checked
     def slots():

@@ -8,6 +8,10 @@ tests:
       - { series: 'leibrix_datasets_not_ready{instance="well"}', values: 0x25 1x5 }
       - { series: 'leibrix_dataset_failed{instance="sick"}', values: 1x30 }
       - { series: 'leibrix_dataset_failed{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_mirror_failed{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_mirror_failed{instance="well"}', values: 0x25 1x5 }
+      - { series: 'leibrix_mirror_unverified{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_mirror_unverified{instance="well"}', values: 0x30 }
       - { series: 'leibrix_tenant_crashes_total{instance="sick"}', values: 0x25 1x5 }
       - { series: 'leibrix_tenant_crashes_total{instance="well"}', values: 1x30 }
       - { series: 'leibrix_store_away{instance="sick"}', values: 1x30 }
@@ -25,4 +29,4 @@ tests:
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
-        exp_samples: [{ labels: '{instance="sick"}', value: 8 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 10 }]

@@ -55,7 +55,8 @@ with Server(program, folder) as server, SmallCluster(program, folder) as cluster
         @checked
         def _():
             """every metric that an alert names is scraped"""
-            for name in re.findall(r"leibrix_\w+", pathlib.Path(root, "monitoring/alerts.yml").read_text()):
+            # Those of mirrors need a source: connectors/postgres.py checks them.
+            for name in re.findall(r"leibrix_(?!mirror_)\w+", pathlib.Path(root, "monitoring/alerts.yml").read_text()):
                 eventually(lambda: has_data(name), 60)
 
 done()
