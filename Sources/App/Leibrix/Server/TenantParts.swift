@@ -56,7 +56,6 @@ final class TenantParts: Sendable {
             folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory)
         tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
         tables = try TableEngine(tableOptions)
-        mirrors = name == nil ? MirrorEngine(tables, tenant: tenant.name, store: principals.store, rules) : nil
         coordinator = cluster.flatMap { [tables] homes in
             let place = TenantPlace(tenant.name, database: name)
             return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
@@ -73,6 +72,9 @@ final class TenantParts: Sendable {
             name != nil
             ? nil
             : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
+        mirrors = streams.map { [tables] in
+            MirrorEngine(tables, $0, tenant: tenant.name, store: principals.store, rules)
+        }
         relations = try RelationCatalog(attachingTo: connection, name: "lbx")
         for schema in Self.schemas { relations.addSchema(schema) }
         let description = CatalogDescription(

@@ -95,9 +95,7 @@ extension Parser {
             if isAt("set") { return .stream(.alterSink(name, try setOptions())) }
             return .stream(.pauseSink(name, isPaused: try pauseOrResume()))
         }
-        if accept("mirror") {
-            return .stream(.mirror(.pause(try objectName("a mirror"), isPaused: try pauseOrResume())))
-        }
+        if accept("mirror") { return try alterMirror() }
         if accept("table") { return .table(try alterTable()) }
         if accept("default", "privileges") { return .administration(try defaultPrivileges()) }
         if let word = functionWord() { return .table(try alterFunction(word)) }
