@@ -47,6 +47,7 @@ struct SystemColumns: Sendable {
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
         "catalogs": .init(all: "tenant catalog type", administrators: "uri options"),
         "checkpoints": .init(all: "checkpoint epoch state bytes duration_ms created_at", administrators: "error"),
+        "dataset_indexes": .init(.dataset, all: "tenant dataset epochs bytes hits", owner: "column_name"),
         "datasets": .init(
             .dataset,
             all: """
@@ -61,8 +62,10 @@ struct SystemColumns: Sendable {
                 created_at ready_at resident score
                 """,
             owner: "reason dimension_values"),
+        "file_notes": .init(.dataset, all: "tenant dataset kind", owner: "file line column_name message option"),
         "grants": .init(all: "tenant dataset role by_default granted columns"),
         "homes": .init(all: "tenant state worker standby term"),
+        "imports": .init(all: "tenant catalog dataset state tried_at", administrators: "source error hint"),
         "indexes": .init(
             all: """
                 schema table index index_id unique keys depth nodes leaves bytes mean_error max_error splits expansions
@@ -86,7 +89,12 @@ struct SystemColumns: Sendable {
         "materialized_views": .init(.role, all: "tenant schema view maintenance owner", owner: "reason"),
         "metrics": .init(all: "name labels kind value help"),
         "mirrors": .init(
-            .mirror, all: "tenant schema mirror catalog source slot state position lag_bytes lag_ms", owner: "error"),
+            .mirror,
+            all: """
+                tenant schema mirror catalog source slot state position lag_bytes lag_ms verify_interval verified_at
+                verify_result
+                """,
+            owner: "error verify_error"),
         "operators": .init(
             all: """
                 stream position operator rows_in emitted filtered late buffered rows_out failed last_error state_bytes

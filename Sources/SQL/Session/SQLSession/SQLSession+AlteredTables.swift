@@ -15,9 +15,9 @@ extension SQLSession {
         var restarts = 0
         while true {
             do throws(LeibrixError) { return try await query(plan, parameters, tag: tag) } catch {
-                let isAltered =
-                    error.message.contains(Engine.replanMark) || error.message.hasPrefix("could not serialize access")
-                guard isAltered || error.isStalePlan, let tables, tables.isolation == .readCommitted else {
+                // The engine has replanned in vain at this snapshot, or a scan has met a newer definition.
+                let isAltered = ["40000", "40001"].contains(error.sqlState)
+                guard isAltered || error.changesResultType, let tables, tables.isolation == .readCommitted else {
                     throw error
                 }
                 // The query's functions may have written.
@@ -32,5 +32,5 @@ extension SQLSession {
 
 extension LeibrixError {
     /// The statement's result no longer has the columns that it was prepared with.
-    var isStalePlan: Bool { message == "cached plan must not change result type" }
+    var changesResultType: Bool { message == "cached plan must not change result type" }
 }

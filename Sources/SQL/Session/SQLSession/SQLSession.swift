@@ -248,7 +248,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         } catch {
             auditIfDenied(error, sql)
             // The protocol may prepare the statement again. Otherwise it fails the block, in `endImplicitTransaction`.
-            if !error.isStalePlan { failed() }
+            if !error.changesResultType { failed() }
             throw error
         }
     }

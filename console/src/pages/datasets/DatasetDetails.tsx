@@ -63,6 +63,33 @@ function Rollups({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
   );
 }
 
+interface Index {
+  column_name: string | null;
+  epochs: number;
+  bytes: number;
+  hits: number;
+}
+
+function Indexes({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
+  const sql = "SELECT * FROM leibrix.dataset_indexes WHERE tenant = $1 AND dataset = $2 ORDER BY hits DESC";
+  const { data: rows = [], error } = useLoad(() => select<Index>(sql, tenant, dataset), [], 3_000);
+  return (
+    <Card title="Indexes">
+      <ErrorNote error={error} />
+      <Table
+        rows={rows} numeric={["Epochs", "Size", "Hits"]}
+        empty="None yet. A column gets one when queries filter it for a few of its values."
+        columns={{
+          Column: (row) => <code>{row.column_name ?? "–"}</code>,
+          Epochs: (row) => count(row.epochs),
+          Size: (row) => bytes(row.bytes),
+          Hits: (row) => count(row.hits),
+        }}
+      />
+    </Card>
+  );
+}
+
 export function DatasetDetails({ dataset, onChange }: { dataset: Dataset; onChange: () => void }) {
   const { user, systemTables } = useSession();
   const sql = "SELECT * FROM leibrix.epochs WHERE tenant = $1 AND dataset = $2 ORDER BY range_start, epoch_id";
@@ -104,6 +131,7 @@ export function DatasetDetails({ dataset, onChange }: { dataset: Dataset; onChan
         </Dialog>
       )}
       {systemTables.has("rollups") && <Rollups dataset={dataset} />}
+      {systemTables.has("dataset_indexes") && <Indexes dataset={dataset} />}
       {isDropping && (
         <Dialog title={`Drop ${dataset.dataset}?`} onClose={() => setDropping(false)}>
           <Form onSubmit={() => { setDropping(false); run("DROP"); }}>
