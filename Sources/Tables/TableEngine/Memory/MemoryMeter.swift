@@ -28,8 +28,10 @@ final class MemoryMeter: Sendable {
         set { limit.store(newValue ?? .max, ordering: .relaxed) }
     }
 
+    @inline(__always) var isOver: Bool { used > limit.load(ordering: .relaxed) }
+
     @inline(__always) var needsCheck: Bool {
-        used > limit.load(ordering: .relaxed)
+        isOver
             || unchecked.load(ordering: .relaxed) + written.load(ordering: .relaxed)
                 > TableEngineLimits.uncheckedBytesMax
     }
