@@ -86,7 +86,7 @@ extension DatasetEngine {
             spec.sourceSchema = try loader.check(spec, requireCatalog(spec.catalog), call).schema
             return spec
         }
-        try await ddlPool.run { [self] () throws(LeibrixError) in
+        try await ddlPool.run { [self, definition] () throws(LeibrixError) in
             var spec = checked
             try committing { () throws(LeibrixError) in
                 guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }

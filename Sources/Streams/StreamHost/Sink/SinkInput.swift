@@ -34,7 +34,7 @@ struct SinkInput {
 
     /// The input's rows for keys that these entries would delete at the target. The input may be ahead of the entries:
     /// a row that is written early is written or retracted again later.
-    func remainingRows(after entries: [OutputEntry], key: [Int]) -> Batch? {
+    func remainingRows(after entries: [OutputEntry], key: [Int]) throws(LeibrixError) -> Batch? {
         guard let rows, entries.contains(where: { !$0.weights.isEmpty }) else { return nil }
         var changes = NetChanges<[Value], [Value]>()
         for entry in entries {
@@ -44,7 +44,7 @@ struct SinkInput {
             }
         }
         let deleted = changes.all.filter { $0.after == nil }.map { change in key.map { change.last[$0] } }
-        let found = rows.rows(withKeys: deleted, in: key)
+        let found = try rows.rows(withKeys: deleted, in: key)
         return found.isEmpty ? nil : Batch.rows(found, rows.columns)
     }
 

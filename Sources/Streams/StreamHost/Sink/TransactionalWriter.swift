@@ -111,7 +111,7 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
             rows.append(SinkRows(batch, weights: entry.weights) { entry.page.epoch(left.lowerBound + $0) })
         }
         if rows.isEmpty { return }
-        if let remaining = input?.remainingRows(after: unwritten, key: sink.key) {
+        if let remaining = try input?.remainingRows(after: unwritten, key: sink.key) {
             guard let batch = remaining.withDecimals(types) else { throw .notStreamed }
             rows.append(SinkRows(batch, weights: []) { _ in position })
         }
