@@ -86,7 +86,9 @@ package final class StatementControl: Sendable {
     package func sampleMemory(_ connection: Connection) {
         let now = connection.instanceMemoryBytes
         let (isFirst, before) = memoryBefore.compareExchange(expected: -1, desired: now, ordering: .relaxed)
-        if !isFirst, now - before > memoryMost.load(ordering: .relaxed) { memoryMost.store(now - before, ordering: .relaxed) }
+        if !isFirst, now - before > memoryMost.load(ordering: .relaxed) {
+            memoryMost.store(now - before, ordering: .relaxed)
+        }
     }
 
     /// Throws if the statement was stopped.

@@ -170,8 +170,8 @@ extension Loader {
                 worker,
                 [
                     "do": "check", "catalog": catalog.json, "table": Self.table(spec), "spec": spec.json,
-                "suggests": .bool(suggestsEpochs),
-            ])
+                    "suggests": .bool(suggestsEpochs),
+                ])
         }
         let options = ["time_column", "granularity"].compactMap { name in
             answer[name]?.string.map { SpecOption(name, .string($0)) }
