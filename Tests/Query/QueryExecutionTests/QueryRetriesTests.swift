@@ -23,6 +23,14 @@ import Testing
         #expect(retries(LeibrixError(.serializationFailure, text)).isEmpty)
     }
 
+    @Test func aStatementStoppedBetweenTwoStepsFailsWithTheCause() {
+        let inner = #"{\"exception_type\":\"INTERRUPT\",\"exception_message\":\"Interrupted!\"}"#
+        let text = #"Attempting to execute an unsuccessful or closed pending query result\nError: "# + inner
+        let control = StatementControl()
+        control.stop(.outOfMemory)
+        #expect(control.translated(engineError("Invalid Input", text)).code == .memoryBudget)
+    }
+
     @Test func everyOtherRemedyIsTriedOnce() throws {
         let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
         let caution = try #require(Caution(against: overflow, in: "SELECT 1"))

@@ -108,13 +108,13 @@ final class TenantParts: Sendable {
         try tables.attach(relations) { tables, token, hidden in
             catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
         }
-        if let cluster, name == nil {
-            try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
-        }
-        try start(tenant)
+        try start(tenant, datasets, cluster)
     }
 
-    private func start(_ tenant: TenantRecord) throws(LeibrixError) {
+    private func start(_ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?) throws(LeibrixError) {
+        if let cluster, database == nil {
+            try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
+        }
         // Streams are made again with the functions that CREATE had: all are installed by now.
         if let streams {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)

@@ -51,6 +51,10 @@ extension LeibrixError {
             return plain(message, sql)
         }
         let (text, hint) = splitHint(fields["exception_message"] ?? message)
+        // A query that fails between two of its steps, as by an interrupt, has its real error inside this one.
+        if text.hasPrefix("Attempting to execute an unsuccessful"), let hint, hint.hasPrefix("Error: {") {
+            return read(String(hint.dropFirst("Error: ".count)), sql)
+        }
         if let own = coded(text, hint: hint) { return own }
         var error: LeibrixError
         if let known = known(text) {
