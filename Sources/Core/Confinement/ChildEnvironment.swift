@@ -7,7 +7,7 @@ package enum ChildEnvironment {
     private static let common = [
         "PATH", "HOME", "TMPDIR", "TZ", "TZDIR", "LANG", "LANGUAGE", "LC_*",
         "LD_LIBRARY_PATH", "LD_PRELOAD", "GLIBC_TUNABLES", "MALLOC_*", "MIMALLOC_*",
-        "SSL_CERT_FILE", "SSL_CERT_DIR", "CURL_CA_BUNDLE", "OPENSSL_CONF", "OPENSSL_MODULES",
+        "SSL_CERT_FILE", "SSL_CERT_DIR", "CURL_CA_*", "OPENSSL_CONF", "OPENSSL_MODULES",
         "PGSSLMODE", "PGSSLROOTCERT", "PGSSLCRL", "PGSSLCRLDIR", "NO_PROXY", "no_proxy",
         "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_EC2_METADATA_DISABLED", "AWS_CA_BUNDLE",
         "LEIBRIX_FAULT", "LBX_LOCKS",
