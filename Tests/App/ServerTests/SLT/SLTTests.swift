@@ -10,9 +10,9 @@ import Testing
         return all.filter { $0.hasSuffix(".slt") && (only.map($0.contains) ?? true) }.sorted()
     }()
 
-    /// scripts/test spreads the files over processes: with LEIBRIX_SLT_PART=2/4 this one has the second of every four.
+    /// scripts/test spreads the files over processes: with TEST_SLT_PART=2/4 this one has the second of every four.
     private static let ownFiles: [String] = {
-        let text = ProcessInfo.processInfo.environment["LEIBRIX_SLT_PART"] ?? "1/1"
+        let text = ProcessInfo.processInfo.environment["TEST_SLT_PART"] ?? "1/1"
         let part = text.split(separator: "/").compactMap { Int($0) }
         return stride(from: part[0] - 1, to: files.count, by: part[1]).map { files[$0] }
     }()
