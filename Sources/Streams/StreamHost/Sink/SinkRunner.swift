@@ -24,8 +24,8 @@ final class SinkRunner: Sendable {
         var failure: LeibrixError?
         /// Until then a batching writer gets full batches only.
         var dueNanos: UInt64 = 0
-        /// Whether a checkpoint waits for its rows, whatever the commit interval.
-        var isDraining = false
+        /// Checkpoints that wait for its rows, whatever the commit interval.
+        var drainingCount = 0
         /// Its tenant no longer has its folder or host.
         var isRefused = false
         /// Its target has not answered in time: stopping does not wait for it.
@@ -248,7 +248,7 @@ final class SinkRunner: Sendable {
         guard writer.batching != nil else { return isIdle && status.error == nil }
         let (cursor, isOpen) = state.withLock { ($0.cursor, $0.isOpen) }
         if isOpen, buffer.take(cursor, rowsMax: 1).entries.allSatisfy({ $0.position > position }) { return true }
-        if commitsRarely, state.withLock({ $0.isOpen && !$0.isDraining && $0.status.error == nil }) { return true }
+        if commitsRarely, state.withLock({ $0.isOpen && $0.drainingCount == 0 && $0.status.error == nil }) { return true }
         state.withLock { $0.dueNanos = 0 }
         return false
     }
@@ -265,8 +265,8 @@ final class SinkRunner: Sendable {
     static func draining(_ sinks: [SinkRunner], _ checkpoint: () throws(LeibrixError) -> Int) throws(LeibrixError)
         -> Int
     {
-        for sink in sinks { sink.state.withLock { $0.isDraining = true } }
-        defer { for sink in sinks { sink.state.withLock { $0.isDraining = false } } }
+        for sink in sinks { sink.state.withLock { $0.drainingCount += 1 } }
+        defer { for sink in sinks { sink.state.withLock { $0.drainingCount -= 1 } } }
         return try checkpoint()
     }
 
