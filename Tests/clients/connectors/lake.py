@@ -320,11 +320,11 @@ with running:
         server.run("INSERT INTO fed VALUES (-1);\nCHECKPOINT")
         equal(table.refresh().scan().to_arrow().num_rows, count + 2)
         server.expect("SELECT count(*) FROM back_rows", [(count + 2,)])
-        server.run(f"""CREATE SOURCE brief (id int);
+        server.run(f"""CREATE SOURCE brief (id int, ts timestamp);
             CREATE SINK i FROM brief
                 INTO ICEBERG (uri = '{uri}', table = 'ns.u', {keys}, commit_rows = 1, snapshots_max = 2);
             CREATE SINK d FROM brief INTO DELTA (path = 's3://lake/u', {keys}, commit_rows = 1, snapshots_max = 2)""")
-        commit_each("('i', 'd')", [f"INSERT INTO brief VALUES ({n})" for n in range(22)])
+        commit_each("('i', 'd')", [f"INSERT INTO brief VALUES ({n}, '2026-01-01')" for n in range(22)])
         equal(server.rows("SELECT error FROM leibrix.sinks WHERE reads = 'brief'"), [(None,)] * 2)
         table, log = catalog.load_table("ns.u"), DeltaTable("s3://lake/u", storage_options=options)
         equal((len(table.snapshots()), table.scan().to_arrow().num_rows, log.to_pyarrow_table().num_rows), (2, 22, 22))

@@ -89,8 +89,9 @@ final class LakeSink: TransactionalSink {
     private func createTable() throws(LeibrixError) {
         let schema = try TableSchema(columns.map { DataType.Field($0.name, Self.portable($0.type)) })
         var partitioning = partitioning ?? .unpartitioned
-        if self.partitioning == nil, key.isEmpty, table is IcebergTable,
-            let time = schema.fields.first(where: { PartitionSpec.Transform.hour.applies(to: $0.type) }),
+        // Among several timestamps, nothing tells which one the rows arrive by.
+        let times = schema.fields.filter { PartitionSpec.Transform.hour.applies(to: $0.type) }
+        if self.partitioning == nil, key.isEmpty, table is IcebergTable, times.count == 1, let time = times.first,
             schema.field(time.name + "_day") == nil
         {
             partitioning = .time(column: time.name, .day)
