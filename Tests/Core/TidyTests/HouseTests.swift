@@ -32,6 +32,7 @@ import Testing
         #expect(Rules.routingPaths.allSatisfy { path in tree.files.contains { $0.path.hasPrefix(path) } })
         expectNone(tree.swift.flatMap(Rules.readErrorTexts))
     }
+    @Test func noBareFunctionInALock() { expectNone(tree.swift.flatMap(Rules.bareFunctionsInLocks)) }
     @Test func medianFile() { #expect(Rules.median(tree.files) <= Rules.medianFileLines) }
     @Test func bannedCalls() { expectNone(tree.swift.flatMap(Rules.bannedCalls)) }
     @Test func nothingLeftOpen() { expectNone(tree.files.flatMap(Rules.unfinishedWords)) }

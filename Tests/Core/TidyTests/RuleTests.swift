@@ -58,6 +58,17 @@ import Testing
         #expect(lines == [[1, 2, 4], []])
     }
 
+    @Test func bareFunctionsInLocksAreFound() {
+        let text = """
+            typealias Finder = @Sendable (String) -> Int
+            let a = Lock<Finder?>(nil)
+            let b = Lock<(@Sendable () -> Void)?>(nil)
+            let c = Lock<Callback<Finder>?>(nil)
+            let d = Lock<[@Sendable () -> Void]>([])
+            """
+        #expect(Rules.bareFunctionsInLocks(SourceFile(path: "Sources/A.swift", text: text)).map(\.line) == [2, 3])
+    }
+
     @Test func importsAreHeld() {
         let rule = ImportRule(house: house)
         let file = swift("import Base\ninternal import Foundation\npublic import tool\n@preconcurrency internal import Glibc\n// import X\n", room: "Engine")

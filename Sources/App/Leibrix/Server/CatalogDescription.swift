@@ -26,7 +26,7 @@ final class CatalogDescription: Sendable {
     private let clusterTables: ClusterTables?
     private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
-    private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
+    private let others = Lock<Callback<@Sendable (SystemTable) -> [[Value]]>?>(nil)
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = [
         "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
@@ -49,7 +49,9 @@ final class CatalogDescription: Sendable {
     }
 
     func completed(by server: SQLServer) { sql.withLock { $0 = server } }
-    func include(_ others: @escaping @Sendable (SystemTable) -> [[Value]]) { self.others.withLock { $0 = others } }
+    func include(_ others: @escaping @Sendable (SystemTable) -> [[Value]]) {
+        self.others.withLock { $0 = Callback(others) }
+    }
 
     /// Nothing is described any more.
     func close() {
@@ -107,7 +109,7 @@ final class CatalogDescription: Sendable {
         guard tenant == TenantRecord.defaultName, Self.common.contains(table.name) else { return table }
         return SystemTable(schema: table.schema, name: table.name, columns: table.columns) { [self] () throws(LeibrixError) in
             let others = others.withLock { $0 }
-            return try table.rows() + (others?(table) ?? [])
+            return try table.rows() + (others?.call(table) ?? [])
         }
     }
 

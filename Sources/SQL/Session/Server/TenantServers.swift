@@ -25,8 +25,8 @@ public final class TenantServers: DoorService {
 
     public let home: SQLServer
     private let others = Lock<[TenantPlace: SQLServer]>([:])
-    private let opener = Lock<Opener?>(nil)
-    private let finder = Lock<Finder?>(nil)
+    private let opener = Lock<Callback<Opener>?>(nil)
+    private let finder = Lock<Callback<Finder>?>(nil)
     private let verifier = Lock<(any TokenVerifier)?>(nil)
     private let homePlace: TenantPlace
     private let pool = BlockingPool(name: "open-tenant", threads: 4)
@@ -44,9 +44,9 @@ public final class TenantServers: DoorService {
 
     public var clientsAreGateways: Bool { home.configuration.gateways != nil }
 
-    public func setFinder(_ finder: @escaping Finder) { self.finder.withLock { $0 = finder } }
+    public func setFinder(_ finder: @escaping Finder) { self.finder.withLock { $0 = Callback(finder) } }
 
-    public func setOpener(_ opener: @escaping Opener) { self.opener.withLock { $0 = opener } }
+    public func setOpener(_ opener: @escaping Opener) { self.opener.withLock { $0 = Callback(opener) } }
     public func put(_ server: SQLServer, at place: TenantPlace) { others.withLock { $0[place] = server } }
     /// What it held ends after the lock: that takes a while, and sessions of others go on opening.
     public func remove(_ place: TenantPlace) { _ = others.withLock { $0.removeValue(forKey: place) } }
@@ -74,12 +74,12 @@ public final class TenantServers: DoorService {
 
     public func prepare(user: String, database: String) async throws(LeibrixError) {
         guard let place = place(user, database), known(place) == nil, let opener = opener.withLock({ $0 }) else { return }
-        _ = try await pool.run { () throws(LeibrixError) in try opener(place) }
+        _ = try await pool.run { () throws(LeibrixError) in try opener.call(place) }
     }
 
     public func taker(for opening: SessionOpening) async throws(LeibrixError) -> (any ConnectionTaker)? {
         guard let finder = finder.withLock({ $0 }), let user = home.principals.user(opening.user), user.tenant != homePlace.tenant else { return nil }
-        return try await finder(user.tenant)
+        return try await finder.call(user.tenant)
     }
 
     /// Blocks when `prepare` has not been called.
@@ -90,7 +90,7 @@ public final class TenantServers: DoorService {
             if let known = known(place) {
                 server = known
             } else if let opener = opener.withLock({ $0 }) {
-                server = try opener(place)
+                server = try opener.call(place)
             } else {
                 throw LeibrixError(
                     .notReady, "tenant \"\(place.tenant)\" is not ready to serve", hint: "It is being made or altered: connect again.")
