@@ -60,7 +60,8 @@ final class TenantProcesses: Sendable {
     private let slots = Lock<[String: Slot]>([:])
     private let isClosed = Lock(false)
     private let ticker = Lock<Ticker?>(nil)
-    private let objectNaming = Lock<(@Sendable (String) -> String?)?>(nil)
+    private let objectNaming = Lock<ObjectNaming?>(nil)
+    private struct ObjectNaming { let find: @Sendable (String) -> String? }
 
     init(
         _ configuration: Configuration, _ isolation: TenantIsolation, _ principals: PrincipalDirectory,
@@ -81,7 +82,9 @@ final class TenantProcesses: Sendable {
     func serves(_ tenant: String) -> Bool { isolation.applies(to: tenant) }
 
     /// What a process asks for whom a role is something to: the databases of the server's own process, which others cannot see.
-    func setObjectNaming(_ find: @escaping @Sendable (String) -> String?) { objectNaming.withLock { $0 = find } }
+    func setObjectNaming(_ find: @escaping @Sendable (String) -> String?) {
+        objectNaming.withLock { $0 = ObjectNaming(find: find) }
+    }
 
     private func slot(_ tenant: String) -> Slot {
         slots.withLock { slots in
@@ -237,7 +240,7 @@ final class TenantProcesses: Sendable {
         }
         let tenant = principals.tenant(process.tenant) ?? TenantRecord(name: process.tenant)
         switch name {
-        case "roles": return .optional(argument.string.flatMap { role in objectNaming.withLock { $0 }?(role) })
+        case "roles": return .optional(argument.string.flatMap { role in objectNaming.withLock { $0 }?.find(role) })
         case "enforcement": return resources.enforcement(of: tenant)
         case "budget":
             let (held, more) = (argument["held"]?.integer ?? 0, argument["more"]?.integer ?? 0)

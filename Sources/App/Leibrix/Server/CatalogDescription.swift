@@ -26,7 +26,8 @@ final class CatalogDescription: Sendable {
     private let clusterTables: ClusterTables?
     private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
-    private let others = Lock<(@Sendable (SystemTable) -> [[Value]])?>(nil)
+    private let others = Lock<OtherRows?>(nil)
+    private struct OtherRows { let read: @Sendable (SystemTable) -> [[Value]] }
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = [
         "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
@@ -49,7 +50,9 @@ final class CatalogDescription: Sendable {
     }
 
     func completed(by server: SQLServer) { sql.withLock { $0 = server } }
-    func include(_ others: @escaping @Sendable (SystemTable) -> [[Value]]) { self.others.withLock { $0 = others } }
+    func include(_ others: @escaping @Sendable (SystemTable) -> [[Value]]) {
+        self.others.withLock { $0 = OtherRows(read: others) }
+    }
 
     /// Nothing is described any more.
     func close() {
@@ -106,7 +109,7 @@ final class CatalogDescription: Sendable {
     private func whole(_ table: SystemTable) -> SystemTable {
         guard tenant == TenantRecord.defaultName, Self.common.contains(table.name) else { return table }
         return SystemTable(schema: table.schema, name: table.name, columns: table.columns) { [self] () throws(LeibrixError) in
-            let others = others.withLock { $0 }
+            let others = others.withLock { $0 }?.read
             return try table.rows() + (others?(table) ?? [])
         }
     }

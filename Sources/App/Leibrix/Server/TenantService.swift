@@ -29,7 +29,8 @@ final class TenantService: TenantKeeper {
     /// A worker's.
     let homes: HomeKeeper?
     /// What a role is something to in the server's own process, where this is another.
-    private let foreign = Lock<(@Sendable (String) throws(LeibrixError) -> String?)?>(nil)
+    private let foreign = Lock<ForeignLookup?>(nil)
+    private struct ForeignLookup { let find: @Sendable (String) throws(LeibrixError) -> String? }
     private let datasets: DatasetEngine
     let principals: PrincipalDirectory
     let directory: String
@@ -63,7 +64,9 @@ final class TenantService: TenantKeeper {
         processes.setObjectNaming { [weak self] in try? self?.ownObject(naming: $0, in: [TenantRecord.defaultName]) }
     }
 
-    func setForeign(_ find: @escaping @Sendable (String) throws(LeibrixError) -> String?) { foreign.withLock { $0 = find } }
+    func setForeign(_ find: @escaping @Sendable (String) throws(LeibrixError) -> String?) {
+        foreign.withLock { $0 = ForeignLookup(find: find) }
+    }
 
     /// Opens what runs by itself. One that cannot be opened is told of in the log and to who connects, and keeps nobody else waiting. Blocks.
     func start() throws(LeibrixError) {
@@ -232,7 +235,7 @@ final class TenantService: TenantKeeper {
         let tenants = user.tenant == TenantRecord.defaultName ? all : [user.tenant, TenantRecord.defaultName]
         if let homes { return try object(naming: user.name, atHomesOf: tenants, homes) }
         if let own = try ownObject(naming: user.name, in: tenants) { return own }
-        return try foreign.withLock { $0 }?(user.name)
+        return try foreign.withLock { $0 }?.find(user.name)
     }
 
     private func dataset(naming role: String, of tenant: String) -> String? {

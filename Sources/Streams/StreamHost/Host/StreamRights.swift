@@ -16,7 +16,10 @@ package final class StreamRights: Sendable {
     /// Why no rows may leave now. Not to be called under the host's `state` lock.
     typealias Check = @Sendable () -> LeibrixError?
 
-    fileprivate let authority = Lock<Authority?>(nil)
+    /// A bare closure in a `Lock` gains two thunks at every access, until calling it overflows the stack.
+    fileprivate struct HeldAuthority { let call: Authority }
+
+    fileprivate let authority = Lock<HeldAuthority?>(nil)
     /// By name. Kept here because asking the engine means waiting for it.
     fileprivate let inputs = Lock<[String: [String]]>([:])
 }
@@ -24,7 +27,7 @@ package final class StreamRights: Sendable {
 extension StreamHost {
     /// Before the host is opened. Without an authority every object may read everything.
     package func checkOwners(by authority: @escaping StreamRights.Authority) {
-        rights.authority.withLock { $0 = authority }
+        rights.authority.withLock { $0 = .init(call: authority) }
     }
 
     /// Once the object is in the engine.
@@ -41,7 +44,7 @@ extension StreamHost {
 
     /// Set while the owner of an object, or of one that it reads, lacks a privilege.
     func denial(of name: String) -> LeibrixError? {
-        guard let authority = rights.authority.withLock({ $0 }) else { return nil }
+        guard let authority = rights.authority.withLock({ $0 })?.call else { return nil }
         var (open, seen) = ([name], Set([name]))
         while let next = open.popLast() {
             guard let stream = object(next), stream.kind != .source else { continue }
