@@ -248,7 +248,9 @@ final class SinkRunner: Sendable {
         guard writer.batching != nil else { return isIdle && status.error == nil }
         let (cursor, isOpen) = state.withLock { ($0.cursor, $0.isOpen) }
         if isOpen, buffer.take(cursor, rowsMax: 1).entries.allSatisfy({ $0.position > position }) { return true }
-        if commitsRarely, state.withLock({ $0.isOpen && $0.drainingCount == 0 && $0.status.error == nil }) { return true }
+        if commitsRarely, state.withLock({ $0.isOpen && $0.drainingCount == 0 && $0.status.error == nil }) {
+            return true
+        }
         state.withLock { $0.dueNanos = 0 }
         return false
     }
