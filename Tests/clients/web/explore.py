@@ -154,7 +154,7 @@ with server, sync_playwright() as playwright:
         tab.look("explore-rows")
         tab.press("Columns")
         tab.shows(re.compile(r"33%\s+4\s+spring-sale"), "tr[aria-label=campaign]")
-        expect(page.get_by_role("img", name="Histogram").nth(1)).to_be_visible()
+        expect(page.get_by_role("img", name="Histogram")).to_have_count(4)
         tab.look("explore-columns")
 
     @checked
@@ -213,9 +213,9 @@ with server, sync_playwright() as playwright:
     @checked
     def _():
         """a failed import and a stuck dataset are shown as such, and the import is repaired in a preview"""
-        (SHOP / "stock.csv").write_text("item,day,quantity\nbolt,soon,3\n")
+        (SHOP / "stock.csv").unlink()
         tab.go("Datasets")
-        tab.shows(re.compile("STUCK|INCOMPLETE"), card("All datasets"))
+        tab.shows("STUCK", card("All datasets"))
         tab.shows("2 of 4", card("Ready"))
         tab.look("datasets-failed")
         tab.press("Preview and add")
@@ -244,9 +244,8 @@ with server, sync_playwright() as playwright:
             if not is_kept:
                 tab.press("Close")
                 eventually(lambda: not server.execute("FROM leibrix.datasets WHERE dataset = 'price_list'").fetchone())
-        if server.execute("FROM information_schema.tables WHERE table_name = 'file_notes'").fetchone():
-            tab.choose("Type of zip", "text")
-            eventually(lambda: server.execute("SELECT max(zip) FROM price_list").fetchone() == ("9999",))
+        tab.choose("Type of zip", "text")
+        eventually(lambda: server.execute("SELECT max(zip) FROM price_list").fetchone() == ("9999",))
         tab.look("preview")
         tab.press("Add and explore")
         figure(tab, "Average price", 25)

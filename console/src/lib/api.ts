@@ -50,12 +50,21 @@ export function send(method: string, path: string, { body, accept, signal }: Req
   });
 }
 
+// A page sends more requests at once than a small tenant has connections, or room in its queue. A request that is
+// refused for that has not run, so it is sent again.
+const TENANT_BUSY = ["LBX-3004", "LBX-3005"];
+const RETRIES_MAX = 8;
+
 /** As `send`, and throws a Failure unless the status is 2xx. */
-export async function request(method: string, path: string, options?: RequestOptions): Promise<Response> {
+export async function request(method: string, path: string, options?: RequestOptions, retries = 0): Promise<Response> {
   const response = await send(method, path, options);
   if (response.ok) return response;
   const isJSON = response.headers.get("Content-Type") === "application/json";
   const fields = isJSON ? await response.json() : { error: await response.text() };
+  if (TENANT_BUSY.includes(fields.code) && retries < RETRIES_MAX) {
+    await new Promise((resolve) => setTimeout(resolve, 50 * 2 ** retries * Math.random()));
+    return request(method, path, options, retries + 1);
+  }
   const failure = Object.assign(new Error(fields.error), fields, { status: response.status });
   if (response.status === 401) dispatchEvent(new CustomEvent("unauthorized", { detail: failure }));
   throw failure;

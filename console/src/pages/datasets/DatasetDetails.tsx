@@ -97,8 +97,10 @@ export function DatasetDetails({ dataset, onChange }: { dataset: Dataset; onChan
   const [isDropping, setDropping] = useState(false);
   const action = useAction();
   const [isProfiling, setProfiling] = useState(false);
+  // Only administrators can act on the notes, and users under a row policy get them without their text.
+  const hasNotes = user.is_administrator && systemTables.has("file_notes");
   const notes = useLoad(
-    async () => systemTables.has("file_notes") ? loadFileNotes(dataset.tenant, dataset.dataset) : [],
+    async () => hasNotes ? loadFileNotes(dataset.tenant, dataset.dataset) : [],
     [dataset.refreshed_at, dataset.reason]);
   const relation = datasetName(dataset.dataset);
   const name = relationSQL(relation);

@@ -1,4 +1,4 @@
-import { Failure, query, Result } from "../../lib/api";
+import { query, Result } from "../../lib/api";
 import { useLoad } from "../../lib/hooks";
 import { Scope } from "./scope";
 
@@ -13,28 +13,13 @@ export type Run = (sql: string) => Promise<unknown[][]>;
 // The statements name the page's zone themselves, and must not depend on the one that the user's role has set.
 const OPTIONS = { numbers: "text", settings: { timezone: "UTC" } } as const;
 
-const TENANT_BUSY = ["LBX-3004", "LBX-3005"];
-const RETRIES_MAX = 8;
-
-/** A page sends more statements at once than a small tenant has connections, or room in its queue. */
-async function patientQuery(sql: string, signal: AbortSignal): Promise<Result> {
-  for (let retries = 0; ; retries++) {
-    try {
-      return await query(sql, OPTIONS, signal);
-    } catch (error) {
-      if (retries === RETRIES_MAX || !TENANT_BUSY.includes((error as Failure).code ?? "")) throw error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, 50 * 2 ** retries * Math.random()));
-  }
-}
-
 const running = new Map<string, { result: Promise<Result>; controller: AbortController; readers: number }>();
 
 /** Tiles that need the same statement at the same time share its request, which ends when the last has left. */
 function sharedQuery(sql: string, signal: AbortSignal): Promise<Result> {
   signal.throwIfAborted();
   const controller = new AbortController();
-  const entry = running.get(sql) ?? { result: patientQuery(sql, controller.signal), controller, readers: 0 };
+  const entry = running.get(sql) ?? { result: query(sql, OPTIONS, controller.signal), controller, readers: 0 };
   const forget = () => running.get(sql) === entry && running.delete(sql);
   const leave = () => --entry.readers === 0 && forget() && entry.controller.abort();
   running.set(sql, entry);
