@@ -223,6 +223,7 @@ def _():
 @checked
 def _():
     """sign-in names the client once: in the header with a secret, and in the form without"""
+    issuer.is_down = False
     pathlib.Path(folder, "secret").write_text("secret")
     for more in [], ["--jwt-client-secret-file", f"{folder}/secret"]:
         with Server(program, f"{folder}/sign-in", *issuer.flags, "--jwt-client-id", "console", *more) as server:
