@@ -63,6 +63,18 @@ struct LoaderTests {
         #expect(try bench.count("v") == 1_001)
     }
 
+    @Test func aLoaderInConstantUseIsReplaced() async throws {
+        let (server, bench) = try await served()
+        var requests: [Int32?: Int] = [:]
+        for _ in 0...DatasetLimits.loaderRequestsMax {
+            requests[try bench.engine.loader.use("default") { $0.processID }, default: 0] += 1
+        }
+        #expect(requests.count > 1 && requests.count < 10)
+        try server.psql("UPDATE config SET slow = false")
+        try await bench.refresh("v")
+        #expect(try bench.count("v") == 1_001)
+    }
+
     /// Nobody waits for a source that does not answer.
     @Test func aDroppedDatasetEndsItsLoader() async throws {
         let (server, bench) = try await served()

@@ -39,6 +39,8 @@ public enum DatasetLimits {
     static let idleLoaderMS: Int64 = 60_000
     /// The same of a tenant's last one, which knows the footers of its files.
     static let lastLoaderMS: Int64 = 600_000
+    /// A loader is replaced after so many requests, since its heap grows a little with each load.
+    static let loaderRequestsMax: Int = 2_000
     /// Datasets of which it is remembered which loader read them last.
     static let readersRememberedMax = 10_000
     /// Columns of row groups that a loader remembers.

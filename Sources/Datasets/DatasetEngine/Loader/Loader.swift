@@ -101,6 +101,7 @@ final class Loader: Sendable {
     }
 
     private func giveBack(_ worker: LoaderWorker) {
+        guard worker.countRequest() else { return }
         let now = nowMS
         let surplus = state.withLock { state -> [Idle] in
             guard state.generations[worker.tenant, default: 0] == worker.generation else { return [] }

@@ -22,6 +22,7 @@ final class LoaderWorker: Sendable {
     private let configuration: DatasetEngineConfiguration
     /// How long its source had been silent when it was ended for that; otherwise 0.
     private let silenceMS = Atomic(0)
+    private let requestCount = Atomic<Int>(0)
     /// When it last had done anything, by its processor time.
     private let seen = Lock<(atMS: Int64, ticks: Int)?>(nil)
 
@@ -46,6 +47,9 @@ final class LoaderWorker: Sendable {
     }
 
     deinit { interrupt() }
+
+    /// Counts a finished request, and returns whether it may take another.
+    func countRequest() -> Bool { requestCount.add(1, ordering: .relaxed).newValue < DatasetLimits.loaderRequestsMax }
 
     /// nil on a thread of this process.
     var processID: Int32? {
