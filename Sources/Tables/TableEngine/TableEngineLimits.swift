@@ -14,6 +14,10 @@ public enum TableEngineLimits {
     static let rowsPerStep = 2_048
     /// Bytes that are written between two checks of the process's free memory.
     static let uncheckedBytesMax = 4 << 20
+    /// A bulk writer waits for the running round of maintenance, and one each to encode, write and free its rows.
+    static let backpressureRounds: Int = 4
+    static let backpressureMSMax: Int = 5_000
+    static let backpressurePollMS: Int = 10
     /// Bytes a row that building an index of integer keys takes at its peak: the pairs, their sorting, and the tree.
     static let indexBuildRowBytes = 48
     /// Rows of the first step into a table, whose rows' size is not known yet.

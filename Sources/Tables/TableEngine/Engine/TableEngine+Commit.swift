@@ -50,8 +50,10 @@ extension TableTransaction {
         }
         if !isPublished { await engine.waitForPublication(of: number) }
         let dropsRows = ownVersion.map { own in version.stores.contains { own.stores[$0.key] !== $0.value } } ?? false
+        let isBulk: Bool = writtenBytes > TableEngineLimits.uncheckedBytesMax
         finish()
         if dropsRows { durability?.hasDroppedRows.store(true, ordering: .releasing) }
+        if isBulk { await engine.waitForMaintenance() }
     }
 
     /// Room in the log. A commit that only changes definitions, such as DROP or REVOKE, may use reserved disk space.

@@ -32,6 +32,7 @@ extension TableEngine {
         releaseCold(used: memory.used)
         if configuration.compacts { for store in stores { compact(store) } }
         checkSome()
+        maintenanceRounds.add(1, ordering: .relaxed)
     }
 
     private func liveStores() -> [TableStore] { published.withLock { $0 }.stores.values.filter { !$0.isLoading.load(ordering: .acquiring) } }

@@ -32,10 +32,14 @@ final class TableLog: Sendable {
 
     /// As `admit`, once the log tries the disk again.
     func admitAfterFullDisk(_ bytes: Int) async throws(LeibrixError) -> CommitTicket {
-        await withCheckedContinuation { (waiting: CheckedContinuation<Void, Never>) in
-            _ = Self.timers.arm(milliseconds: LogLimits.fullDiskPauseMS) { waiting.resume() }
-        }
+        await Self.pause(milliseconds: LogLimits.fullDiskPauseMS)
         return try await admit(bytes)
+    }
+
+    static func pause(milliseconds: Int) async {
+        await withCheckedContinuation { (waiting: CheckedContinuation<Void, Never>) in
+            _ = timers.arm(milliseconds: milliseconds) { waiting.resume() }
+        }
     }
 
     private static let timers = Deadlines()
