@@ -8,8 +8,6 @@ import Testing
 
 @testable import DatasetEngine
 
-let leibrixProgram = packageRoot + "/.build/debug/leibrix"
-
 /// Sources read by processes of their own: what ends one harms nothing but its load.
 @Suite(.enabled(if: PostgresServer.isInstalled && Files.exists(leibrixProgram), "needs PostgreSQL 15 and the leibrix program"))
 struct LoaderTests {
@@ -86,3 +84,5 @@ struct LoaderTests {
         withExtendedLifetime(server) {}
     }
 }
+
+let leibrixProgram = packageRoot + "/.build/debug/leibrix"

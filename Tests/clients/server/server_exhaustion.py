@@ -94,6 +94,16 @@ def little_memory():
 
 
 @checked
+def bulk_inserts():
+    """a loop of large inserts waits for its rows to reach files, and so exceeds table_memory in total"""
+    with Server(PROGRAM, f"{FOLDER}/bulk", "--table-memory", "240MB") as server:
+        server.execute("CREATE TABLE t (id bigint, s text)")
+        for _ in range(12):
+            server.execute("INSERT INTO t SELECT i, repeat(md5(i::text), 8) FROM range(100000) r(i)")
+        equal(rows(server, "SELECT count(*) FROM t"), [(1200000,)])
+
+
+@checked
 def container():
     """the container starts with a changed ADMIN_PASSWORD, which replaces the old one"""
     Path(FOLDER, "bin").mkdir()
