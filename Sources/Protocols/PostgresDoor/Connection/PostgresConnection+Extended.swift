@@ -9,11 +9,23 @@ internal import ValueFormats
 extension PostgresConnection {
     /// One message's work. After what it throws, all that follows is skipped until Sync.
     func extended(_ action: ConnectionMachine.Action) throws(LeibrixError) -> Step<Void> {
+        let unsent = unsent.take()
         switch action {
         case .parse(let name, let sql, let types): return .goesOn { [self] () async throws(LeibrixError) in try await parse(name, sql, types) }
-        case .bind(let message): return try bind(message)
-        case .describe(let target): try describe(target)
-        case .execute(let name, let rowsMax): return try execute(try portal(name), rowsMax)
+        case .bind(let message):
+            self.unsent = unsent?.bound(by: message)
+            return try bind(message)
+        case .describe(let target):
+            let offset = output.count
+            try describe(target)
+            self.unsent = unsent?.described(target, at: offset..<output.count)
+        case .execute(let name, let rowsMax):
+            let portal = try portal(name)
+            guard name.isEmpty, let unsent, unsent.descriptionRange?.upperBound == output.count else {
+                return try execute(portal, rowsMax)
+            }
+            self.unsent = unsent
+            return try executeFollowingColumns(portal, rowsMax)
         case .close(let target): return .goesOn { [self] () async throws(LeibrixError) in await close(target) }
         case .sync(let failed): return sync(failed: failed)
         default: break
@@ -44,6 +56,7 @@ extension PostgresConnection {
         statements.declare(types, of: name)
         if !name.isEmpty { session.note(protocolStatement: name, statements[name]) }
         output.parseComplete()
+        if name.isEmpty { unsent = UnsentStatement(parameterTypes: parameterTypes) }
     }
 
     private func statement(_ name: String) throws(LeibrixError) -> PreparedStatement {
@@ -122,7 +135,7 @@ extension PostgresConnection {
         if statement.describesRows { descriptions.append(statement, formats, to: output) } else { output.noData() }
     }
 
-    private func execute(_ portal: Portal, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {
+    func execute(_ portal: Portal, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {
         guard let session else { return .done }
         let before = session.transactionStatus
         // Of a portal that has begun the session hears no more.

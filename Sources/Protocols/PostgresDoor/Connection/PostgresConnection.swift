@@ -33,6 +33,8 @@ final class PostgresConnection {
     var isBroken = false
     /// Where the last CommandComplete begins in `output`.
     var commandTagOffset: Int?
+    /// The unnamed statement, while none of the answers about it have been sent.
+    var unsent: UnsentStatement?
     /// Of a client that does not speak UTF-8.
     var recoder: OutputRecoder?
 
@@ -75,6 +77,7 @@ final class PostgresConnection {
     /// Sends what is in the output buffer, and waits while the client does not take it.
     func flush() async throws(LeibrixError) {
         guard !output.isEmpty else { return }
+        unsent = nil
         recoder?.recode(output)
         do throws(LeibrixError) {
             try await socket.flush(output)
@@ -120,7 +123,9 @@ final class PostgresConnection {
                 return
             }
             switch action {
-            case .simpleQuery(let sql): try await simpleQuery(sql)
+            case .simpleQuery(let sql):
+                unsent = nil
+                try await simpleQuery(sql)
             case .flush: try await flush()
             case .refuse(let error, let thenReady):
                 output.report(error, .error)
