@@ -26,7 +26,8 @@ final class TenantParts: Sendable {
     /// nil for a database that CREATE DATABASE made: datasets and streams are in the tenant's first.
     let streams: StreamHost?
     let relations: RelationCatalog
-    private let mirrors: MirrorEngine?
+    let mirrors: MirrorEngine?
+    private let tails: TailTrimmer?
     /// nil outside a cluster.
     let coordinator: DatabaseCoordinator?
     private let catalog: PostgresCatalog
@@ -98,6 +99,11 @@ final class TenantParts: Sendable {
                         oid: numbers.oid, columns: numbers.columns.map { ($0.name, DeclaredType(oid: $0.type.oid, modifier: $0.type.modifier), $0.isDeclared) })
                 }
             }, home: home, tenant: isHome ? nil : tenant.name)
+        let isWorker = configuration.gateways != nil
+        tails =
+            name != nil
+            ? nil
+            : TailTrimmer(tenant: tenant.name, datasets, tables, sql) { storage.home?.isClaimed ?? !isWorker }
         description.completed(by: sql)
         sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
@@ -126,6 +132,7 @@ final class TenantParts: Sendable {
         tables.startMaintenance()
         streams?.start()
         mirrors?.start()
+        tails?.start()
     }
 
     /// A relation of schema leibrix.
@@ -196,6 +203,7 @@ final class TenantParts: Sendable {
 
     /// The logs' last writes. Blocks.
     func close() {
+        tails?.close()
         mirrors?.close()
         coordinator?.stop()
         streams?.close()

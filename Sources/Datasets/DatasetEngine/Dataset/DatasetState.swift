@@ -13,6 +13,8 @@ struct DatasetState: Sendable {
     var schedule: PollSchedule
     /// Of the last refresh; nil after one that succeeded.
     var failure: LeibrixError?
+    /// Why its tail table keeps rows that it should not.
+    var tailProblem: String?
     /// Differs from that of a dataset that had this name before: a load that began for one never ends in another.
     let generation: Int64
     /// Reads the source for the running load.

@@ -84,6 +84,9 @@ int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
 // to `table`.
 bool MayFailOnRows(vector<Bound> &expressions, const Snapshot &dataset, idx_t table);
 
+// dataset_bounds.cpp
+void FoldDatasetBounds(ClientContext &context, duckdb::LogicalOperator &plan);
+
 // latest_rows.cpp
 void PlanLatestRows(duckdb::LogicalOperator &plan);
 

@@ -200,6 +200,7 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 	if (facts.volatility == LBX_VOLATILE) {
 		facts.declined = "the query is volatile";
 	} else if (state->admit) {
+		FoldDatasetBounds(input.context, *plan);
 		facts.plan = PlanKey(input.context, *plan);
 		MatchAggregates(input.optimizer, plan, *state);
 	}

@@ -62,6 +62,7 @@ struct AdministrationHandler: StatementWork {
         case .createDataset(let create):
             let name = Identifier(try context.names.createdDataset(create.name).key, position: create.name.position)
             if create.ifNotExists, datasets.datasetNames.contains(name.name) { return exists("dataset", name) }
+            try context.names.requireTail(create.options)
             try await located(create.source.parts[0]) { () async throws(LeibrixError) in
                 try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
                     try await datasets.stoppable(by: check).createDataset(
@@ -71,6 +72,7 @@ struct AdministrationHandler: StatementWork {
             }
             return context.planner.dialectNotice(forNew: name.name)
         case .alterDataset(let name, let options):
+            try context.names.requireTail(options)
             try await datasets.alterDataset(context.names.requireDataset(name).key, options: options.map(\.spec))
         case .dropDataset(let name, let ifExists):
             if ifExists, try context.names.dataset(name) == nil { return missing("dataset", name.last) }

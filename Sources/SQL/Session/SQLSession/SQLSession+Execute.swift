@@ -215,7 +215,7 @@ extension SQLSession {
     func beginReading(_ plan: EnginePlan) throws(LeibrixError) -> UInt64 {
         try context.privileges.requireReadable(plan)
         let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
-        guard plan.description.readsTables || usesSequences, server.tables != nil else {
+        guard plan.description.readsTables || usesSequences || pinsTails, server.tables != nil else {
             // What describes definitions shows a transaction its own.
             return work.definitions == 0 ? 0 : try tableTransaction().scanToken
         }

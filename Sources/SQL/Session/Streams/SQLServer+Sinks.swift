@@ -32,6 +32,25 @@ extension SQLServer: SinkStatements {
         await session.close()
     }
 
+    /// Runs the server's own statements in one transaction, in a session like a sink's, which `interrupt(sink:)` ends.
+    /// Returns the first row of the last one.
+    @discardableResult
+    package func runInBackground(_ statements: [String], as user: String, named name: String) async throws(LeibrixError)
+        -> [Value]
+    {
+        let session = try sinkSession(name, of: user)
+        var row: [Value] = []
+        do throws(LeibrixError) {
+            for sql in statements { row = try await session.answer(to: sql).rows.first ?? [] }
+            try await session.commitTables()
+        } catch {
+            await session.close()
+            throw error
+        }
+        await session.close()
+        return row
+    }
+
     package func interrupt(sink mark: String) {
         for session in registry.all where session.server === self && session.isOfSink && session.peer == mark { session.abandon() }
     }

@@ -11,7 +11,7 @@ extension DatasetSpec {
             ("start", filter.startMS.map { Instant.spelled($0) }), ("end", filter.endMS.map { Instant.spelled($0) }),
             ("dimensions", lists.isEmpty ? nil : JSON.object(lists).text()), ("snapshot", snapshot),
             ("refresh", refreshMS.map { CalendarDuration(months: 0, milliseconds: $0).description }),
-            ("retain", retain?.description), ("shard_by", sharding?.column),
+            ("retain", retain?.description), ("shard_by", sharding?.column), ("tail", tail?.text),
         ]
         var options = (texts + FileOptions.names.map { ($0, selection.files.values[$0]) }).compactMap { name, text in
             text.map { "\(name) = \(sqlString($0))" }
@@ -55,7 +55,7 @@ extension DatasetSpec {
             "files": selection.files.values.isEmpty ? .null : CatalogSpec.json(selection.files.values),
             "widens_columns": selection.widensColumns ? .bool(true) : .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
-            "revision": revision == 0 ? .null : .integer(revision),
+            "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
         ]
         return (all.members ?? []).filter { !$0.value.isNull }
     }
@@ -68,6 +68,7 @@ extension DatasetSpec {
         selection.widensColumns = json["widens_columns"]?.bool ?? false
         comments = CatalogSpec.strings(json["comments"])
         revision = json["revision"]?.integer ?? 0
+        tail = json["tail"]?.string.map(DatasetTail.init)
     }
 }
 

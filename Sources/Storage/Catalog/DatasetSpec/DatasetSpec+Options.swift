@@ -4,10 +4,10 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect", "on_limit", "private",
+        "dialect", "on_limit", "private", "tail",
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
-    public static let alterableNames = ["refresh", "retain", "replicas", "fallback", "on_limit"]
+    public static let alterableNames = ["refresh", "retain", "replicas", "fallback", "on_limit", "tail"]
 
     /// The spec that a CREATE DATASET asks for. Throws `invalidOption` and `invalidName`.
     public static func make(
@@ -51,6 +51,7 @@ extension DatasetSpec {
             case "refresh": spec.refreshMS = nil
             case "on_limit": spec.onLimit = nil
             case "retain": spec.retain = nil
+            case "tail": spec.tail = nil
             default: throw OptionReader.invalid(option, takes: "a value")
             }
         }
@@ -96,6 +97,13 @@ extension DatasetSpec {
             replicas = Int(count)
         }
         if let flag = try reader.boolean("fallback") { fallback = flag }
+        if let text = try reader.text("tail") { tail = DatasetTail(text) }
+        // A source may have rows that the dataset does not serve yet, and moves on between two scans of one query.
+        guard tail == nil || !fallback && sharding == nil else {
+            throw LeibrixError(
+                .invalidOption, "option \"tail\" needs fallback = false, and no shards",
+                hint: "The history and its tail must meet at one snapshot of the dataset.")
+        }
         onLimit = try reader.limitAction() ?? onLimit
         guard fallback || onLimit != .source else {
             throw LeibrixError(

@@ -10,6 +10,8 @@ public struct DatasetSpec: Sendable, Hashable {
     /// Milliseconds between polls; nil: only REFRESH DATASET.
     public var refreshMS: Int64?
     public var retain: CalendarDuration?
+    /// Rows are deleted from it once this dataset serves them.
+    public var tail: DatasetTail?
     public var replicas: Int
     /// By name.
     public var rollups: [String: Rollup] = [:]

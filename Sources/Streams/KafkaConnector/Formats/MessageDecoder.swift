@@ -9,6 +9,7 @@ final class MessageDecoder {
     enum Metadata: String {
         case partition = "_partition"
         case offset = "_offset"
+        case topicOffset = "_topic_offset"
         case timestamp = "_timestamp"
         case key = "_key"
         case headers = "_headers"
@@ -17,7 +18,7 @@ final class MessageDecoder {
         var types: [DataType] {
             switch self {
             case .partition: [.integer, .bigInt]
-            case .offset: [.bigInt]
+            case .offset, .topicOffset: [.bigInt]
             case .timestamp: [.timestampTZ, .timestamp]
             case .key: [.varchar, .blob]
             case .headers: [.json, .varchar]
@@ -143,7 +144,8 @@ final class MessageDecoder {
             let column = text.fields.count + index
             switch metadata[index] {
             case .partition: try builder.set(column, Int64(record.partition))
-            case .offset: try builder.set(column, record.offset)
+            // The source replaces the topic's offset when it emits the row.
+            case .offset, .topicOffset: try builder.set(column, record.offset)
             case .timestamp: if record.timestampMS >= 0 { try builder.set(column, Int128(record.timestampMS) * 1_000) }
             case .headers: try builder.set(column, record.headers.text())
             case .deleted: try builder.set(column, isDelete)

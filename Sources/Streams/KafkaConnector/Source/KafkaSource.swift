@@ -32,6 +32,9 @@ final class KafkaSource: SourceConnector {
     /// another partition, so it is raised above that of the row before.
     private let sequenceColumn: Int?
     private var sequence: Int64 = -1
+    private let topicOffsetColumn: Int?
+    /// The sum of the partitions' positions. It grows with each row, and follows from the stored offsets alone.
+    private var topicPosition: Int64 = 0
     private let topicTimeoutNanos: UInt64
     private var missingSinceNanos: UInt64?
     private var reporter: OffsetReporter?
@@ -59,6 +62,7 @@ final class KafkaSource: SourceConnector {
         let hasPartition = spec.columns.contains { $0.name == "_partition" }
         sequenceColumn =
             options.envelope == .append || hasPartition ? nil : spec.columns.firstIndex { $0.name == "_offset" }
+        topicOffsetColumn = spec.columns.firstIndex { $0.name == MessageDecoder.Metadata.topicOffset.rawValue }
         let timeoutMS = try RunnerSettings.milliseconds("topic_timeout", &reader) ?? KafkaLimits.topicTimeoutMS
         topicTimeoutNanos = UInt64(timeoutMS) * 1_000_000
         start = try Self.start(&reader)
@@ -122,6 +126,7 @@ final class KafkaSource: SourceConnector {
         // The rows of the last poll are durable by now.
         notice = reporter?.report(positions.map(\.next), to: client, now: now) ?? notice
         for reader in readers where reader.isEmpty { try refill(reader, client) }
+        topicPosition = readers.reduce(0) { $0 &+ $1.position.next }
         var bad: [BadRecord] = []
         var badBytes = 0
         for taken in 0..<rowsMax {
@@ -154,8 +159,12 @@ final class KafkaSource: SourceConnector {
     }
 
     private func takeHead(of reader: PartitionReader) -> BadRecord? {
-        let count = output.count
+        let (count, before) = (output.count, reader.position.next)
         let bad = reader.takeHead(into: output, order: decoder.order)
+        topicPosition &+= reader.position.next &- before
+        if let topicOffsetColumn, output.count > count {
+            output.replaceLast(topicOffsetColumn, with: topicPosition &- 1)
+        }
         if let sequenceColumn, output.count > count {
             sequence = max(sequence + 1, reader.position.lastOffset)
             output.replaceLast(sequenceColumn, with: sequence)
