@@ -10,6 +10,13 @@ package protocol ChangeSource: AnyObject {
     /// Whether a gap in the log is repaired by a new snapshot without being asked.
     var repairsGaps: Bool { get }
 
+    /// All tables and views outside the system's schemas.
+    func tables() throws(LeibrixError) -> [ListedTable]
+    /// What has to be changed at the server before it can have a mirror, each as a sentence with the statement to run.
+    func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String]
+    /// Throws `permissionDenied`, with the statement that grants what is missing.
+    func requirePrivileges(on table: SourceTable) throws(LeibrixError)
+
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.
     func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable?
@@ -49,6 +56,15 @@ package protocol ChangeSource: AnyObject {
     /// Does nothing where the slot does not exist.
     func dropSlot(_ slot: String) throws(LeibrixError)
     func close()
+}
+
+package struct ListedTable: Sendable {
+    /// Schema and name.
+    package let path: [String]
+    /// False for views and partitions, which are imported only by name.
+    package let isImplied: Bool
+
+    package init(path: [String], isImplied: Bool) { (self.path, self.isImplied) = (path, isImplied) }
 }
 
 package struct FollowedTable {

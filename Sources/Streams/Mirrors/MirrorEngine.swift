@@ -45,15 +45,23 @@ package final class MirrorEngine: Sendable {
                 hint: "Write catalog.schema.table.")
         }
         let options = try MirrorOptions(options, isNew: true)
-        let grants = tables.catalog.defaultGrants(.relation, in: schema, of: owner)
-        let empty = TableDefinition(
-            id: tables.makeID(), schema: schema, name: name, columns: [], owner: owner, privileges: grants)
-        do throws(LeibrixError) {
-            try await worker(source[0]).runTask(check: check) {
-                try $0.create(empty, from: Array(source[1...]), options)
-            }
-        } catch {
-            if error.code == .undefinedCatalog { retire(source[0]) }
+        let empty = emptyTable(DatasetName(schema: schema, name: name), owner: owner)
+        try await runTask(of: source[0], check: check) { try $0.create(empty, from: Array(source[1...]), options) }
+    }
+
+    /// A table without columns, with its name, owner and default privileges.
+    func emptyTable(_ name: DatasetName, owner: String) -> TableDefinition {
+        TableDefinition(
+            id: tables.makeID(), schema: name.schema, name: name.name, columns: [], owner: owner,
+            privileges: tables.catalog.defaultGrants(.relation, in: name.schema, of: owner))
+    }
+
+    /// For a catalog that may not exist.
+    func runTask<T: Sendable>(
+        of catalog: String, check: @escaping CancellationCheck, _ body: @escaping @Sendable (Replication) throws -> T
+    ) async throws(LeibrixError) -> T {
+        do throws(LeibrixError) { return try await worker(catalog).runTask(check: check, body) } catch {
+            if error.code == .undefinedCatalog { retire(catalog) }
             throw error
         }
     }
@@ -62,7 +70,7 @@ package final class MirrorEngine: Sendable {
     package func refresh(_ table: TableDefinition, check: @escaping CancellationCheck) async throws(LeibrixError) {
         guard let origin = table.mirror else { return }
         try await worker(origin.catalog).runTask(check: check) {
-            try $0.snapshot(SnapshotRequest(ids: [table.id], requested: table.id))
+            _ = try $0.snapshot(SnapshotRequest(ids: [table.id], requested: table.id))
         }
     }
 

@@ -21,6 +21,14 @@ package final class MySQLChangeSource: ChangeSource {
         server = MySQLServer(catalog, check: check)
     }
 
+    package func tables() throws(LeibrixError) -> [ListedTable] { try server.tables() }
+
+    package func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String] { try server.missingSetup() }
+
+    package func requirePrivileges(on table: SourceTable) throws(LeibrixError) {
+        try server.requirePrivileges(on: table)
+    }
+
     package func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable? {
         try server.describe(name)
     }

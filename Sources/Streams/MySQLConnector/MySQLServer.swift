@@ -125,6 +125,8 @@ final class MySQLServer {
 
 enum MySQLError {
     static let syntax: UInt32 = 1064
+    static let tableAccess: UInt32 = 1142
+    static let columnAccess: UInt32 = 1143
     static let lockWaitTimeout: UInt32 = 1205
     static let privilege: UInt32 = 1227
     static let executionTimeout: UInt32 = 3024

@@ -4,6 +4,7 @@ internal import Catalog
 internal import Columnar
 internal import DatasetEngine
 internal import Doorway
+internal import Mirrors
 internal import Platform
 internal import Session
 
@@ -14,20 +15,26 @@ public struct QuickStart: Sendable {
     private let source: SourceLocation
     private let directory: String
     private let refresh: String
+    private let isLive: Bool
     private let progress: DemoProgress
 
-    /// `options` are the catalog's, as NAME=VALUE. `say` gets what people read.
+    /// `options` are the catalog's, as NAME=VALUE. With `isLive` the tables become mirrors. `say` gets what people
+    /// read.
     public init(
-        _ location: String, options: [String], refresh: String, _ configuration: Configuration,
+        _ location: String, options: [String], refresh: String, isLive: Bool = false, _ configuration: Configuration,
         say: @escaping @Sendable (String) -> Void
     ) throws(LeibrixError) {
-        source = try SourceLocation(location, given: options, environment: Environment.variables)
-        directory = Files.absolute(configuration.dataDirectory ?? source.defaultDataDirectory(Environment.variables))
+        var source = try SourceLocation(location, given: options, environment: Environment.variables)
+        if isLive { try source.prepareForMirrors(Environment.variables) }
+        (self.source, self.isLive) = (source, isLive)
+        let usual = source.defaultDataDirectory(Environment.variables) + (isLive ? "-live" : "")
+        directory = Files.absolute(configuration.dataDirectory ?? usual)
         (self.configuration, self.refresh, progress) = (configuration, refresh, DemoProgress(say))
     }
 
     /// Says which source the data directory serves.
     private var marker: String { directory + "/up.source" }
+    private var served: String { source.identity + (isLive ? " with --live" : "") }
 
     /// Serves until a signal comes; with `once`, until all is loaded, and then the exit code is 1 if a table failed.
     public func run(once: Bool) async throws(LeibrixError) -> Int32 {
@@ -45,6 +52,11 @@ public struct QuickStart: Sendable {
         }
         let work = Task {
             do throws(LeibrixError) {
+                if isLive {
+                    let failures = try await bringUpMirrors(server, once: once)
+                    if once { end.yield(.success(failures == 0 ? 0 : 1)) }
+                    return
+                }
                 var watch = SourceWatch(server.parts.datasets, catalog: Self.catalog, namespace: source.namespace)
                 let failures = try await bringUp(server, once: once, &watch)
                 if once { end.yield(.success(failures == 0 ? 0 : 1)) } else { await follow(server, &watch) }
@@ -61,10 +73,11 @@ public struct QuickStart: Sendable {
     private func checkSource() throws(LeibrixError) {
         if Files.exists(marker) {
             let served = String(decoding: try Files.read(marker), as: UTF8.self)
-            guard served != source.identity else { return }
+            guard served != self.served else { return }
             throw LeibrixError(
                 .configuration, "the data directory \(directory) serves \(served)",
-                hint: "Name another with --data, or add this source with CREATE CATALOG and IMPORT DATASETS.")
+                hint: "Name another with --data, or add this source with CREATE CATALOG and IMPORT "
+                    + (isLive ? "MIRRORS." : "DATASETS."))
         }
         guard source.identity.hasPrefix("/"), !Files.exists(source.identity) else { return }
         throw LeibrixError(
@@ -96,6 +109,32 @@ public struct QuickStart: Sendable {
         return report.showSummary() + (hasFailed ? 1 : 0)
     }
 
+    /// Returns the number of failures.
+    private func bringUpMirrors(_ server: Server, once: Bool) async throws(LeibrixError) -> Int {
+        let report = MirrorReport(progress) { (sql) async throws(LeibrixError) in try await rows(sql, server) }
+        let isServing = try await report.mirrorCount() > 0
+        if isServing { try announce(server, once: once) }
+        var failures = 0
+        do throws(LeibrixError) {
+            try await defineCatalog(server)
+            failures = try await report.runImport(from: importedName) { [mirrors = server.parts.home.mirrors] in
+                mirrors?.progress(of: Self.catalog)
+            }
+        } catch {
+            guard isServing else { throw error }
+            progress.line("Serving what was loaded before: \(error.message). \(error.hint ?? "")")
+            failures = 1
+        }
+        guard try await report.mirrorCount() > 0 else {
+            throw LeibrixError(
+                .undefinedSourceTable, "\(source.identity) has no table that could be mirrored",
+                hint: "Without --live, any table or view is loaded as a dataset.")
+        }
+        failures += try await report.showMirrors(awaitsSource: failures == 0 || !isServing)
+        if !isServing { try announce(server, once: once) }
+        return failures
+    }
+
     /// Imports the tables that appear, and tries again those that failed, until the task is cancelled.
     private func follow(_ server: Server, _ watch: inout SourceWatch) async {
         var report = LoadReport(server.parts.datasets, progress)
@@ -113,23 +152,28 @@ public struct QuickStart: Sendable {
         }
     }
 
+    private var importedName: String { Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "") }
+
     private func importStatement(_ limit: String = "") -> String {
-        let from = Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "")
-        return "IMPORT DATASETS FROM \(from)\(limit) WITH (refresh = \(sqlString(refresh)))"
+        "IMPORT DATASETS FROM \(importedName)\(limit) WITH (refresh = \(sqlString(refresh)))"
     }
 
     private func datasets(_ server: Server) -> [DatasetSpec] {
         server.parts.datasets.datasets(tenant: TenantRecord.defaultName).map(\.spec)
     }
 
-    private func importTables(_ server: Server, _ watch: inout SourceWatch) async throws(LeibrixError) {
+    private func defineCatalog(_ server: Server) async throws(LeibrixError) {
         progress.line("Looking for tables in \(source.identity)")
         let isKnown = server.parts.datasets.catalogs(tenant: TenantRecord.defaultName).contains {
             $0.name == Self.catalog
         }
         let verb = isKnown && Files.exists(marker) ? "ALTER" : "CREATE"
         _ = try await rows("\(verb) CATALOG \(Self.catalog) WITH \(source.optionList)", server)
-        try Files.replace(marker, with: Array(source.identity.utf8))
+        try Files.replace(marker, with: Array(served.utf8))
+    }
+
+    private func importTables(_ server: Server, _ watch: inout SourceWatch) async throws(LeibrixError) {
+        try await defineCatalog(server)
         let counter = Ticker(name: "up-progress", milliseconds: 200) {
             progress.status("\(datasets(server).count) found")
         }

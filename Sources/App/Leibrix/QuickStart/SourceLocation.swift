@@ -48,6 +48,50 @@ struct SourceLocation: Sendable {
         }
     }
 
+    /// Puts the login where mirrors look for it: they read no environment, and no URI of MySQL. Throws `configuration`.
+    mutating func prepareForMirrors(_ environment: [String: String]) throws(LeibrixError) {
+        guard let uri = options["uri"], let scheme = uri.firstRange(of: "://"),
+            ["postgres", "mysql"].contains(options["type"])
+        else {
+            throw LeibrixError(
+                .configuration, "--live follows a PostgreSQL, MySQL or MariaDB database",
+                hint: "Give a postgresql:// or mysql:// URI, or leave --live out.")
+        }
+        let parts = uri[scheme.upperBound...].split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
+        let authority = parts[0].prefix { $0 != "/" }
+        let login = authority.lastIndex(of: "@").map {
+            authority[..<$0].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+                .map { Place.unescaped(String($0)) }
+        }
+        let parameters = parts.dropFirst().flatMap { $0.split(separator: "&") }.map { pair in
+            pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { Place.unescaped(String($0)) }
+        }
+        if options["type"] == "postgres" {
+            let hasPassword = login?.count == 2 || parameters.contains { $0[0] == "password" }
+            guard !hasPassword, let password = options.removeValue(forKey: "password") ?? environment["PGPASSWORD"]
+            else { return }
+            let escaped = password.utf8.map { "%" + ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+            options["uri"] = uri + (parts.count == 1 ? "?" : "&") + "password=" + escaped
+            return
+        }
+        guard case .host(let host, let port) = Place.server(String(authority)), !host.isEmpty else {
+            throw LeibrixError(.configuration, "the URI names no host", hint: "Write mysql://user@host/database.")
+        }
+        var found = ["host": host]
+        (found["port"], found["database"]) = (port, namespace)
+        (found["user"], found["password"]) = (login?.first, login?.dropFirst().first ?? environment["MYSQL_PWD"])
+        for parameter in parameters {
+            guard parameter.count == 2, ["ssl-mode", "ssl_mode", "sslmode"].contains(parameter[0].lowercased()) else {
+                throw LeibrixError(
+                    .configuration, "--live does not take the URI parameter \"\(parameter[0])\"",
+                    hint: "It takes ssl-mode only.")
+            }
+            found["sslmode"] = parameter[1]
+        }
+        options["uri"] = nil
+        options.merge(found) { given, _ in given }
+    }
+
     /// What follows WITH or SET.
     var optionList: String {
         "(" + options.map { "\(sqlIdentifier($0)) = \(sqlString($1))" }.sorted().joined(separator: ", ") + ")"

@@ -11,6 +11,7 @@ extension Parser {
             statement = .showTables(from: try objectName("a catalog", partsMax: Self.sourcePartsMax))
         case "show" where acceptAfterVerb("create", "dataset"): statement = .showCreate(try objectName("a dataset"))
         case "import" where acceptAfterVerb("datasets"): statement = .importDatasets(try datasetImport())
+        case "import" where acceptAfterVerb("mirrors"): statement = .importMirrors(try datasetImport())
         case "alter" where acceptAfterVerb("catalog"):
             statement = .alterCatalog(try identifier("a catalog"), options: try setOptions())
         case "create" where acceptAfterVerb("or", "replace", "catalog"):

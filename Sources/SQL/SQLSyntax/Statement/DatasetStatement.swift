@@ -12,6 +12,7 @@ public enum DatasetStatement: Sendable, Hashable {
     case showTables(from: ObjectName)
     case showCreate(ObjectName)
     case importDatasets(Import)
+    case importMirrors(Import)
     case alterCatalog(Identifier, options: [StatementOption])
     case replaceCatalog(Identifier, options: [StatementOption])
     case replace(CreateDataset)
@@ -23,6 +24,7 @@ public enum DatasetStatement: Sendable, Hashable {
         switch self {
         case .showTables, .showCreate: "SHOW"
         case .importDatasets: "IMPORT DATASETS"
+        case .importMirrors: "IMPORT MIRRORS"
         case .alterCatalog: "ALTER CATALOG"
         case .replaceCatalog: "CREATE CATALOG"
         case .replace: "CREATE DATASET"

@@ -14,6 +14,7 @@ struct DatasetHandler: StatementWork {
             case .showTables: ["namespace", "name", "source", "datasets"]
             case .showCreate: ["name", "create_statement"]
             case .importDatasets: ["source", "dataset", "status", "time_column", "granularity", "reason"]
+            case .importMirrors: ["source", "mirror", "status", "reason"]
             default: []
             }
         return names.map { ResultColumn($0, .varchar) }
@@ -73,6 +74,8 @@ struct DatasetHandler: StatementWork {
             }
         case .importDatasets(let request):
             return try await DatasetImport(context: context, datasets: datasets, request: request).run(control)
+        case .importMirrors(let request):
+            return try await MirrorImport(context: context, datasets: datasets, request: request).run(control)
         default: return []
         }
     }
@@ -95,6 +98,7 @@ struct DatasetHandler: StatementWork {
         case .replace(let create):
             let key = try context.names.createdDataset(create.name).key
             let (source, options) = (create.source.parts.map(\.name), create.options.map(\.spec))
+            try context.names.requireTail(create.options)
             if datasets.definition(of: key) == nil {
                 try await datasets.createDataset(key, source: source, options: options, tenant: context.user.tenant)
             } else {
@@ -109,7 +113,7 @@ struct DatasetHandler: StatementWork {
             if new != old { try await rename(old, to: new, at: schema.position, datasets) }
         case .comment(let name, let column, let text):
             try await datasets.comment(on: context.names.requireDataset(name).key, column: column?.name, text: text)
-        case .showTables, .showCreate, .importDatasets: break
+        case .showTables, .showCreate, .importDatasets, .importMirrors: break
         }
     }
 

@@ -44,7 +44,7 @@ extension SQLSession {
     private static func defines(_ statement: Statement) -> Bool {
         switch statement {
         case .table(.maintenance), .table(.lock): false
-        case .table, .stream: true
+        case .table, .stream, .administration(.dataset(.importMirrors)): true
         case .administration(.grant(let grant)), .administration(.revoke(let grant)): !grant.isOfRole
         default: false
         }

@@ -9,6 +9,15 @@ package protocol MirrorAdministration: Sendable {
     func create(
         schema: String, name: String, owner: String, source: [String], options: [SpecOption],
         check: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError)
+    /// Throws where the source is not set up for mirrors, with what to change there.
+    func importableTables(of catalog: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> [(path: [String], isImplied: Bool, mirror: DatasetName?)]
+    /// From one snapshot. Returns, for each, why it could not be created.
+    func create(
+        _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
+        options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> [LeibrixError?]
+    func checkImport(_ options: [SpecOption]) throws(LeibrixError)
     func refresh(_ table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError)
     /// Returns a notice with the result. Throws where the rows differ and are not repaired.
@@ -70,7 +79,7 @@ struct MirrorHandler: StatementWork {
         return []
     }
 
-    private func administration() throws(LeibrixError) -> any MirrorAdministration {
+    func administration() throws(LeibrixError) -> any MirrorAdministration {
         guard context.user.isAdministrator else {
             throw LeibrixError(
                 .permissionDenied, "permission denied for mirrors", hint: "Ask an administrator: SHOW USERS lists them."

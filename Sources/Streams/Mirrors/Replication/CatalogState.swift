@@ -15,6 +15,12 @@ struct MirrorStatus: Sendable {
     var failures = 0
 }
 
+/// The table that a snapshot is reading.
+package struct SnapshotProgress: Sendable {
+    package let source: String
+    package var rows = 0
+}
+
 /// What the threads that work on one catalog share. None of it is needed after a crash.
 final class CatalogState: Sendable {
     /// A snapshot in progress. Its slot is not dropped and not advanced, and its tables stay captured.
@@ -29,6 +35,7 @@ final class CatalogState: Sendable {
     let task = Turn()
     let claim = Lock<Claim?>(nil)
     let status = Lock(MirrorStatus())
+    let progress = Lock<SnapshotProgress?>(nil)
     /// Why a mirror's last background snapshot or verification failed.
     let failures = Lock<[TableID: String]>([:])
     /// Rung when a mirror may need a snapshot or a verification.

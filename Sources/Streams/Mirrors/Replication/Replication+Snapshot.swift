@@ -15,42 +15,33 @@ internal import TableEngine
 
 struct SnapshotRequest {
     var ids: Set<TableID>
-    var new: MirroredTable?
+    var new: [MirroredTable] = []
     /// The mirror whose failure is thrown.
     var requested: TableID?
     /// Whether only the key ranges that differ are replaced.
     var repairs = false
+
+    func creates(_ id: TableID) -> Bool { new.contains { $0.id == id } }
 }
 
 /// These methods expect `shared.task` to be held, and take the log themselves.
 extension Replication {
-    /// `empty` has the mirror's name and owner.
-    func create(_ empty: TableDefinition, from name: [String], _ options: MirrorOptions) throws {
-        guard let table = try source.describe(name, slot: "") else {
-            throw LeibrixError(
-                .undefinedSourceTable, "catalog \"\(catalog)\" has no table \(name.joined(separator: "."))",
-                hint: "Write catalog.schema.table.")
-        }
-        if let other = mirrors.first(where: { $0.source.path == table.path }) {
-            throw LeibrixError(
-                .duplicateObject, "\(table.text) already has the mirror \"\(other.table.name)\"",
-                hint: "A view gives it a second name.")
-        }
-        let new = try MirroredTable(empty, of: table, options, catalog: catalog, engine)
-        try snapshot(SnapshotRequest(ids: [new.id], new: new, requested: new.id))
-    }
-
-    func snapshot(_ request: SnapshotRequest) throws {
+    /// Returns why the mirrors failed that were left out.
+    @discardableResult
+    func snapshot(_ request: SnapshotRequest) throws -> [TableID: LeibrixError] {
         defer { shared.claim.withLock { $0 = nil } }
         var request = request
+        var failures: [TableID: LeibrixError] = [:]
         for _ in 0..<MirrorLimits.snapshotAttemptsMax + request.ids.count {
             defer { source.close() }
             do {
-                return try attemptSnapshot(request)
+                try attemptSnapshot(request)
+                return failures
             } catch MirrorInterruption.failed(let id, let error), MirrorInterruption.rejected(let id, let error) {
                 try withLog { try stop([id], because: error) }
                 if id == request.requested { throw error }
                 request.ids.remove(id)
+                failures[id] = error
             } catch is MirrorInterruption {
                 continue
             } catch let error as LeibrixError where error.code == LeibrixError.scanYielded.code {
@@ -67,7 +58,7 @@ extension Replication {
     private func isCurrent(_ claim: CatalogState.Claim) -> Bool { followed.allSatisfy { $0.mark == claim.mark } }
 
     private func wanted(by request: SnapshotRequest) -> [MirroredTable] {
-        (mirrors + [request.new].compactMap(\.self)).filter { request.ids.contains($0.id) }
+        (mirrors + request.new).filter { request.ids.contains($0.id) }
     }
 
     private func attemptSnapshot(_ request: SnapshotRequest) throws {
@@ -101,11 +92,12 @@ extension Replication {
         let mark = try existing ?? SlotMark(slot: source.makeSlotName(), catalog: catalog)
         var claim = CatalogState.Claim(mark: mark, tables: [:])
         for mirror in wanted {
+            let others = running + request.new.filter { claim.tables[$0.id] != nil }
             claim.tables[mirror.id] = try blaming(mirror.id) {
                 let table = try describe(mirror, slot: mark.slot)
-                let isJoining = !mirror.isRunning || mirror.id == request.new?.id
+                let isJoining = !mirror.isRunning || request.creates(mirror.id)
                 try refuseOverlap(
-                    of: table, with: table.ancestors + (isJoining ? table.partitions : []), among: running)
+                    of: table, with: table.ancestors + (isJoining ? table.partitions : []), among: others)
                 return try migration(of: mirror, to: table, nil).table
             }
         }
@@ -171,7 +163,7 @@ extension Replication {
     ) throws(LeibrixError) -> MirroredTable {
         let repairs = request.repairs && migration.reshape(old.table).table == old.table
         try transaction.statement { (base) throws(LeibrixError) in
-            if old.id == request.new?.id { return try base.createTable(old.table) }
+            if request.creates(old.id) { return try base.createTable(old.table) }
             return repairs ? try base.lockTable(old.id) : try base.truncate(old.id)
         }
         try transaction.reshape(old.id, migration)
@@ -211,7 +203,7 @@ extension Replication {
     {
         let changes = try TableChanges(mirror)
         var count = 0
-        try source.scan(mirror.source) { (values) throws(LeibrixError) in
+        try scanShowingProgress(mirror) { (values) throws(LeibrixError) in
             count += 1
             if count % 1_024 == 0 { try check() }
             guard let row = try changes.mapping.row(values), checksums?.differs(at: row) != false else { return }

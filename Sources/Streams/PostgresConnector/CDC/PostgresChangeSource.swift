@@ -55,6 +55,26 @@ package final class PostgresChangeSource: ChangeSource {
         try withControl { (connection) throws(LeibrixError) in try connection.rows(sql).map { $0[0] } }
     }
 
+    package func tables() throws(LeibrixError) -> [ListedTable] {
+        try withControl { (connection) throws(LeibrixError) in try connection.tables() }
+    }
+
+    package func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String] {
+        let setup = try withControl { (connection) throws(LeibrixError) in try connection.setup() }
+        // Hosted services grant replication in ways of their own, so the server is asked instead of its catalog.
+        var refusal: LeibrixError?
+        do throws(LeibrixError) {
+            _ = try SourceConnection(
+                address, isReplication: true, silenceSeconds: Self.controlSilenceSeconds, check: check)
+        } catch { refusal = error }
+        try check()
+        return setup.missing(needsSlot: needsSlot, replicationRefusal: refusal)
+    }
+
+    package func requirePrivileges(on table: SourceTable) throws(LeibrixError) {
+        try withControl { (connection) throws(LeibrixError) in try connection.requirePrivileges(on: table) }
+    }
+
     package func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable? {
         try withControl { (connection) throws(LeibrixError) in
             try connection.describe(

@@ -30,7 +30,9 @@ extension SourceConnection {
         let key = found.compactMap { row in Int(row[10]).map { ($0, row[5]) } }.sorted(by: <).map(\.1)
         guard key.count == Int(first[9]) || key.isEmpty && first[1] == "rp" && first[2] == "f" else {
             throw Self.unusableIdentity(
-                of: "\(schema).\(name)", hint: "Give it a primary key, or REPLICA IDENTITY FULL.")
+                of: "\(schema).\(name)",
+                hint: "Give it a primary key, or run there: ALTER TABLE \(sqlIdentifierIfNeeded(schema))."
+                    + "\(sqlIdentifierIfNeeded(name)) REPLICA IDENTITY FULL;")
         }
         let family = try family(of: oid, key: key)
         let invariants = try invariants(of: oid, publication: publication)

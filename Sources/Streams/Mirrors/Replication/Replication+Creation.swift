@@ -1,0 +1,82 @@
+// New mirrors. Everything that can be known beforehand is checked before a slot or a publication exists at the source.
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import Platform
+
+/// These methods expect `shared.task` to be held.
+extension Replication {
+    /// Throws one error that lists all that has to be changed at the source.
+    func requireSetup() throws(LeibrixError) {
+        let missing = try source.missingSetup(needsSlot: followed.isEmpty)
+        guard !missing.isEmpty else { return }
+        let steps = missing.count == 1 ? missing : missing.enumerated().map { "\($0 + 1). \($1)" }
+        throw LeibrixError(
+            .sourceUnavailable, "the source of catalog \"\(catalog)\" is not set up for mirrors",
+            hint: steps.joined(separator: "\n"))
+    }
+
+    /// `empty` has the mirror's name and owner.
+    func create(_ empty: TableDefinition, from name: [String], _ options: MirrorOptions) throws {
+        try requireSetup()
+        let new = try newMirror(empty, from: name, options, beside: mirrors)
+        try snapshot(SnapshotRequest(ids: [new.id], new: [new], requested: new.id))
+    }
+
+    /// From one snapshot, in one transaction. Returns, for each, why it was left out.
+    func create(_ wanted: [(empty: TableDefinition, source: [String])], _ options: MirrorOptions) throws
+        -> [LeibrixError?]
+    {
+        let refusals: [ErrorCode] = [.incompatibleSchema, .undefinedSourceTable, .duplicateObject, .permissionDenied]
+        let existing = mirrors
+        var new: [MirroredTable] = []
+        var refused: [TableID: LeibrixError] = [:]
+        for (empty, name) in wanted {
+            do throws(LeibrixError) {
+                // Names that differ at the source can meet here, as a.b_c and a_b.c do.
+                if new.contains(where: { $0.table.schema == empty.schema && $0.table.name == empty.name }) {
+                    throw LeibrixError(
+                        .duplicateObject, "another table of this import gets the name \"\(empty.name)\"",
+                        hint: "CREATE MIRROR gives it another.")
+                }
+                new.append(try newMirror(empty, from: name, options, beside: existing))
+            } catch {
+                guard refusals.contains(error.code) else { throw error }
+                refused[empty.id] = error
+            }
+        }
+        let failed = new.isEmpty ? [:] : try snapshot(SnapshotRequest(ids: Set(new.map(\.id)), new: new))
+        return wanted.map { refused[$0.empty.id] ?? failed[$0.empty.id] }
+    }
+
+    private func newMirror(
+        _ empty: TableDefinition, from name: [String], _ options: MirrorOptions, beside others: [MirroredTable]
+    ) throws(LeibrixError) -> MirroredTable {
+        guard let table = try source.describe(name, slot: "") else {
+            throw LeibrixError(
+                .undefinedSourceTable, "catalog \"\(catalog)\" has no table \(name.joined(separator: "."))",
+                hint: "Write catalog.schema.table.")
+        }
+        if let other = others.first(where: { $0.source.path == table.path }) {
+            throw LeibrixError(
+                .duplicateObject, "\(table.text) already has the mirror \"\(other.table.name)\"",
+                hint: "A view gives it a second name.")
+        }
+        try source.requirePrivileges(on: table)
+        return try MirroredTable(empty, of: table, options, catalog: catalog, engine)
+    }
+
+    func scanShowingProgress(_ mirror: MirroredTable, _ row: ([Value]) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
+    {
+        let step = 4_096
+        var count = 0
+        shared.progress.withLock { $0 = SnapshotProgress(source: mirror.source.text) }
+        defer { shared.progress.withLock { $0 = nil } }
+        try source.scan(mirror.source) { (values) throws(LeibrixError) in
+            count += 1
+            if count % step == 0 { shared.progress.withLock { $0?.rows += step } }
+            try row(values)
+        }
+    }
+}
