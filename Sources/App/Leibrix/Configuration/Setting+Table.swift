@@ -90,6 +90,11 @@ extension Setting {
         Setting(
             "extensions", \.extensions, .path, default: "beside the folder of libduckdb.so",
             "Directory of DuckDB extensions for sources (iceberg, delta, postgres ..)."),
+        Setting(
+            "jdbc.drivers", \.integrations.jdbc.driverDirectory, .path,
+            "Directory of the driver jars for catalogs of type jdbc. Without it, there are no such catalogs."),
+        Setting("jdbc.java", \.integrations.jdbc.java, .text("PATH"), "The Java that runs them, version 11 or later."),
+        Setting("jdbc.memory", \.integrations.jdbc.heapBytes, .bytes, "Heap of each such Java process."),
         Setting("log.level", \.logLevel, .logLevel, "Least severe event written: debug, info, warning, error."),
         Setting(
             "cluster.store", \.cluster.store, .list("ADDRESSES"), default: "",

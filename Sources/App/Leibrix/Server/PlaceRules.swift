@@ -68,6 +68,7 @@ final class PlaceRules: Sendable {
         var access = SourceAccess(directories: folders + places.buckets + [uploads], check: check)
         access.mayUseAWSCredentials = places.credentials.contains("aws")
         if access.mayUseAWSCredentials { access.awsVariables = awsVariables.withLock { $0 } }
+        access.jdbcDrivers = places.jdbcDrivers
         access.addresses = addresses(of: tenant)
         return access
     }

@@ -17,6 +17,7 @@ enum SourceAdapters {
             ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)
         case .mysql, .starrocks: ServerAdapter(catalog: catalog, dialect: .mysql)
         case .trino: TrinoAdapter(catalog: catalog)
+        case .jdbc: JDBCAdapter(catalog: catalog, runtime: configuration.jdbc)
         case .flightsql: FlightAdapter(catalog: catalog, extensionDirectory: configuration.extensionDirectory)
         }
     }
@@ -24,7 +25,7 @@ enum SourceAdapters {
     /// Whether asking for many tables takes hardly longer than for one. Over HTTP each is a request, and those are better made side by side.
     static func pollsTogether(_ catalog: CatalogSpec) -> Bool {
         switch catalog.type {
-        case .postgres, .mysql, .starrocks, .flightsql, .trino: true
+        case .postgres, .mysql, .starrocks, .flightsql, .trino, .jdbc: true
         case .parquet, .files, .iceberg, .delta:
             isLocal(path(catalog["warehouse"] ?? "/")) && isLocal(path(catalog["uri"] ?? ""))
         }

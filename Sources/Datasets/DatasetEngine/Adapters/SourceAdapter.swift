@@ -70,6 +70,8 @@ struct SourceUse: Sendable {
     /// For a query that the source's engine should run if it can.
     var delegates = false
     var dialect: DatasetDialect?
+    /// For adapters that fetch only the columns that the dataset reads.
+    var spec: DatasetSpec?
     var widensColumns = false
     /// Of the files that it serves already.
     var fileNotes: [FileNote] = []
@@ -84,6 +86,7 @@ struct SourceUse: Sendable {
         files = record.spec.selection.files
         self.delegates = delegates
         dialect = record.spec.dialect
+        spec = record.spec
         (widensColumns, fileNotes) = (record.spec.selection.widensColumns, record.fileNotes)
     }
 }

@@ -8,6 +8,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var dataDirectory: String
     /// Where the DuckDB extension files are.
     public var extensionDirectory: String
+    /// nil where the server has no JDBC drivers.
+    package var jdbc: JDBCRuntime?
     /// Threads of the DuckDB instance that reads sources.
     public var loaderThreads: Int
     /// Its working memory in bytes.

@@ -63,7 +63,7 @@ public enum DatasetLimits {
     static let earlyPollDivisor: Int64 = 5
     /// How often the engine looks for polls that are due.
     static let tickMS = 100
-    /// What one query may fetch from Trino, onto the loader's disk.
+    /// What one query may fetch from Trino or through JDBC, onto the loader's disk.
     static let fetchedBytesMax: Int64 = 16 << 30
     /// How much longer than `rereadPause` loads the first shard waits for the others.
     static let shardPatienceMS: Int64 = 60_000

@@ -11,6 +11,8 @@ public struct SourceAccess: Sendable {
     public var mayUseAWSCredentials = false
     /// The environment variables with those credentials, as "NAME=value".
     package var awsVariables: [String] = []
+    /// The JDBC drivers that its catalogs may use.
+    package var jdbcDrivers: [String] = []
     /// Where its loaders may connect; nil: anywhere.
     package var addresses: AddressPolicy?
 

@@ -51,6 +51,7 @@ extension DatasetEngineConfiguration {
     /// Throws for a catalog that names what its tenant may not.
     func check(_ catalog: CatalogSpec) throws(LeibrixError) {
         try checkCredentials(catalog)
+        try checkJDBC(catalog)
         let access = access(catalog.tenant)
         let namesPort = catalog["flight_port"].map { Int($0) != 0 } ?? false
         if catalog.type == .flightsql && access != nil || namesPort && catalog.tenant != TenantRecord.defaultName {

@@ -60,6 +60,7 @@ public enum LoaderMain {
             "memory": .integer(Int64(configuration.loaderMemoryBytes / max(configuration.concurrentLoads, 1))),
             "directories": configuration.access(tenant)?.directories.map { .array($0.map { .string($0) }) } ?? .null,
             "addresses": configuration.access(tenant)?.addresses.map(json) ?? .null,
+            "jdbc": configuration.jdbc?.json ?? .null,
         ]
     }
 
@@ -85,6 +86,7 @@ public enum LoaderMain {
         else { return nil }
         var configuration = DatasetEngineConfiguration(
             dataDirectory: data, extensionDirectory: extensions, loaderThreads: Int(threads), loaderMemoryBytes: Int(memory), loaderProgram: nil)
+        configuration.jdbc = opening["jdbc"].flatMap { JDBCRuntime(json: $0) }
         // The engine has looked at the places that catalogs name; what metadata names is left.
         let directories = opening["directories"]?.all(\.string)
         configuration.access = { _ in directories.map { SourceAccess(directories: $0) { _ in } } }

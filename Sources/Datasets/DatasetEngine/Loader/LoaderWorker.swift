@@ -113,6 +113,7 @@ final class LoaderWorker: Sendable {
         guard let access, let before = access.addresses, let addresses = now.addresses else { return false }
         return !addresses.covers(before) || !Set(directories).isSuperset(of: access.directories ?? [])
             || access.mayUseAWSCredentials && !now.mayUseAWSCredentials
+            || !Set(now.jdbcDrivers).isSuperset(of: access.jdbcDrivers)
     }
 
     /// Ends it because its source does not answer.

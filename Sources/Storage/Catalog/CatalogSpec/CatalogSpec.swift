@@ -3,7 +3,7 @@ internal import Columnar
 
 /// Where a catalog's tables lie. MySQL and StarRocks speak one protocol and share an adapter.
 public enum CatalogType: String, Sendable, Hashable, CaseIterable {
-    case iceberg, delta, parquet, files, postgres, mysql, starrocks, flightsql, trino
+    case iceberg, delta, parquet, files, postgres, mysql, starrocks, flightsql, trino, jdbc
 }
 
 /// A named source of tables, as CREATE CATALOG made it.
@@ -58,6 +58,7 @@ extension CatalogSpec {
         case .postgres, .mysql: return server
         case .starrocks: return server + [("flight_port", false, false)]
         case .trino: return [("uri", true, false), ("catalog_name", true, false), ("user", false, false), ("password", false, true), ("token", false, true)]
+        case .jdbc: return JDBCOptions.known
         case .flightsql: return [("uri", true, false), ("user", false, false), ("password", false, true), ("token", false, true)]
         }
     }
@@ -100,7 +101,10 @@ extension CatalogSpec {
     }
 
     private static func missing(_ option: String, _ type: CatalogType) -> LeibrixError {
-        let examples: [CatalogType: String] = [.flightsql: "'grpc+tls://host:port'", .trino: "'https://host:port', catalog_name = 'hive'"]
+        let examples: [CatalogType: String] = [
+            .flightsql: "'grpc+tls://host:port'", .trino: "'https://host:port', catalog_name = 'hive'",
+            .jdbc: "'jdbc:sqlserver://host:1433;databaseName=shop'",
+        ]
         return LeibrixError(
             .invalidOption, "a catalog of type \(type.rawValue) needs option \"\(option)\"",
             hint: "For example: WITH (type = '\(type.rawValue)', uri = \(examples[type] ?? "'file:///path/to/the/tables'")).")
@@ -108,6 +112,7 @@ extension CatalogSpec {
 
     private func check() throws(LeibrixError) {
         _ = try readCommonOptions()
+        if type == .jdbc { _ = try JDBCOptions(self) }
         if let port = options["port"], UInt16(port) == nil {
             throw LeibrixError(.invalidOption, "option \"port\" does not take '\(port)'", hint: "It takes 1 to 65535.")
         }

@@ -69,7 +69,7 @@ extension TenantRecord: ControlRecordCoding {
         var members = [JSON.Member("name", .string(name))] + bounds
         if let places {
             let lists = TenantPlaces.members.map { name, path in JSON.Member(name, .array(places[keyPath: path].map { .string($0) })) }
-            let stored = lists.filter { $0.name != "credentials" || !places.credentials.isEmpty }
+            let stored = lists.filter { !["credentials", "jdbc_drivers"].contains($0.name) || $0.value != .array([]) }
             members.append(JSON.Member("places", .object(stored)))
         }
         if let isolation { members.append(JSON.Member("isolation", .string(isolation.rawValue))) }

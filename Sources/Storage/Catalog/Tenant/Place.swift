@@ -154,6 +154,8 @@ extension CatalogSpec {
             if let endpoint = self["endpoint"] { found.append(Place.isURL(endpoint) ? Place(endpoint) : .server(endpoint)) }
             return found
         case .flightsql, .trino: return self["uri"].map { [Place($0)] } ?? []
+        // Only its driver understands a JDBC URL, so a tenant is granted the driver instead.
+        case .jdbc: return []
         case .postgres, .mysql, .starrocks:
             if let uri = self["uri"] {
                 let places = type == .postgres ? PostgresParameters(uri)?.places : Place.servers(in: uri)

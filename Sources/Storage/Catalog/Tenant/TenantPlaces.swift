@@ -13,15 +13,17 @@ public struct TenantPlaces: Sendable, Hashable {
     public var variables: [String] = []
     /// Clouds whose identity the tenant's catalogs may borrow from the server, to read `buckets`.
     public var credentials: [String] = []
+    /// JDBC drivers that its catalogs may use, by the word after `jdbc:` in their URLs. The other lists do not restrict a driver.
+    public var jdbcDrivers: [String] = []
 
     public init() {}
 
-    public static let optionNames = ["folders", "buckets", "hosts", "variables", "credentials"]
+    public static let optionNames = ["folders", "buckets", "hosts", "variables", "credentials", "jdbc_drivers"]
 
     static var members: [(name: String, path: WritableKeyPath<TenantPlaces, [String]>)] {
         [
             ("folders", \.folders), ("buckets", \.buckets), ("hosts", \.hosts), ("variables", \.variables),
-            ("credentials", \.credentials),
+            ("credentials", \.credentials), ("jdbc_drivers", \.jdbcDrivers),
         ]
     }
 
@@ -81,6 +83,9 @@ public struct TenantPlaces: Sendable, Hashable {
         case "credentials":
             if text == "aws" { return text }
             throw OptionReader.invalid(option, takes: "['aws']")
+        case "jdbc_drivers":
+            if JDBCOptions.isDriverName(text) { return text.lowercased() }
+            throw OptionReader.invalid(option, takes: "the word after jdbc: in URLs, such as ['oracle', 'sqlserver']")
         case "hosts":
             if case .host(let host, let port) = Place.server(text), !host.isEmpty, !text.contains("/"), port.map({ UInt16($0) != nil }) ?? true {
                 return text.lowercased()
