@@ -98,9 +98,6 @@ package struct EventSample: Sendable {
 
     /// Gives a DuckDB the same relations, each a TABLE or a VIEW.
     package func attach(to connection: Connection, as kind: String) throws(LeibrixError) {
-        for (name, files) in [("events", "events/*"), ("items", "items")] {
-            try connection.execute(
-                "CREATE \(kind) \(name) AS FROM read_parquet(\(sqlString("\(folder)/\(files).parquet")))")
-        }
+        try connection.createSample(facts: "events", dimension: "items", in: folder, as: kind)
     }
 }

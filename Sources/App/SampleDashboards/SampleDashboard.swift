@@ -76,10 +76,7 @@ package struct SampleDashboard: Sendable {
 
     /// Gives a DuckDB the same relations, each a TABLE or a VIEW.
     package func attach(to connection: Connection, as kind: String) throws(LeibrixError) {
-        for (name, files) in [("visits", "visits/*"), ("products", "products")] {
-            try connection.execute(
-                "CREATE \(kind) \(name) AS FROM read_parquet(\(sqlString("\(folder)/\(files).parquet")))")
-        }
+        try connection.createSample(facts: "visits", dimension: "products", in: folder, as: kind)
     }
 
     package static func date(_ day: Int) -> String { CivilDate(daysSinceEpoch: firstDay + day).iso }
