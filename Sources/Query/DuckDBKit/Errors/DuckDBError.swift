@@ -51,10 +51,7 @@ extension LeibrixError {
             return plain(message, sql)
         }
         let (text, hint) = splitHint(fields["exception_message"] ?? message)
-        // A query that fails between two of its steps, as by an interrupt, has its real error inside this one.
-        if text.hasPrefix("Attempting to execute an unsuccessful"), let hint, hint.hasPrefix("Error: {") {
-            return read(String(hint.dropFirst("Error: ".count)), sql)
-        }
+        if let inner = unwrapped(text, hint: hint) { return read(inner, sql) }
         if let own = coded(text, hint: hint) { return own }
         var error: LeibrixError
         if let known = known(text) {
@@ -67,6 +64,15 @@ extension LeibrixError {
             error.position = sql.unicodeScalars.distance(from: sql.startIndex, to: index) + 1
         }
         return error
+    }
+
+    /// A query that fails between two of its steps, as by an interrupt, has its real error inside another one. Each of
+    /// the two may be JSON or text.
+    private static func unwrapped(_ text: String, hint: String?) -> String? {
+        guard text.hasPrefix("Attempting to execute an unsuccessful"), let hint, hint.hasPrefix("Error: ") else {
+            return nil
+        }
+        return String(hint.dropFirst("Error: ".count))
     }
 
     /// An error of our own that passed through DuckDB: "LBX-NNNN: what" or "LDB-NNNN: what", the inverse of `codedText`, or "LBX-NNNN/22012: what".
@@ -87,6 +93,7 @@ extension LeibrixError {
         let type = String(message[..<mark.lowerBound])
         let parts = message[mark.upperBound...].split(separator: "\n\nLINE ", maxSplits: 1).map(String.init)
         let (text, hint) = splitHint(parts.first ?? "")
+        if let inner = unwrapped(text, hint: hint) { return read(inner, sql) }
         let code = code(type: type, subtype: nil, text: text)
         return LeibrixError(code, text, hint: hint, position: parts.count > 1 ? caretPosition(parts[1], sql) : nil)
     }
