@@ -31,6 +31,25 @@ import Testing
         #expect(control.translated(engineError("Invalid Input", text)).code == .memoryBudget)
     }
 
+    @Test(arguments: [
+        #"{"exception_type":"INTERRUPT","exception_message":"Interrupted!"}"#, "INTERRUPT Error: Interrupted!",
+    ])
+    func theCauseIsAlsoFoundInsideAnErrorThatIsNotJSON(_ inner: String) {
+        let outer = "Invalid Input Error: Attempting to execute an unsuccessful or closed pending query result"
+        let control = StatementControl()
+        control.stop(.outOfMemory)
+        #expect(control.translated(.duckDB("\(outer)\nError: \(inner)")).sqlState == "53200")
+    }
+
+    @Test func causesAreReadFromTheEnginesMessages() {
+        let column = engineError("Binder", #"Table \"xmin\" does not have a column named \"ctid\""#)
+        #expect(EngineCause(of: column) == .unresolvedName("ctid"))
+        let refusal = #"Failed to prepare query \"SELECT f()\": ERROR:  function f() does not exist"#
+        #expect(EngineCause(of: engineError("Binder", refusal)) == .refusedByPostgres)
+        #expect(EngineCause(of: LeibrixError(.sourceUnavailable, refusal)) == nil)
+        #expect(EngineCause(of: engineError("Conversion", #"Could not convert \"ctid\""#)) == nil)
+    }
+
     @Test func everyOtherRemedyIsTriedOnce() throws {
         let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
         let caution = try #require(Caution(against: overflow, in: "SELECT 1"))

@@ -90,8 +90,7 @@ struct SourceAnswer {
 
     private func mayBeOfDelegation(_ error: LeibrixError) -> Bool {
         let types = reads.map(\.adapter.catalog.type)
-        let isRefused =
-            types.contains(.postgres) && error.message.contains("ERROR: ") && error.code != .sourceUnavailable
+        let isRefused = types.contains(.postgres) && EngineCause(of: error) == .refusedByPostgres
         return isRefused || error.code == .io && types.contains { $0 == .starrocks || $0 == .mysql }
     }
 

@@ -3,6 +3,7 @@ internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import SQLSyntax
 
 extension QueryPlanner {
@@ -51,7 +52,8 @@ extension QueryPlanner {
             text.notes.tables = keyedColumns
             return text
         case .undefinedColumn, .syntax:
-            text.notes.showsSystemColumns = TextNotes.systemColumns.contains { error.message.contains("\"\($0)\"") }
+            let cause = EngineCause(of: error)
+            text.notes.showsSystemColumns = TextNotes.systemColumns.contains { cause == .unresolvedName($0) }
             return text.notes.showsSystemColumns || error.code == .syntax && mayBeDuckDB(text) ? text : nil
         case .undefinedObject:
             text.notes.rowTypes = rowTypes(text)

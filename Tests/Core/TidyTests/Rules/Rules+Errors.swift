@@ -8,6 +8,8 @@ extension Rules {
         "Sources/SQL/Session/Engine/", "Sources/SQL/Session/SQLSession/SQLSession+Execute.swift",
         "Sources/SQL/Session/SQLSession/SQLSession+Source.swift", "Sources/SQL/Session/Procedure/CalledFunctions.swift",
         "Sources/SQL/Session/Messages/SQLSession+Advisory.swift",
+        "Sources/SQL/Session/Planning/QueryPlanner+Corrections.swift",
+        "Sources/Datasets/DatasetEngine/Loader/SourceAnswer.swift",
     ]
 
     private static let errorTexts: [String] = ["message", "detail", "detail?", "hint", "hint?", "error.description"]
