@@ -92,6 +92,14 @@ final class DatasetService: DatasetDefinitions {
         try await engine.comment(on: TenantName(tenant, name), column: column, text: text, check: check)
     }
 
+    func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError) {
+        try await engine.createIndex(name, on: TenantName(tenant, dataset), column: column, check: check)
+    }
+
+    func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError) {
+        try await engine.dropIndex(name, of: TenantName(tenant, dataset))
+    }
+
     func definition(of name: String) -> DatasetSpec? { engine.record(TenantName(tenant, name))?.spec }
 
     private func checkCount() throws(LeibrixError) {

@@ -72,7 +72,7 @@ extension DatasetEngine {
             let spec = try requireDataset(key, generation: dataset.generation).spec
             let writes = writes.map { write -> ControlWrite in
                 guard case .put(.dataset(var record)) = write else { return write }
-                record.spec = spec.reconciled(with: record.spec)
+                record.spec = spec.reconciled(with: record)
                 return .put(.dataset(record))
             }
             guard !state.withLock({ $0.isStopping }) else { throw LeibrixError(.shuttingDown, "the server is stopping") }
@@ -108,7 +108,7 @@ extension DatasetEngine {
                 let spec = dataset.spec
                 dataset.record = record
                 // It may have been altered since the commit.
-                dataset.record.spec = spec.reconciled(with: record.spec)
+                dataset.record.spec = spec.reconciled(with: record)
                 dataset.needsReload = false
                 dataset.epochs = dataset.epochs.filter { $0.value.machine.state == .ready }
                 for epoch in fresh { dataset.epochs[epoch.record.versionKey] = epoch }

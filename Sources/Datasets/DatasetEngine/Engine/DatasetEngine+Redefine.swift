@@ -195,8 +195,11 @@ extension DatasetEngine {
 
 extension DatasetSpec {
     /// The current spec wins over the one that a flip was prepared with, unless that is its replacement.
-    func reconciled(with flipped: DatasetSpec) -> DatasetSpec {
-        flipped.revision > revision ? replaced(by: flipped, revision: flipped.revision) : self
+    func reconciled(with flipped: DatasetRecord) -> DatasetSpec {
+        guard flipped.spec.revision > revision else { return self }
+        var next = replaced(by: flipped.spec, revision: flipped.spec.revision)
+        next.keepIndexes(on: flipped.columns)
+        return next
     }
 }
 

@@ -21,17 +21,23 @@ struct AdministrationHandler: StatementWork {
     }
 
     func authorize(_ statement: AdministrationStatement) throws(LeibrixError) {
-        guard context.users.user(context.user.name)?.mayRun(statement) == true else {
+        let isAllowed = context.users.user(context.user.name)?.mayRun(statement) == true
+        try authorize(tag: statement.tag, isAllowed: isAllowed, changesUsers: statement.changesUsers)
+    }
+
+    /// `isAllowed`: the user may run the statement without being an administrator.
+    func authorize(tag: String, isAllowed: Bool = false, changesUsers: Bool = false) throws(LeibrixError) {
+        guard isAllowed || context.users.user(context.user.name)?.isAdministrator == true else {
             throw LeibrixError(
-                .permissionDenied, "permission denied for \(statement.tag)", hint: "Ask an administrator: SHOW USERS lists them.")
+                .permissionDenied, "permission denied for \(tag)", hint: "Ask an administrator: SHOW USERS lists them.")
         }
-        if statement.tag == "SHOW" { return }
-        guard !context.transaction.isBlock || statement.changesUsers else {
+        if tag == "SHOW" { return }
+        guard !context.transaction.isBlock || changesUsers else {
             throw LeibrixError(
-                .failedTransaction, "\(statement.tag) cannot run inside a transaction block",
+                .failedTransaction, "\(tag) cannot run inside a transaction block",
                 hint: "It cannot be rolled back: COMMIT first, or connect with autocommit.", sqlState: "25001")
         }
-        try context.refuseReadOnly(statement.tag)
+        try context.refuseReadOnly(tag)
     }
 
     private func apply(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {

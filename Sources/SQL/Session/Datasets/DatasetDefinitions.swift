@@ -13,6 +13,8 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError)
     func comment(on name: String, column: String?, text: String?) async throws(LeibrixError)
+    func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError)
+    func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError)
     /// For leibrix.imports. `source` begins with the catalog's name.
     func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError)
     /// What a user should know of how the dataset's files were read.

@@ -121,6 +121,7 @@ struct DatasetHandler: StatementWork {
         async throws(LeibrixError)
     {
         try context.names.requireFree(new, at: position)
+        try context.names.requireFreeIndexNames(of: old, in: new.schema)
         let policies = try PolicyGuard(context).changes(renaming: old, to: new)
         try await DatasetReaders(context: context, dataset: old).follow(to: new)
         try await datasets.renameDataset(old.key, to: new.key)

@@ -42,6 +42,7 @@ extension Names {
             SQLSyntax.ObjectName([dataset.schema, dataset.name].map { Identifier($0, position: position) }))
         let folded = TableCatalog.folded(dataset.key)
         guard context.tableCatalog.lookup(schema: dataset.schema, engineName: dataset.name) == nil,
+            !datasetIndexNames(in: dataset.schema).contains(dataset.name),
             context.server.datasets?.datasetNames.contains(where: { TableCatalog.folded($0) == folded }) != true
         else {
             throw LeibrixError(

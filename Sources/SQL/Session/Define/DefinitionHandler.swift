@@ -20,6 +20,7 @@ struct DefinitionHandler: StatementWork {
     let context: StatementContext
 
     func define(_ statement: TableStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        if let done = try await DatasetIndexHandler(context).perform(statement, parsed) { return done }
         _ = try context.requireTables()
         // Readers may keep a table from being altered.
         if case .lock(let lock) = statement, lock.isWeak {} else { try context.refuseReadOnly(statement.tag) }
@@ -74,6 +75,7 @@ struct DefinitionHandler: StatementWork {
                 let before = context.tableCatalog
                 let defined = try await body()
                 try PolicyGuard(context).requireIntact(since: before)
+                try context.names.requireNoDatasetIndexNames(since: before)
                 return defined
             } catch {
                 // Also what failed may have failed for being made of what is no more; not a wait that was ended.

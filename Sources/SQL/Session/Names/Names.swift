@@ -70,6 +70,11 @@ struct Names: StatementWork {
                 .notSupported, "\"\(last.name)\" is a dataset, not a \(wanted)",
                 hint: "Datasets are read-only: change the source table and REFRESH DATASET.", position: name.position)
         }
+        if let dataset = try dataset(withIndex: name) {
+            return LeibrixError(
+                .notSupported, "\"\(last.name)\" is an index of dataset \(dataset)",
+                hint: "Only DROP INDEX and CREATE INDEX change it.", position: name.position)
+        }
         if let schema, !context.tableCatalog.hasSchema(schema) {
             if ["pg_catalog", "information_schema", "leibrix"].contains(schema) {
                 return LeibrixError(.permissionDenied, "permission denied: \"\(schema)\" is a system schema", hint: "Name a table of yours.", position: name.position)

@@ -15,6 +15,8 @@ struct TableBuilder {
     let makeID: () -> TableID
     /// Columns that the engine knows the types of and PostgreSQL does not, by their names.
     let engineTypes: [String: ColumnType]
+    /// Names in the table's schema that the catalog does not know: those of datasets' indexes.
+    let reservedNames: Set<String>
     /// Finds the table that a foreign key names; nil for the table itself.
     let referenced: (SQLSyntax.ObjectName) throws(LeibrixError) -> TableDefinition?
 
@@ -252,7 +254,9 @@ struct TableBuilder {
         let taken = constraintNames.union(table.indexes.map(\.name)).union(sequences.map(\.name)).union([table.name])
         var name = wanted.spelled(for: table.name)
         var number = 0
-        while taken.contains(name) || catalog.lookup(schema: table.schema, exactly: name) != nil {
+        while taken.contains(name) || reservedNames.contains(name)
+            || catalog.lookup(schema: table.schema, exactly: name) != nil
+        {
             number += 1
             name = wanted.spelled(for: table.name, number: number)
         }

@@ -5,12 +5,15 @@ public final class DatasetDirectory: Sendable {
     package let all: [DatasetRecord]
     /// Those that not every user reads whole.
     package let restricted: [DatasetSpec]
+    /// Those with declared indexes.
+    package let indexed: [DatasetSpec]
     package let hasDuckDBDialect: Bool
     private let byName: [String: [DatasetRecord]]
 
     public init(_ records: [DatasetRecord]) {
         all = records
         restricted = records.map(\.spec).filter(\.access.isRestricted)
+        indexed = records.map(\.spec).filter { !$0.indexes.isEmpty }
         hasDuckDBDialect = records.contains { $0.spec.dialect != .postgres }
         byName = Dictionary(grouping: records) { TableCatalog.folded($0.spec.relationPath.name) }
     }

@@ -37,6 +37,7 @@ extension DatasetSpec {
         next.revision = revision
         next.comments = comments
         next.rollups = rollups
+        next.indexes = indexes
         next.access = access
         // private = true closes a dataset that was open. No definition opens one.
         next.access.revoked.formUnion(definition.access.revoked)
@@ -56,6 +57,7 @@ extension DatasetSpec {
             "widens_columns": selection.widensColumns ? .bool(true) : .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
+            "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
         ]
         return (all.members ?? []).filter { !$0.value.isNull }
     }
@@ -67,6 +69,7 @@ extension DatasetSpec {
         selection.files = FileOptions(CatalogSpec.strings(json["files"]))
         selection.widensColumns = json["widens_columns"]?.bool ?? false
         comments = CatalogSpec.strings(json["comments"])
+        indexes = CatalogSpec.strings(json["indexes"])
         revision = json["revision"]?.integer ?? 0
         tail = json["tail"]?.string.map(DatasetTail.init)
     }

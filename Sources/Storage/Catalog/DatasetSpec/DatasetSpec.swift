@@ -15,6 +15,8 @@ public struct DatasetSpec: Sendable, Hashable {
     public var replicas: Int
     /// By name.
     public var rollups: [String: Rollup] = [:]
+    /// What CREATE INDEX declared: the column of each index, by the index's name.
+    public var indexes: [String: String] = [:]
     /// Whether statements may be answered by the source while the dataset cannot.
     public var fallback: Bool
     /// nil: as its tenant says.

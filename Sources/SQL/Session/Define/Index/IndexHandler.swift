@@ -21,7 +21,10 @@ struct IndexHandler: StatementWork {
         }
         let builder = try await CreateTableHandler(context).builder(of: table, [], parsed)
         let fallback = MadeName(create.keys.map { Self.word(for: $0, parsed.text) }, "idx")
-        if let name = create.name, context.tableCatalog.lookup(schema: table.schema, exactly: name.name) != nil {
+        if let name = create.name,
+            context.tableCatalog.lookup(schema: table.schema, exactly: name.name) != nil
+                || builder.reservedNames.contains(name.name)
+        {
             guard create.ifNotExists else {
                 throw LeibrixError(.duplicateRelation, "relation \"\(name.name)\" already exists", hint: "Choose another name.", position: name.position)
             }

@@ -80,6 +80,7 @@ struct CreateTableHandler: StatementWork {
         let engine = try context.requireTables()
         return TableBuilder(
             table: table, catalog: context.tableCatalog, searchPath: context.searchSchemas, text: parsed.text, makeID: { engine.makeID() }, engineTypes: types,
+            reservedNames: context.names.datasetIndexNames(in: table.schema),
             referenced: { [self] (name) throws(LeibrixError) in
                 let (schema, last) = try context.names.split(name)
                 if last.name == table.name, schema ?? table.schema == table.schema { return nil }
