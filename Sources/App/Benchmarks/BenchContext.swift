@@ -79,6 +79,7 @@ public enum Bench {
         case "tenants": [try TenantsBench.run(context)]
         case "memory": [try MemoryBench.run(context)]
         case "index": [IndexBench.run(context)]
+        case "keys": [try LargeIndexBench.run(context)]
         case "wal": [try CommitBench.run(context)]
         case "tables": [try TableRestartBench.run(context)]
         case "streams": [try StreamsBench.run(context)]

@@ -34,6 +34,7 @@ package enum BenchOptions {
         ("tenants", "a dashboard beside saturating tenants, beside PostgreSQL"),
         ("memory", "resident memory, beside DuckDB in memory; after 50 refreshes"),
         ("index", "the learned index, beside absl::btree_map and a model over a sorted array"),
+        ("keys", "the learned index at 100 million keys, beside SQLite"),
         ("wal", "durable commits alone and in groups, and reads by key, in-process, beside SQLite"),
         ("tables", "rows into a table, kill -9, and the restart beside the load"),
         ("streams", "streams through SQL: push to callback, windows beside DuckDB, checkpoints"),
