@@ -24,6 +24,10 @@ struct LoadWork {
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
         var found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
         if let remote = found.remote { found.relation = try remote.copy(of: record.spec, nowMS: nowMS, connection) }
+        let threads = threads(reading: found.columns)
+        let isLimited = threads < service.configuration.loaderThreads
+        if isLimited { try connection.execute("SET threads = \(threads)") }
+        defer { if isLimited { try? connection.execute("SET threads = \(service.configuration.loaderThreads)") } }
         var planner = LoadPlanner(
             record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
         planner.mayAppend = request["partial"]?.bool != true
@@ -41,13 +45,19 @@ struct LoadWork {
             (plan.loads, plan.kept, plan.isPartial) = (plan.loads.filter { only.contains($0.key) }, [], true)
         }
         let writer = EpochWriter(
-            plan: plan, threads: service.configuration.loaderThreads, directory: folder, isConfined: isConfined,
+            plan: plan, threads: threads, directory: folder, isConfined: isConfined,
             engine: EngineLine(service.link))
         let files = try writer.write(connection)
         try recheck(found, poll, record)
         let reason = try disagreement(plan, files)
         if adapter.readsInTransaction { try connection.execute("COMMIT") }
         return ["written": .array(files.map { .array([.integer($0.key), .array($0.value.map(Self.json))]) }), "disagreement": .optional(reason)]
+    }
+
+    /// As many as the loader's memory holds: each has vectors of all columns, however few rows there are.
+    private func threads(reading columns: [ColumnDefinition]) -> Int {
+        let bytes = max(columns.count, 1) * DatasetLimits.threadBytesPerColumn
+        return max(1, min(service.configuration.loaderThreads, service.configuration.loaderMemoryBytes / bytes))
     }
 
     static func json(_ file: SegmentSummary) -> JSON {
