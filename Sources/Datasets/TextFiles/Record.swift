@@ -19,6 +19,8 @@ struct Cell {
     var column: Int
     var kind = Kind.text
     var hasEscapes = false
+    /// Spaces stood before its opening quote.
+    var isIndented = false
 }
 
 /// One record at a time. `bytes` is the scanner's window on the file, so the same value is passed to each of its reads,

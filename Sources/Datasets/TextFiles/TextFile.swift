@@ -48,6 +48,8 @@ enum TextFileLimits {
     static let cachedColumnsMax = 200_000
     static let notesMax = 200
     static let chunkBytes = 4 << 20
+    /// Of DuckDB's CSV reader, which holds several. Its default is four times as large.
+    static let scanBufferBytes = 8 << 20
     /// DuckDB takes longer to open a smaller file than it takes to copy it.
     static let directBytesMin = 1 << 20
     /// How long a local file whose last line has no end must have been unchanged, and how long in a table whose files

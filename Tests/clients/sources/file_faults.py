@@ -98,6 +98,13 @@ READ = {
     "book.xlsx": (workbook({"Sales": SALES, "Unused": sheet([])}), [
         (1, dt.date(2024, 1, 31), dt.datetime(2024, 1, 31, 12), True, D("1.1")), (2, None, None, False, D("0.3"))]),
     "mac.xlsx": (workbook({"A": sheet([["day"], [(43860, 1)]])}, date1904=1), [(dt.date(2024, 1, 31),)]),
+    "escapes.xlsx": (workbook({"A": sheet([["a"], ["1_x000D_\n2"], ["_x005F_x0041_ _xyz_"]])}),
+                     [("1\r\n2",), ("_x0041_ _xyz_",)]),
+    "cdata.xlsx": (workbook({"A": sheet([["n", "<![CDATA[s]]>"], [1, "<![CDATA[it's <v>]]>"], [None, "<![CDATA[z]]>"]])}),
+                   [(1, "it's <v>"), (None, "z")]),
+    "gaps.xlsx": (workbook({"A": sheet([["n"], [1]] + [[]] * 2_045 + [[2], [3]] + [[]] * 200_000 + [[4]])}),
+                  [(1,), (2,), (3,), (4,)]),
+    "padded.csv": ('a, b\n"x", "y"\n"z", "u, v"\n', [("x", "y"), ("z", "u, v")]),
 }
 # A file, the place that its error names, the option in the hint, and the rows with that option.
 SETTLED = {
@@ -112,6 +119,7 @@ SETTLED = {
     "short.csv": (TABLE + "4,jar\n", "line 5", ("short_rows", True), TEA + [(4, "jar", None)]),
     "units.csv": (TABLE.replace("qty\n", "qty\nno.,name,pcs\n"), "line 2", ("header_rows", 2), TEA),
     "czech.csv": ("name\nDvořák Čeněk\n".encode("cp1250"), "line 2", ("encoding", "windows-1250"), [("Dvořák Čeněk",)]),
+    "notes.csv": ("Prices,,as of May\nin euros,,net\n" + TABLE, "line 3", ("skip", 2), TEA),
     "orders.json": ('{"n":1,"orders":[{"id":7}]}', "line 1", ("records", "orders"), [(7,)]),
 }
 # A file, and words of its error.
@@ -175,6 +183,36 @@ with Server(program, folder, "--memory", "1GB") as server:
         assert any("windows-1252" in notice for notice in notices), notices
         equal(rows(server, f"SELECT option FROM leibrix.file_notes WHERE dataset = '{name}' ORDER BY 1"),
               [("delimiter = ','",), ("encoding = 'windows-1252'",), ("header = true",)])
+
+    @checked
+    def _():
+        """merged cells, blank lines in one column and renamed keys are reported"""
+        merged = sheet([["region", "n"], ["N", 1], [None, 2]]).replace(
+            "</worksheet>", '<mergeCells><mergeCell ref="A2:A3"/></mergeCells></worksheet>')
+        write(lake, {"merged.xlsx": workbook({"A": merged}), "single.csv": "n\n1\n\n3\n\n",
+                     "twins.jsonl": '{"upn":1}\n{"UPN":2}\n'})
+        for table, kind, line, word in [("merged", "warning", 2, "merged"), ("single", "skipped", 3, "blank"),
+                                        ("twins", "warning", None, "'UPN'")]:
+            equal([(at, word in text) for _, at, text in notes(load(server, f"{files}.{table}"), kind)], [(line, True)])
+
+    @checked
+    def _():
+        """a name that is repeated is the same column in files with another order"""
+        write(lake, {"survey/1.csv": "id,other,other\n1,a,b\n", "survey/2.csv": "other,other,id\nc,d,2\n"})
+        equal(read("survey"), [(1, "a", "b"), (2, "c", "d")])
+
+    @checked
+    def _():
+        """amounts are text, and numbers of one currency where the type is declared"""
+        write(lake, {"money/1.csv": 'id,net\n1,"$1,234.50"\n2,($2.00)\n3,-$3.25\n4,4.00-\n5,-5\n6,(0)\n'})
+        name = load(server, f"{files}.money")
+        equal(rows(server, f"SELECT option FROM leibrix.file_notes WHERE dataset = '{name}' AND kind = 'warning'"),
+              [("types = 'net numeric(18,2)'",)])
+        equal([row[1] for row in read("money", types="net numeric(18,2)", null_values="(0)")],
+              [1234.5, -2, -3.25, -4, -5, None])
+        write(lake, {"money/2.csv": "id;net\n7;1.000,50\u00a0€\n"})
+        refused(server, f"CREATE DATASET x FROM {files}.money WITH (types = 'net double')", "2.csv: line 2", "currency")
+        equal(read('money"."2', types="net double"), [(7, 1000.5)])
 
     @checked
     def _():
@@ -249,13 +287,17 @@ with Server(program, folder, "--memory", "1GB") as server:
         body = "".join(f'{i},{i % 100}.25,2024-01-31,"a,""b""",true\n' for i in range(40_000))
         write(lake, {"large/k=1/a.csv": "id,p,d,s,b\n" + body, "large/k=2/a.csv": "Title\n\nid,p,d,s,b\n" + body,
                      "envelope.json": json.dumps({"data": [{"s": "x" * 1_000}] * 20_000}),
-                     "broad.csv": "".join(",".join(f"{c}{i}" for i in range(1_600)) + "\n" for c in ("c", "1", "2"))}
+                     "broad.csv": "".join(",".join(f"{c}{i}" for i in range(1_600)) + "\n" for c in ("c", "1", "2")),
+                     "texts.csv": ",".join(f"c{i}" for i in range(1_600)) + "\n"
+                     + (",".join(["x" * 5_000] * 2 + ["y"] * 1_598) + "\n") * 700}
               | {f"many/{i}.csv": f"id\n{i}\n" for i in range(1_000)})
         sums = "SELECT k, count(*), sum(p), min(d), min(s), bool_and(b) FROM {} GROUP BY 1 ORDER BY 1"
         equal(rows(server, sums.format(load(server, f"{files}.large"))),
               [(k, 40_000, 1_990_000, dt.date(2024, 1, 31), 'a,"b"', True) for k in (1, 2)])
         equal(count(server, load(server, f"{files}.envelope")), 20_000)
         equal(rows(server, f"SELECT sum(c1599) FROM {load(server, f'{files}.broad')}"), [(11599 + 21599,)])
+        # Large enough for two threads, whose vectors would not fit.
+        equal(rows(server, f"SELECT count(c1599) FROM {load(server, f'{files}.texts')}"), [(700,)])
         equal(rows(server, f"SELECT sum(id) FROM {load(server, f'{files}.many')}"), [(499_500,)])
 
     @checked
@@ -267,6 +309,14 @@ with Server(program, folder, "--memory", "1GB") as server:
         mine = catalog(tenant, type="files", uri=own)
         equal(rows(tenant, f"FROM {load(tenant, f'{mine}.mac')}"), READ["mac.xlsx"][1])
         refused(tenant, f"CREATE DATASET x FROM {mine}.link", "42501")
+
+    @checked
+    def _():
+        """a dataset keeps a column name that has a workbook's escape"""
+        write(lake, {"wrapped.xlsx": workbook({"A": sheet([["Net_x005F_x000D_\nprice"], [1]])})})
+        name = load(server, f"{files}.wrapped")
+        equal(refreshed(name, {"wrapped.xlsx": workbook({"A": sheet([["Net_x000D_\nprice"], [2]])})},
+                        'SELECT "Net_x000D_ price" FROM {}'), [(2,)])
 
     write(lake, {"old/1.csv": "n,x\n1,1.5\n"})
     server.execute(f"CREATE DATASET old FROM {files}.old WITH (types = 'x double'); REFRESH DATASET old")

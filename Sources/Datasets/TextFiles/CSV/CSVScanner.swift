@@ -84,7 +84,7 @@ struct CSVScanner: RecordScanner {
             while at < count, bytes[at] == Byte.space, delimiter != Int(Byte.space) { at += 1 }
             let isQuoted = at < count && Int(bytes[at]) == quote
             if isQuoted {
-                if at > cell.start { hasUnusualCells = true }
+                if at > cell.start { (hasUnusualCells, cell.isIndented) = (true, true) }
                 cell.start = at + 1
                 scanQuoted(bytes, &cell, &breaks)
                 if cell.end == count { flaw = "a quote is not closed" }

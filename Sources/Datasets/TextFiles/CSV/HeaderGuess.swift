@@ -5,8 +5,16 @@ internal import Base
 internal import Catalog
 
 struct HeaderGuess: Sendable {
+    /// The second, third or a later column of one name.
+    struct Repetition: Hashable, Sendable {
+        let foldedName: String
+        let occurrence: Int
+    }
+
     /// Empty for a blank file.
     private(set) var names: [String] = []
+    /// By column.
+    private(set) var repetitions: [Int: Repetition] = [:]
     private(set) var hasHeader = true
     /// Of the header, or else of the first row.
     private(set) var line = 1
@@ -27,12 +35,7 @@ struct HeaderGuess: Sendable {
         let (row, titles) = (FirstRow(table), sample.records[..<table.startIndex])
         let verdict = titles.isEmpty || row.isHeader == true ? row.isHeader : nil
         (line, isPadded, hasHeader) = (first.line, first.isPadded, options.hasHeader ?? verdict ?? true)
-        var taken: Set<String> = []
-        names = zip(1..., first.cells).map { number, cell in
-            var name = hasHeader && !cell.trimmed.isEmpty ? Self.name(cell) : "column\(number)"
-            while !taken.insert(name.lowercased()).inserted { name += "_\(number)" }
-            return name
-        }
+        nameColumns(first.cells)
         let shown = sqlString(String(first.cells.joined(separator: ", ").prefix(60)))
         if let title = titles.last, !row.isProvenHeader, !Self.isSetApart(titles, from: first),
             options.hasHeader == nil || row.isHeader == true
@@ -41,7 +44,9 @@ struct HeaderGuess: Sendable {
                 line: line, "\(shown) may be the header below a title, or a row below the header on line \(title.line)",
                 hint: "Say how many lines come before the header with skip = \(line - 1) or skip = \(title.line - 1)"
                     + (title.cells.count == 1 ? "; for a file of one column, delimiter = 'none'." : "."))
-        } else if mayHaveTitle, table.count > 1, Self.isRemark(table), FirstRow(table.dropFirst()).hasOnlyText {
+        } else if mayHaveTitle, table.count > 1, Self.isRemark(table), FirstRow(table.dropFirst()).hasOnlyText,
+            !(first.isPadded && table[table.startIndex + 1].hasIndentedQuote)
+        {
             doubt = .malformed(
                 line: line, "\(shown) may be the header or a title",
                 hint: "Say how many lines come before the header with skip = \(line - 1) or skip = \(first.lastLine).")
@@ -49,7 +54,33 @@ struct HeaderGuess: Sendable {
             doubt = .malformed(
                 line: line, "\(shown) may be a header or a row of values",
                 hint: "Say which with header = true or header = false; skip = \(first.lastLine) skips it.")
+        } else if mayHaveTitle, options.headerRows == nil, let later = Self.headerBelowNotes(table) {
+            doubt = .malformed(
+                line: line, "\(shown) may be the header, or a note above the header on line \(later.line)",
+                hint: "Say how many lines come before the header with skip = \(line - 1) or skip = \(later.line - 1).")
         }
+    }
+
+    private mutating func nameColumns(_ cells: [String]) {
+        var (taken, occurrences): (Set<String>, [String: Int]) = ([], [:])
+        for (index, cell) in cells.enumerated() {
+            var name = hasHeader && !cell.trimmed.isEmpty ? Self.name(cell) : "column\(index + 1)"
+            let repetition = Repetition(foldedName: name.lowercased(), occurrence: occurrences[name.lowercased()] ?? 0)
+            occurrences[repetition.foldedName] = repetition.occurrence + 1
+            if repetition.occurrence > 0 { repetitions[index] = repetition }
+            while !taken.insert(name.lowercased()).inserted { name += "_\(index + 1)" }
+            names.append(name)
+        }
+    }
+
+    /// The first complete row, if it is a proven header and has only scattered text above it.
+    private static func headerBelowNotes(_ table: ArraySlice<SampleRecord>) -> SampleRecord? {
+        guard let index = table.prefix(20).firstIndex(where: { $0.filledCount == $0.cells.count }),
+            index >= table.startIndex + 2,
+            (table.startIndex...index).allSatisfy({ FirstRow(table[$0...]).hasOnlyText }),
+            FirstRow(table[index...]).isProvenHeader
+        else { return nil }
+        return table[index]
     }
 
     private static func name(_ cell: String) -> String { String(cell.trimmed.map { $0.isNewline ? " " : $0 }) }

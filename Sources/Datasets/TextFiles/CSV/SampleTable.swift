@@ -8,6 +8,8 @@ struct SampleRecord: Sendable {
     let cells: [String]
     let filledCount: Int
     let isFlawed: Bool
+    /// A space stands between a delimiter and a quote.
+    let hasIndentedQuote: Bool
 
     static func take(from scanner: inout some RecordScanner, _ window: Record = Record()) throws(LeibrixError)
         -> [SampleRecord]
@@ -18,7 +20,8 @@ struct SampleRecord: Sendable {
             records.append(
                 SampleRecord(
                     line: record.line, lastLine: record.lastLine, cells: record.cells.map { record.text($0) },
-                    filledCount: record.cells.count { !record.isBlank($0) }, isFlawed: record.flaw != nil))
+                    filledCount: record.cells.count { !record.isBlank($0) }, isFlawed: record.flaw != nil,
+                    hasIndentedQuote: record.cells.dropFirst().contains(where: \.isIndented)))
         }
         return records
     }

@@ -102,6 +102,10 @@ struct FileLayout: Sendable {
         if case .sheet(let survey, _) = source, let row = survey.uncomputedRow {
             notes.append(FileNote(.warning, "formulas that were saved without their results are NULL", line: row))
         }
+        if case .sheet(let survey, let header) = source, let row = survey.lastMergedRow, row > header.line {
+            let message = "cells that are merged across rows have their value in the first row, and are NULL below it"
+            notes.append(FileNote(.warning, message, line: row))
+        }
         return notes
     }
 }

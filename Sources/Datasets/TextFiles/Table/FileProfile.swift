@@ -23,6 +23,8 @@ struct FileProfile: Sendable {
     private(set) var firstRowLine = 0
     private(set) var skippedLines: Set<Int> = []
     private(set) var notes: [FileNote] = []
+    /// As in `Amounts`.
+    private(set) var currencies: [Int: [Unicode.Scalar: ColumnProfile.Example]] = [:]
     /// Why it cannot be read. That is an error only if the file belongs to the table.
     private(set) var failure: LeibrixError?
     private(set) var secondHeader: LeibrixError?
@@ -104,7 +106,7 @@ struct FileProfile: Sendable {
         defer { (names, columns, hasMisfit) = (header.names, ledger.columns, ledger.hasMisfit) }
         try ledger.read(&scanner)
         (rows, firstRowLine, skippedLines) = (ledger.rows, ledger.firstRowLine, ledger.skippedLines)
-        (notes, secondHeader) = (ledger.notes, ledger.secondHeader)
+        (notes, secondHeader, currencies) = (ledger.notes, ledger.secondHeader, ledger.amounts.currencies)
         guard let scanner = scanner as? CSVScanner, let csv = layout.csv, let input else { return }
         endsWithLineEnd = scanner.endsWithLineEnd
         if csv.skippedLines > 0 {

@@ -52,12 +52,13 @@ struct RowCopy: ~Copyable {
         let (ownCount, header) = (profile.ownCount, profile.layout.header)
         let (isJSON, isPadded, hasSkipped) = (header == nil, header?.isPadded == true, !profile.skippedLines.isEmpty)
         var scanner = try profile.layout.scanner(profile.file, connection)
-        var record = Record()
+        var (record, amounts) = (Record(), Amounts(header?.names ?? [], profile.layout.options))
         // For each of the table's columns, its cell in this row; those of partitions follow the record's.
         var slots = [Int](repeating: -1, count: columns.count)
         while try scanner.read(into: &record) {
             if !isJSON, record.line < profile.firstRowLine || record.isBlank { continue }
             if hasSkipped, profile.skippedLines.contains(record.line) { continue }
+            amounts.rewrite(&record)
             for index in record.cells.indices where record.cells[index].column < ownCount {
                 slots[reading.targets[record.cells[index].column]] = index
             }
@@ -167,7 +168,7 @@ struct RowCopy: ~Copyable {
             SELECT \(cells.joined(separator: ", ")) FROM read_csv(\(sqlString(file.path)), columns = {r: 'VARCHAR'\(types.joined())},
               auto_detect = false, header = false, delim = ',', quote = '"', escape = '"', new_line = '\\n',
               allow_quoted_nulls = false, hive_partitioning = false, compression = 'none', parallel = \(!hasLineBreaks),
-              max_line_size = \(lineBytes), buffer_size = \(max(lineBytes * 2, 8 << 20)))
+              max_line_size = \(lineBytes), buffer_size = \(max(lineBytes * 2, TextFileLimits.scanBufferBytes)))
             """
     }
 }

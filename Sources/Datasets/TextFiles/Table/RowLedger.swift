@@ -23,7 +23,10 @@ struct RowLedger {
     /// A total, if it turns out to be the last row.
     private var total: Record?
     private var firstTotalLine: Int?
+    private var lastRowLine: Int?
+    private var hasReportedBlank = false
 
+    private(set) var amounts: Amounts
     private(set) var columns: [ColumnProfile]
     private(set) var rows: Int64 = 0
     private(set) var firstRowLine = Int.max
@@ -40,6 +43,7 @@ struct RowLedger {
         (width, allowsShortRows) = (header.names.count, options.allowsShortRows)
         (checksQuotes, seeksTotal) = (options.quote == nil, options.skipFooter == nil)
         headerRowsLeft = header.hasHeader ? options.headerRows ?? 1 : 0
+        amounts = Amounts(header.names, options)
         columns = header.names.map { _ in ColumnProfile() }
     }
 
@@ -56,10 +60,12 @@ struct RowLedger {
             } else if headerRowsLeft > 0 {
                 try readHeader(record)
             } else if footerRows == 0 {
-                try readRow(record)
+                try readRow(&record)
             } else {
                 footer.append(record.detached)
-                if footer.count > footerRows { try readRow(footer.removeFirst()) }
+                guard footer.count > footerRows else { continue }
+                var row = footer.removeFirst()
+                try readRow(&row)
             }
         }
         for record in footer { try skip(record, "the footer", option: "skip_footer = \(footerRows)") }
@@ -73,9 +79,11 @@ struct RowLedger {
         headerCells = record.cells.map { Array(record.bytes[$0.start..<$0.end]) }
     }
 
-    private mutating func readRow(_ record: Record) throws(LeibrixError) {
+    private mutating func readRow(_ record: inout Record) throws(LeibrixError) {
         if record.cells.count != width || record.flaw != nil || record.lastLine > record.line { try check(record) }
         if repeatsHeader(record) { return try skip(record, "a repetition of the header", option: nil) }
+        if amounts.rewrite(&record) { isRegular = false }
+        if width == 1 { reportBlank(before: record) }
         if let held = exchange(&total, with: nil) {
             if hasTotalLabel(held) { firstTotalLine = firstTotalLine ?? held.line }
             add(held)
@@ -85,6 +93,14 @@ struct RowLedger {
         } else {
             add(record)
         }
+    }
+
+    /// In a table of one column, a missing value looks like a blank line.
+    private mutating func reportBlank(before record: Record) {
+        defer { lastRowLine = record.lastLine }
+        guard !hasReportedBlank, let line = lastRowLine, line + 1 < record.line else { return }
+        hasReportedBlank = true
+        notes.append(FileNote(.skipped, "blank lines are not rows, though they may be missing values", line: line + 1))
     }
 
     private mutating func add(_ record: Record) {

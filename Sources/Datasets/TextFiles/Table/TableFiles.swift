@@ -47,7 +47,9 @@ struct TableFiles {
         }
         profiles.removeAll { $0.names.isEmpty || strangers.contains($0.file.path) }
         dropRowless(&profiles)
-        Self.nameKeys(&profiles)
+        nameKeys(&profiles)
+        profiles.alignRepeatedNames(with: served)
+        profiles.keepEscapedNames(of: served)
         let membership = try TableMembership(
             profiles.map { ($0.file.member, Array($0.names[..<$0.ownCount])) }, served: served,
             given)
@@ -64,6 +66,7 @@ struct TableFiles {
         }
         guard !isDivided else { return }
         try check(served, given)
+        try Amounts.checkCurrencies(members)
         try awaitEnds(served)
     }
 
@@ -103,18 +106,23 @@ struct TableFiles {
     }
 
     /// Columns ignore case and need a name, and JSON's keys do neither. A key gets the same name in every file.
-    private static func nameKeys(_ profiles: inout [FileProfile]) {
+    private mutating func nameKeys(_ profiles: inout [FileProfile]) {
         let isTroubled = { (names: [String]) in
             names.contains("") || Set(names.map(ColumnDefinition.folded)).count < names.count
         }
         guard profiles.contains(where: { $0.layout.json != nil && isTroubled($0.names) }) else { return }
         var (chosen, taken): ([String: String], Set<String>) = ([:], [])
         for index in profiles.indices {
+            let path = profiles[index].file.path
             profiles[index].names = profiles[index].names.map { key in
                 if let known = chosen[key] { return known }
                 var name = key.isEmpty ? "C\(chosen.count)" : key
                 while !taken.insert(ColumnDefinition.folded(name)).inserted { name += "_1" }
                 chosen[key] = name
+                if name != key {
+                    let message = "the key \(sqlString(key)) has this name, since columns need one and ignore case"
+                    notes.append(FileNote(.warning, message, file: path, column: name))
+                }
                 return name
             }
         }

@@ -33,7 +33,8 @@ struct TableSchema {
             let parts = places.map { file, column in
                 ColumnPart(
                     path: files[file].file.path, delimiter: files[file].layout.csv?.dialect.delimiter,
-                    profile: files[file].columns[column], neighbours: neighbours[file])
+                    isJSON: files[file].layout.json != nil, profile: files[file].columns[column],
+                    neighbours: neighbours[file])
             }
             let folded = ColumnDefinition.folded(name)
             let evidence = ColumnEvidence(name: name, parts: parts, options: options, isEarlier: !served.widens)

@@ -125,8 +125,8 @@ private struct DirectScan: Hashable {
         arguments = """
             columns = {\(types.joined(separator: ", "))}, auto_detect = false, header = \(csv.header.hasHeader),
             delim = chr(\(delimiter)), quote = '"', escape = '"', compression = '\(compression)',
-            max_line_size = \(TextFileLimits.csvRecordBytesMax + 16), hive_types_autocast = false,
-            hive_partitioning = \(profile.ownCount < profile.names.count)
+            max_line_size = \(TextFileLimits.csvRecordBytesMax + 16), buffer_size = \(TextFileLimits.scanBufferBytes),
+            hive_types_autocast = false, hive_partitioning = \(profile.ownCount < profile.names.count)
             """
     }
 

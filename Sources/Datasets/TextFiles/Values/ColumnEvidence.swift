@@ -14,6 +14,7 @@ struct CellRule: Sendable, Hashable {
 struct ColumnPart {
     let path: String
     let delimiter: UInt8?
+    let isJSON: Bool
     let profile: ColumnProfile
     /// The traits of the file's columns of numbers and dates.
     let neighbours: Traits

@@ -170,16 +170,22 @@ struct ColumnType {
         notes.append(padded.note(.guess, evidence.name, message, option: evidence.declaration("text")))
     }
 
-    private static func hasUnit(_ text: String) -> Bool {
-        let bare = text.filter { !$0.isCurrencySymbol && $0 != "%" }
-        return bare.count < text.count && ColumnProfile.traits(of: bare).has(.number)
+    private static func isPercentage(_ text: String) -> Bool {
+        text.hasSuffix("%") && ColumnProfile.traits(of: String(text.dropLast())).has(.number)
     }
 
     /// Says why a column that is mostly numbers or dates is text.
     private mutating func noteText() {
         let (count, texts) = evidence.parts.reduce((0, 0)) { ($0.0 + $1.profile.count, $0.1 + $1.profile.textCount) }
-        if type == .varchar, texts * 2 > count, let found = evidence.first(.text), Self.hasUnit(found.example.value) {
-            let message = "the column is text because its numbers have a currency or percent sign"
+        if type == .varchar, let found = evidence.first(.text), AmountText.isAmount(found.example.value) {
+            let option = evidence.parts.contains(where: \.isJSON) ? nil : evidence.declaration("numeric(18,2)")
+            let message = "the column is text because of a currency sign or the way that it writes negatives"
+            return notes.append(found.note(.warning, evidence.name, message, option: option))
+        }
+        if type == .varchar, texts * 2 > count, let found = evidence.first(.text),
+            Self.isPercentage(found.example.value)
+        {
+            let message = "the column is text because its numbers have a percent sign"
             notes.append(found.note(.warning, evidence.name, message, option: nil))
         }
         guard type == .varchar, count > 0, texts * 2 <= count else { return }

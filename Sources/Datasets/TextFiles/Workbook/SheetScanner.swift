@@ -12,6 +12,8 @@ final class SheetScanner: RecordScanner {
     private var next = 0
     private var row = 0
     private var typedCount = 0
+    /// Those that are not passed yet.
+    private var filledRows: ArraySlice<Range<Int>>
     /// For each column, how many of its changes of kind are passed.
     private var passed: [Int]
 
@@ -25,12 +27,13 @@ final class SheetScanner: RecordScanner {
             """, streaming: true)
         self.survey = survey
         self.skip = skip
+        filledRows = survey.filledRows[...]
         passed = survey.kinds.map { _ in 0 }
     }
 
     func read(into record: inout Record) throws(LeibrixError) -> Bool {
         repeat {
-            if next == batch?.rowCount ?? 0 { (batch, next) = (try result.next(), 0) }
+            try advanceToFilledRow()
             guard let values = batch?.row(next) else {
                 guard typedCount != survey.typedCount else { return false }
                 throw LeibrixError(
@@ -51,6 +54,33 @@ final class SheetScanner: RecordScanner {
         return true
     }
 
+    /// One stray cell at the bottom of a sheet has a million empty rows above it.
+    private func advanceToFilledRow() throws(LeibrixError) {
+        if filledRows.first?.upperBound == row + 1 { filledRows.removeFirst() }
+        let wanted = filledRows.first?.lowerBound ?? 0
+        repeat {
+            if next == batch?.rowCount ?? 0 { (batch, next) = (try result.next(), 0) }
+            guard let count = batch?.rowCount else { return }
+            let empty = min(max(wanted - (row + 1), 0), count - next)
+            (next, row) = (next + empty, row + empty)
+        } while next == batch?.rowCount
+    }
+
+    /// XML cannot hold control characters, so a carriage return is saved as `_x000D_`, and the first underscore of text
+    /// that looks like this as `_x005F_`.
+    static func unescaped(_ text: String) -> String {
+        guard text.utf8.contains(UInt8(ascii: "_")) else { return text }
+        var (rest, units): (ArraySlice<UInt16>, [UInt16]) = (Array(text.utf16)[...], [])
+        while let unit = rest.first {
+            let isEscape = rest.starts(with: "_x".utf16) && rest.dropFirst(6).first == unit
+            let hex = isEscape ? String(decoding: rest.dropFirst(2).prefix(4), as: UTF16.self) : ""
+            let escaped = hex.allSatisfy(\.isHexDigit) ? UInt16(hex, radix: 16) : nil
+            units.append(escaped ?? unit)
+            rest = rest.dropFirst(escaped == nil ? 1 : 7)
+        }
+        return String(decoding: units, as: UTF16.self)
+    }
+
     private func kind(in column: Int) -> SheetSurvey.Kind {
         let changes = survey.kinds[column]
         while passed[column] < changes.count, changes[passed[column]].row <= row { passed[column] += 1 }
@@ -58,7 +88,7 @@ final class SheetScanner: RecordScanner {
     }
 
     private func append(_ text: String, _ kind: SheetSurvey.Kind, to record: inout Record) {
-        guard kind != .text else { return record.append(text) }
+        guard kind != .text else { return record.append(Self.unescaped(text)) }
         typedCount += 1
         guard let number = Double(text), number.isFinite else { return record.append(text) }
         if kind == .boolean { return record.append(number == 0 ? "false" : "true") }

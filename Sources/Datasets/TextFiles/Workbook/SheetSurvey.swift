@@ -12,6 +12,10 @@ struct SheetSurvey: Sendable {
     private(set) var lastRow = 0
     /// For each column from A on, the rows at which the kind of its values changes.
     private(set) var kinds: [[(row: Int, kind: Kind)]] = []
+    /// The runs of rows that have values.
+    private(set) var filledRows: [Range<Int>] = []
+    /// The lowest row in which cells are merged with those below.
+    private(set) var lastMergedRow: Int?
     /// Values that are not text. DuckDB must find as many.
     private(set) var typedCount = 0
     /// The first row with a formula that was saved without its result.
@@ -44,6 +48,12 @@ struct SheetSurvey: Sendable {
             default: break
             }
         }
+        while try tags.next(), tags.name != "/mergeCells" {
+            guard tags.name == "mergeCell", let corners = tags["ref"]?.split(separator: ":") else { continue }
+            let rows = corners.compactMap { Int($0.drop(while: \.isLetter)) }
+            guard rows.count == 2, rows[0] < rows[1], rows[0] < lastRow else { continue }
+            lastMergedRow = max(lastMergedRow ?? 0, rows[0])
+        }
     }
 
     private mutating func add(_ kind: Kind, row: Int, column: Int) throws(LeibrixError) {
@@ -51,6 +61,10 @@ struct SheetSurvey: Sendable {
         guard column < TextFileLimits.columnsMax else { throw FileLayout.tooManyColumns.at(line: row) }
         while kinds.count <= column { kinds.append([]) }
         if kinds[column].last?.kind != kind { kinds[column].append((row, kind)) }
+        if row > lastRow {
+            let start = filledRows.last?.upperBound == row ? filledRows.removeLast().lowerBound : row
+            filledRows.append(start..<row + 1)
+        }
         lastRow = row
         if kind != .text { typedCount += 1 }
     }

@@ -11,7 +11,7 @@ struct XMLTags {
     /// Between the current tag's angle brackets.
     private var tag = 0..<0
     private var position = 0
-    /// Without its namespace's prefix; an end tag's begins with a slash.
+    /// Without its namespace's prefix; an end tag's begins with a slash. Empty for a comment or CDATA section.
     private(set) var name = ""
     /// Whether text follows the tag.
     private(set) var hasText = false
@@ -22,14 +22,11 @@ struct XMLTags {
     mutating func next() throws(LeibrixError) -> Bool {
         while true {
             while position < bytes.count, bytes[position] != UInt8(ascii: "<") { position += 1 }
-            var (end, quote): (Int, UInt8) = (position, 0)
-            while end < bytes.count, quote != 0 || bytes[end] != UInt8(ascii: ">") {
-                if bytes[end] == quote { quote = 0 } else if quote == 0, Self.isQuote(bytes[end]) { quote = bytes[end] }
-                end += 1
-            }
-            if end + 1 < bytes.count {
+            let end = closingBracket
+            if end + 2 < bytes.count {
                 (tag, position) = (position + 1..<end, end + 1)
-                hasText = bytes[end - 1] != Byte.slash && bytes[end + 1] != UInt8(ascii: "<")
+                let isTagNext = bytes[end + 1] == UInt8(ascii: "<") && bytes[end + 2] != UInt8(ascii: "!")
+                hasText = bytes[end - 1] != Byte.slash && !isTagNext
                 readName()
                 return true
             }
@@ -42,9 +39,32 @@ struct XMLTags {
         }
     }
 
+    /// Of the tag, comment or CDATA section at `position`; not below `bytes.count` where it is not read yet.
+    private var closingBracket: Int {
+        var (end, quote): (Int, UInt8) = (position, 0)
+        if position + 2 < bytes.count, bytes[position + 1] == UInt8(ascii: "!"), !bytes[position + 2].isLetter {
+            let mark = bytes[position + 2] == Byte.minus ? Byte.minus : UInt8(ascii: "]")
+            end += 4
+            while end < bytes.count, bytes[end] != UInt8(ascii: ">") || bytes[end - 1] != mark || bytes[end - 2] != mark
+            {
+                end += 1
+            }
+            return end
+        }
+        while end < bytes.count, quote != 0 || bytes[end] != UInt8(ascii: ">") {
+            if bytes[end] == quote { quote = 0 } else if quote == 0, Self.isQuote(bytes[end]) { quote = bytes[end] }
+            end += 1
+        }
+        return end
+    }
+
     private static func isQuote(_ byte: UInt8) -> Bool { byte == Byte.quote || byte == UInt8(ascii: "'") }
 
     private mutating func readName() {
+        guard bytes[tag.lowerBound] != UInt8(ascii: "!") else {
+            name = ""
+            return
+        }
         let isEnd = bytes[tag.lowerBound] == Byte.slash
         var (start, end) = (tag.lowerBound + (isEnd ? 1 : 0), tag.lowerBound + (isEnd ? 1 : 0))
         while end < tag.upperBound, bytes[end] > Byte.space, bytes[end] != Byte.slash {
