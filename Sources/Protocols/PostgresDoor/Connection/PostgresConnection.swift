@@ -33,7 +33,7 @@ final class PostgresConnection {
     var isBroken = false
     /// Where the last CommandComplete begins in `output`.
     var commandTagOffset: Int?
-    /// The unnamed statement, while none of the answers about it have been sent.
+    /// The unnamed statement, while the client has not been told its columns.
     var unsent: UnsentStatement?
     /// Of a client that does not speak UTF-8.
     var recoder: OutputRecoder?
@@ -77,7 +77,7 @@ final class PostgresConnection {
     /// Sends what is in the output buffer, and waits while the client does not take it.
     func flush() async throws(LeibrixError) {
         guard !output.isEmpty else { return }
-        unsent = nil
+        if unsent?.descriptionRange != nil { unsent = nil }
         recoder?.recode(output)
         do throws(LeibrixError) {
             try await socket.flush(output)
