@@ -64,6 +64,7 @@ public enum Bench {
                 try EventPage.Kind(rawValue: page).map { try EventPageBench.run($0, context) }
                     ?? DashboardBench.run(context)
             }
+        case "fresh": [try FreshBench(context).run()]
         case "load": [try LoadBench.run(context)]
         case "engine": [try TPCHBench.runInProcess(context)]
         case "tpch": [try TPCHBench.runOverTheWire(context)]

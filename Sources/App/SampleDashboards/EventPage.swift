@@ -36,7 +36,7 @@ package struct EventPage: Sendable {
     /// Nil on the wide page.
     package let account: Int?
     /// In Unix seconds.
-    private let time: Range<Int>
+    private var time: Range<Int>
     private let conditions: [String]
 
     /// The first `count` loads of a fixed sequence. Popular values and busy accounts are chosen as often as they occur.
@@ -68,6 +68,13 @@ package struct EventPage: Sendable {
         }
         conditions = chosen
         account = kind == .customer ? skewed(accounts, EventSample.accountSkew) : nil
+    }
+
+    /// The same page as a live dashboard has it: up to the newest event, and a day beyond.
+    package var untilNow: EventPage {
+        var page = self
+        page.time = time.lowerBound..<(EventSample.firstDay + EventSample.days + 1) * 86_400
+        return page
     }
 
     /// - Parameter namesAccount: false where a row policy selects the account.

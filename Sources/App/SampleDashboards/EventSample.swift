@@ -42,6 +42,9 @@ package struct EventSample: Sendable {
     /// 5,000 for 20 million rows.
     package var accounts: Int { max(rows / 4_000, 2) }
 
+    /// In Unix seconds: no event is later.
+    package static var end: Int { (firstDay + days) * 86_400 }
+
     /// Writes the files, unless they are there.
     package func write(_ connection: Connection) throws(LeibrixError) {
         guard !Files.exists(folder + "/items.parquet") else { return }

@@ -8,6 +8,8 @@ package struct SampleDashboard: Sendable {
     package struct Tile: Sendable {
         package let name: String
         package let sql: String
+
+        package init(name: String, sql: String) { (self.name, self.sql) = (name, sql) }
     }
 
     package static let days = 180

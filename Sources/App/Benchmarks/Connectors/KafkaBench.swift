@@ -12,32 +12,18 @@ struct KafkaBench {
 
     private let context: BenchContext
     private let folder: String
-    private let broker: ChildProcess
-    private let address: String
+    private let broker: LocalBroker
+    private var address: String { broker.address }
 
     init(_ context: BenchContext, folder: String) throws {
-        let files = FileManager.default
-        let libraries = files.currentDirectoryPath + "/.deps/venv-connectors/lib"
-        guard let python = try? files.contentsOfDirectory(atPath: libraries).first, files.fileExists(atPath: Self.kcat)
-        else {
-            throw LeibrixError(
-                .configuration, "kcat and the test broker are not installed",
-                hint: "Run scripts/setup --tests, and the benchmark from the checkout.")
+        guard FileManager.default.fileExists(atPath: Self.kcat) else {
+            throw LeibrixError(.configuration, "kcat is not installed", hint: "Run scripts/setup --tests.")
         }
-        let (program, port) = (folder + "/noida-db", 10_000 + Int(getpid()) % 10_000)
-        try files.copyItem(atPath: "\(libraries)/\(python)/site-packages/noida_db/noida-db", toPath: program)
-        try files.setAttributes([.posixPermissions: 0o755], ofItemAtPath: program)
-        (self.context, self.folder, address) = (context, folder, "127.0.0.1:\(port)")
-        broker = try ChildProcess(
-            program, ["start", "--only", "kafka", "--kafka-port", "\(port)", "--data-dir", folder + "/broker"],
-            log: folder + "/broker.log")
+        (self.context, self.folder, broker) = (context, folder, try LocalBroker(folder: folder))
     }
 
     func figures() throws -> [BenchFigure] {
-        defer { broker.stop(signal: SIGKILL) }
-        try ConnectorsBench.wait(for: "the broker") {
-            try String(contentsOfFile: folder + "/broker.log", encoding: .utf8).contains("Ctrl-C")
-        }
+        defer { broker.stop() }
         let count = max(Int(1_500_000 * min(context.scale, 1)), 15_000)
         context.progress("Kafka, \(count) records")
         for size in [count / 10, count] { try produce(size) }
