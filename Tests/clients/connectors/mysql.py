@@ -6,12 +6,13 @@ import contextlib
 import datetime as dt
 import getpass
 import os
+import re
 import signal
 import subprocess
 import threading
 
 from check import done, equal
-from peers import DEPS, EARLIER, KILLS, Leibrix, Peer, checked, eventually, repeating, running
+from peers import DEPS, EARLIER, FOLDER, KILLS, PROGRAM, Leibrix, Peer, checked, eventually, repeating, running
 
 # isort: split
 import pymysql
@@ -87,6 +88,26 @@ with running:
     source = mysql.session()
     source(USER)
     server.execute(CATALOG.format("shop", mysql.port))
+
+    @checked
+    def live():
+        """up --live says what the server and the user lack, and then mirrors the URI's database"""
+        source("""CREATE DATABASE store; CREATE TABLE store.parts (id int PRIMARY KEY); INSERT INTO store.parts VALUES (1);
+            CREATE VIEW store.seen AS SELECT * FROM store.parts; CREATE USER app@localhost IDENTIFIED BY 'p@ss';
+            GRANT SELECT ON store.* TO app@localhost; SET GLOBAL binlog_row_image = MINIMAL""")
+
+        def up():
+            command = [PROGRAM, "up", f"mysql://app:p%40ss@127.0.0.1:{mysql.port}/store", "--live", "--once",
+                       "--data", f"{FOLDER}/live", "--pg", "127.0.0.1:0", "--http", "127.0.0.1:0"]
+            result = subprocess.run(command, capture_output=True, text=True, timeout=300)
+            return result.returncode, " ".join((result.stdout + result.stderr).split())
+
+        status, output = up()
+        source("SET GLOBAL binlog_row_image = FULL")
+        assert status != 0 and "Add binlog_row_image = FULL" in output, output
+        source(re.search(r"GRANT [^;]*", output)[0])
+        status, output = up()
+        assert status == 0 and "parts 1 rows STREAMING 1 of 1 mirrors" in output, output
 
     def upgrade():
         """a mirror of an earlier release goes on without a snapshot"""
