@@ -32,6 +32,10 @@ package protocol ChangeSource: AnyObject {
     /// Columns that are not mirrored are NULL. Throws `incompatibleSchema` for a value that its column cannot hold here,
     /// and `scanYielded`.
     func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError)
+    /// As `scan`, for the columns at `places`, in batches that are valid during the call. Returns false, having read
+    /// nothing, where the source cannot read those columns so.
+    func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
+        throws(LeibrixError) -> Bool
     func endSnapshot()
 
     /// Throws `changesLost` where the range is not in the log in full.
@@ -65,6 +69,12 @@ package struct ListedTable: Sendable {
     package let isImplied: Bool
 
     package init(path: [String], isImplied: Bool) { (self.path, self.isImplied) = (path, isImplied) }
+}
+
+extension ChangeSource {
+    package func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
+        throws(LeibrixError) -> Bool
+    { false }
 }
 
 package struct FollowedTable {

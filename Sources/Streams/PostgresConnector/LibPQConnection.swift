@@ -107,7 +107,7 @@ final class LibPQConnection {
             guard let result = unsafe PQgetResult(handle) else { return }
             defer { unsafe PQclear(result) }
             switch unsafe PQresultStatus(result) {
-            case PGRES_COPY_IN, PGRES_COPY_BOTH: return
+            case PGRES_COPY_IN, PGRES_COPY_OUT, PGRES_COPY_BOTH: return
             case PGRES_COMMAND_OK, PGRES_TUPLES_OK: continue
             case PGRES_SINGLE_TUPLE:
                 try row(
@@ -135,6 +135,19 @@ final class LibPQConnection {
     func endCopy() throws(LeibrixError) {
         guard unsafe PQputCopyEnd(handle, nil) == 1 else { throw lost }
         try results { _ in }
+    }
+
+    /// Runs a COPY … TO STDOUT. Each message is valid during the call. After an error the connection is unusable.
+    func copyOut(_ sql: String, _ message: (UnsafeRawBufferPointer) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        try query(sql) { _ in }
+        while true {
+            var buffer: UnsafeMutablePointer<CChar>?
+            let count = unsafe PQgetCopyData(handle, &buffer, 1)
+            if count == -1 { return try results { _ in } }
+            guard count >= 0 else { throw lost }
+            defer { unsafe PQfreemem(buffer) }
+            if count == 0 { try exchange() } else { try unsafe message(UnsafeRawBufferPointer(start: buffer, count: Int(count))) }
+        }
     }
 
     /// The next message of a replication stream; nil where none is there.

@@ -202,6 +202,7 @@ extension Replication {
         throws(LeibrixError)
     {
         let changes = try TableChanges(mirror)
+        if checksums == nil, try insertBatches(of: mirror, changes.mapping, transaction) { return }
         var count = 0
         try scanShowingProgress(mirror) { (values) throws(LeibrixError) in
             count += 1

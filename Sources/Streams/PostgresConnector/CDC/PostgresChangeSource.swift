@@ -118,15 +118,37 @@ package final class PostgresChangeSource: ChangeSource {
     package func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
         guard let snapshot else { throw LeibrixError(.internal, "a table was scanned without a snapshot") }
         let list = table.columns.map { $0.isMirrored ? sqlIdentifier($0.name) : "NULL" }.joined(separator: ", ")
-        let process = try snapshot.rows("SELECT pg_backend_pid()").first.flatMap { Int($0[0]) } ?? 0
-        let waiters = "SELECT 1 FROM pg_locks WHERE NOT granted AND \(process) = ANY (pg_blocking_pids(pid))"
-        var probeDue = Clock.system.monotonicNanos() + Self.probeNanos
+        let yieldToWaiters = try waiterProbe(snapshot)
         try snapshot.query("SELECT \(list) FROM \(table.relation)") { (texts) throws(LeibrixError) in
             guard texts.count == table.columns.count else { throw LogReader.malformed }
             try row(
                 try zip(table.columns, texts).map { (column, text) throws(LeibrixError) in
                     try text.map(column.value(postgres:)) ?? .null
                 })
+            try yieldToWaiters()
+        }
+    }
+
+    package func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
+        throws(LeibrixError) -> Bool
+    {
+        guard let snapshot else { throw LeibrixError(.internal, "a table was scanned without a snapshot") }
+        guard let batches = SnapshotBatches(places.map { table.columns[$0] }) else { return false }
+        let yieldToWaiters = try waiterProbe(snapshot)
+        try unsafe snapshot.copyOut(batches.statement(reading: table.relation)) { (message) throws(LeibrixError) in
+            try unsafe batches.add(message, batch)
+            try yieldToWaiters()
+        }
+        try batches.flush(batch)
+        return true
+    }
+
+    /// To be called for each row of a scan. Now and then it checks whether DDL waits for it, and throws `scanYielded`.
+    private func waiterProbe(_ snapshot: SourceConnection) throws(LeibrixError) -> () throws(LeibrixError) -> Void {
+        let process = try snapshot.rows("SELECT pg_backend_pid()").first.flatMap { Int($0[0]) } ?? 0
+        let waiters = "SELECT 1 FROM pg_locks WHERE NOT granted AND \(process) = ANY (pg_blocking_pids(pid))"
+        var probeDue = Clock.system.monotonicNanos() + Self.probeNanos
+        return { [self] () throws(LeibrixError) in
             guard Clock.system.monotonicNanos() >= probeDue else { return }
             guard try ask(waiters).isEmpty else { throw .scanYielded }
             probeDue = Clock.system.monotonicNanos() + Self.probeNanos

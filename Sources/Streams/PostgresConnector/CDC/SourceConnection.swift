@@ -48,11 +48,29 @@ final class SourceConnection {
                 try row(values)
                 renew()
             }
-        } catch  where error.sqlState == "55P03" {
-            throw LeibrixError(
-                .lockNotAvailable, "the source's open transactions have not ended in time: \(error.message)",
-                hint: "pg_stat_activity there shows the oldest ones.")
+        } catch {
+            throw Self.explained(error)
         }
+    }
+
+    /// The same for a COPY … TO STDOUT.
+    func copyOut(_ sql: String, _ message: (UnsafeRawBufferPointer) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        renew()
+        do throws(LeibrixError) {
+            try unsafe base.copyOut(sql) { (bytes) throws(LeibrixError) in
+                try unsafe message(bytes)
+                renew()
+            }
+        } catch {
+            throw Self.explained(error)
+        }
+    }
+
+    private static func explained(_ error: LeibrixError) -> LeibrixError {
+        guard error.sqlState == "55P03" else { return error }
+        return LeibrixError(
+            .lockNotAvailable, "the source's open transactions have not ended in time: \(error.message)",
+            hint: "pg_stat_activity there shows the oldest ones.")
     }
 
     func send(_ message: [UInt8]) throws(LeibrixError) { try base.putCopyData(message) }
