@@ -33,4 +33,14 @@ public enum TableEngineLimits {
     static let readsTrackedMax = 10_000
     /// Rows of one table and commit that are validated one by one; more are a change of the whole table.
     static let rowsValidatedMax = 4_096
+    /// What a transaction inserts before it becomes a load: half a group's bytes, within this range.
+    static let loadStartBytes = (256 << 10)...(8 << 20)
+    /// Groups of one load that may be on their way to the disk while it fills the next.
+    static let loadGroupsWritingMax = 2
+    /// What `retain` deletes in one transaction, how many groups it searches for that, and how often in one round.
+    static let expiredRowsPerCommit = 8_192
+    static let expiryGroupsPerBatch = 4
+    static let expiryBatchesPerRound = 16
+    /// Between two passes of `retain` over a table, at least.
+    static let expiryRestNanos: UInt64 = 1_000_000_000
 }

@@ -30,6 +30,9 @@ struct TableDescription {
         relation.isWritable = true
         relation.indexes = table.indexes.map { index($0, table) }
         relation.constraints = constraints(table)
+        if let retention = table.retention, let column = table.columnNames([retention.column]).first {
+            relation.options = ["time_column=\(column)", "retain=\(retention.duration)"]
+        }
         relation.division = table.partitioning.map { division($0, table) }
         if relation.division != nil { relation.kind = .partitioned }
         relation.triggers = table.triggers.map { trigger in

@@ -185,6 +185,7 @@ struct DescribedRelation: Sendable {
     var partition: CatalogSnapshot.Partition?
     var triggers: [TriggerDefinition] = []
     var checkOption: String?
+    var options: [String] = []
     /// Of an index: its row in pg_am.
     var accessMethod = SystemOID.btree
     /// What an index is over, and each part of it as SQL.
@@ -244,6 +245,7 @@ struct DescribedRelation: Sendable {
         partition = relation.partition
         triggers = relation.triggers
         checkOption = relation.checkOption
+        options = relation.options
     }
 
     /// An index, whose columns are those of its key.

@@ -88,6 +88,8 @@ public struct CatalogSnapshot: Sendable {
         public var triggers: [TriggerDefinition] = []
         /// Of a view: local or cascaded.
         public var checkOption: String?
+        /// A table's reloptions, each as name=value.
+        package var options: [String] = []
 
         public init(
             schema: String, name: String, kind: Kind = .table, columns: [Column], comment: String? = nil, rows: Int64 = -1,

@@ -88,11 +88,10 @@ extension Parser {
             if isAt("tablespace") || isAt("access") {
                 throw refusal(of: "ALTER TABLE SET \(text.string(token).uppercased())", "Leave it out.", at: start)
             }
-            try storageParameters()
-            return .storage
+            let retention = try tableParameters()
+            return retention.isEmpty ? .storage : .setRetention(retention)
         case "reset":
-            try storageParameters()
-            return .storage
+            return try tableParameters().isEmpty ? .storage : .resetRetention
         case "cluster":
             try expect("on")
             throw refusal(of: "CLUSTER ON", "Rows are found by the index wherever they lie.", at: start)

@@ -127,13 +127,23 @@ extension Parser {
     ]
 
     /// (fillfactor = 70, …): PostgreSQL's knobs of its pages and its vacuum, which are not there. Others are refused.
-    mutating func storageParameters() throws(LeibrixError) {
-        for option in try options() {
+    mutating func storageParameters() throws(LeibrixError) { try requireStorage(try options()) }
+
+    /// The same of a table. Returns `retain` and `time_column`, which have a meaning.
+    mutating func tableParameters() throws(LeibrixError) -> [StatementOption] {
+        let (options, names) = (try options(), ["retain", "time_column"])
+        try requireStorage(options.filter { !names.contains($0.name.name) })
+        return options.filter { names.contains($0.name.name) }
+    }
+
+    private func requireStorage(_ options: [StatementOption]) throws(LeibrixError) {
+        for option in options {
             let name = option.name.name
             if name == "oids", option.value == .boolean(false) { continue }
             guard Parser.storageNames.contains(name) || name.hasPrefix("autovacuum_") || name == "toast" else {
                 throw LeibrixError(
-                    .invalidOption, "unrecognized parameter \"\(name)\"", hint: "fillfactor and the autovacuum's may be given; they change nothing here.",
+                    .invalidOption, "unrecognized parameter \"\(name)\"",
+                    hint: "A whole table takes retain and time_column. fillfactor and the autovacuum's may be given; they change nothing here.",
                     position: option.name.position)
             }
         }
@@ -153,7 +163,7 @@ extension Parser {
         while true {
             if isAt("with"), token(after: 1).kind == .leftParen {
                 advance()
-                try storageParameters()
+                table.retention += try tableParameters()
             } else if accept("without") {
                 try expect("oids")
             } else if isAt("on", "commit") {

@@ -46,7 +46,7 @@ extension Parser {
         return CreateTableAs(
             name: name, columns: columns, ifNotExists: ifNotExists, isTemporary: isTemporary, onCommitDrop: options.onCommitDrop,
             onCommitDelete: options.onCommitDelete, query: range, withData: withData,
-            isSelectInto: false)
+            isSelectInto: false, retention: options.retention)
     }
 
     /// SELECT a INTO [TEMP] [TABLE] name FROM …; nil for a query without INTO. The parser stands at its first word.

@@ -88,6 +88,8 @@ public struct CreateTable: Sendable, Hashable {
     public var constraints: [ConstraintSyntax]
     /// LIKE other, in order of appearance, with the number of columns before it.
     public var likes: [LikeSyntax]
+    /// `retain` and `time_column` of WITH.
+    package var retention: [StatementOption] = []
     public var partitionBy: PartitionBySyntax?
 }
 
@@ -111,6 +113,7 @@ public struct CreateTableAs: Sendable, Hashable {
     public var isSelectInto: Bool
     /// INTO and the table's name in the query of a SELECT … INTO.
     public var into: Range<Int>?
+    package var retention: [StatementOption] = []
 }
 
 public enum AlterTableAction: Sendable, Hashable {
@@ -138,6 +141,9 @@ public enum AlterTableAction: Sendable, Hashable {
     case setTrigger(Identifier?, isEnabled: Bool, withForeignKeys: Bool)
     case attachPartition(ObjectName, PartitionBoundSyntax)
     case detachPartition(ObjectName)
+    /// SET (retain = …, time_column = …), and RESET of either.
+    case setRetention([StatementOption])
+    case resetRetention
     /// SET (fillfactor = …), RESET (…), CLUSTER ON and the like, which have no meaning here.
     case storage
 }

@@ -35,6 +35,8 @@ struct ChangeRun: Sendable {
     let isReferenced: Bool
     /// Whether triggers want to know the rows.
     var hasTriggers = false
+    /// Whether the rows of an INSERT with ON CONFLICT are kept, for DO UPDATE and its RETURNING.
+    var keepsRows = true
 
     func apply(
         _ step: ChangeStep, _ batches: [Batch], _ conflicts: ConflictRule, _ result: inout ChangeResult, _ skipped: inout [PlacedRow]
@@ -69,7 +71,7 @@ struct ChangeRun: Sendable {
                     let items = batch.slice(columns: step.firstReturned..<batch.columns.count)
                     result.returned.append(kept == nil ? items : items.picked(rows))
                 }
-                if case .skip = conflicts, step.returning == 0 {
+                if case .skip = conflicts, step.returning == 0, keepsRows {
                     let before = skipped.count + result.finalRows.count
                     func placed(_ row: Int) -> PlacedRow {
                         PlacedRow(place: before + row, values: step.columns.indices.map { batch.value(row: row, column: $0) }, isNew: true)

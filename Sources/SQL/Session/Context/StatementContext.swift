@@ -88,6 +88,13 @@ struct StatementContext: Sendable {
         try await session.rows(of: plan, parameters, control, exempt: exempt)
     }
 
+    /// The same query, to be read in parts (`RowPortions`).
+    func startRows(
+        of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID]
+    ) async throws(LeibrixError) -> Engine.Started {
+        try await session.startRows(of: plan, parameters, control, exempt: exempt)
+    }
+
     func tracked<T: Sendable>(_ body: (StatementControl) async throws(LeibrixError) -> T) async throws(LeibrixError) -> T { try await session.tracked(body) }
 
     /// Runs `body` with a check that throws once the statement is cancelled or has timed out.

@@ -76,6 +76,7 @@ struct DefinitionHandler: StatementWork {
                 let defined = try await body()
                 try PolicyGuard(context).requireIntact(since: before)
                 try context.names.requireNoDatasetIndexNames(since: before)
+                try context.tableCatalog.requireAllRetainable()
                 return defined
             } catch {
                 // Also what failed may have failed for being made of what is no more; not a wait that was ended.

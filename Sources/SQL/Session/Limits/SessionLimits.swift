@@ -27,6 +27,12 @@ enum SessionLimits {
     static let cursorMemoryBytes = 4 << 20
     /// Bytes of rows that one statement may write or change.
     static let changeBytesMax = 2 << 30
+    /// Rows that CREATE TABLE AS and INSERT … SELECT fetch before they store them.
+    static let portionBytes = 4 << 20
+    /// How often such a statement starts again because its plan was outdated after the first rows.
+    static let portionRestartsMax = 3
+    /// Distinct values of foreign and deferrable keys that it keeps for the check at its end.
+    static let lateKeysMax = 16 << 20
     /// Rows that are written in place of being handed to a thread of their own.
     static let rowsInPlaceMax = 256
     /// Rows given to the engine as one parameter.

@@ -102,10 +102,10 @@ extension SQLSession {
         }
     }
 
-    /// All rows of a query of the server's own, at the transaction's snapshot.
-    func rows(
-        of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID] = []
-    ) async throws(LeibrixError) -> [Batch] {
+    /// Starts a query of the server's own, at the transaction's snapshot. The caller reads it to its end, or releases it.
+    func startRows(
+        of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID]
+    ) async throws(LeibrixError) -> Engine.Started {
         if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
         try context.privileges.requireReadable(plan, except: exempt)
         context.privileges.noteReads(plan, try tableTransaction())
@@ -123,6 +123,14 @@ extension SQLSession {
             throw error.inAssignment()
         }
         lastExecutor = started.stream.executorNumber
+        return started
+    }
+
+    /// All rows of such a query.
+    func rows(
+        of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID] = []
+    ) async throws(LeibrixError) -> [Batch] {
+        let started = try await startRows(of: plan, parameters, control, exempt: exempt)
         guard !started.isFinished else { return started.batches }
         let stream = started.stream
         let first = started.batches

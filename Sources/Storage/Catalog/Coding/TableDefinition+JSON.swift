@@ -32,7 +32,7 @@ extension TableDefinition {
         [
             "id": id.coded, "schema": .string(schema), "name": .string(name), "columns": .array(columns.map(\.coded)),
             "nextAttribute": .integer(Int64(nextAttributeNumber)), "keys": .array(keys.map(\.coded)),
-            "mirror": mirror?.coded ?? .null,
+            "mirror": mirror?.coded ?? .null, "retention": retention?.coded ?? .null,
             "checks": .array(checks.map(\.coded)), "foreignKeys": .array(foreignKeys.map(\.coded)),
             "indexes": .array(indexes.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "temporary": .bool(isTemporary), "derived": .array(derived.map(\.coded)),
@@ -56,6 +56,7 @@ extension TableDefinition {
             comment: json["comment"]?.string, isTemporary: json.flag("temporary"))
         self.derived = derived
         mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
+        retention = json["retention"].flatMap { TableRetention(coded: $0) }
         self.triggers = triggers
         ignoresForeignKeys = json.flag("ignoresForeignKeys")
         partitioning = json["partitioning"].flatMap { Partitioning(coded: $0) }

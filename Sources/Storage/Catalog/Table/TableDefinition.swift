@@ -31,6 +31,8 @@ public struct TableDefinition: Sendable, Hashable {
     package var mirror: MirrorOrigin?
     /// PARTITION BY
     public var partitioning: Partitioning?
+    /// WITH (time_column = …, retain = …)
+    package var retention: TableRetention?
 
     public init(
         id: TableID, schema: String, name: String, columns: [TableColumn], nextAttributeNumber: Int16? = nil,

@@ -23,10 +23,13 @@ public enum LogArchive {
     }
 
     /// Reads every record from `position` on, as opening does: a torn end is cut off, damage is refused. Blocks.
-    public static func settle(_ directory: String, from position: LSN, _ disk: any Disk) throws(LeibrixError) -> Extent {
+    public static func settle(
+        _ directory: String, from position: LSN, _ disk: any Disk, visit: (LogRecord) throws(LeibrixError) -> Void = { _ in }
+    ) throws(LeibrixError) -> Extent {
         let opening = try LogOpening(LogConfiguration(directory: directory, disk: disk))
         var extent = Extent(end: position, records: 0, lastMicros: nil)
         let outcome = try opening.recover(from: position) { (record) throws(LeibrixError) in
+            try visit(record)
             extent.records += 1
             extent.lastMicros = record.micros
         }

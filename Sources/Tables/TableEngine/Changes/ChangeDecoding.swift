@@ -35,6 +35,9 @@ struct ChangeDecoding {
                 _ = try reader.skip(4)
                 _ = try reader.skip(8 * Int(try reader.number(UInt32.self)))
             case CommitOperation.moved: return []
+            case CommitOperation.files: _ = try LoadedGroup.files(&reader)
+            case CommitOperation.loaded:
+                if types[try LoadedGroup(&reader).table] != nil { throw Self.lost("rows were loaded past the log") }
             case CommitOperation.sink: try Self.passSink(&reader)
             case CommitOperation.oldRows:
                 if let (id, batch) = try rows(&reader) { changes.append(.deleted(id, batch)) }

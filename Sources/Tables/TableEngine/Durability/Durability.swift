@@ -12,8 +12,11 @@ final class Durability: Sendable {
     let checkpointer: Checkpointer
     let faults: TableFaults
     let indexes: IndexLoading
+    let loadFiles: LoadFiles
     /// A commit has dropped or replaced a table, whose files stay until the next checkpoint.
     let hasDroppedRows = Atomic<Bool>(false)
+    /// A checkpoint is due, however short the log, until one has this commit. 0: none is.
+    private let wantedCommit = Atomic<UInt64>(0)
     private let ticker = Lock<Ticker?>(nil)
 
     static func tables(_ directory: String) -> String { directory + "/tables" }
@@ -34,7 +37,8 @@ final class Durability: Sendable {
         var logConfiguration = LogConfiguration(directory: Self.wal(directory), disk: disk, clock: configuration.clock)
         if let bytes = configuration.logSegmentBytes { logConfiguration.segmentBytes = bytes }
         logConfiguration.allocatesLate = configuration.allocatesLogLate
-        let recovery = TableRecovery(engine, after: manifest?.commit ?? 0)
+        let loadFiles = LoadFiles(directory: tables, disk: disk)
+        let recovery = TableRecovery(engine, after: manifest?.commit ?? 0, loadFiles)
         let log = try WriteAheadLog(logConfiguration, from: manifest?.position) { (record) throws(LeibrixError) in
             try recovery.apply(record)
         }
@@ -49,10 +53,12 @@ final class Durability: Sendable {
                 .corruptLog, "the checkpoint in \(tables) and the log in \(Self.wal(directory)) are not of one server",
                 hint: "Bring the files back that belong together, or restore a backup.")
         }
+        try loadFiles.removeOrphans(besides: manifest?.files ?? [])
         if !configuration.loadsIndexesBehind { try indexes.run() }
+        self.loadFiles = loadFiles
         self.indexes = indexes
         self.log = TableLog(log)
-        checkpointer = Checkpointer(self.log, directory: tables, disk: disk, faults: faults, state: state)
+        checkpointer = Checkpointer(self.log, directory: tables, disk: disk, faults: faults, loadFiles: loadFiles, state: state)
         engine.changeReaders.holdAll(log)
         if recovery.commits > 0 { try self.log.markRecovered() }
         isOpen = true
@@ -68,11 +74,13 @@ final class Durability: Sendable {
                 let hasDropped = engine.durability?.hasDroppedRows.exchange(false, ordering: .acquiring) == true
                 let loan = hasDropped ? engine.configuration.borrowDiskSpace() : nil
                 defer { withExtendedLifetime(loan) {} }
-                guard loan != nil || checkpointer.logBytes > Self.logBytesMax(engine) else { return }
+                let wanted = engine.durability?.takeWantedCommit(published: engine.snapshot)
+                guard loan != nil || wanted != nil || checkpointer.logBytes > Self.logBytesMax(engine) else { return }
                 do throws(LeibrixError) {
                     try checkpointer.run(engine)
                 } catch {
                     if hasDropped { engine.durability?.hasDroppedRows.store(true, ordering: .releasing) }
+                    if let wanted { engine.durability?.requestCheckpoint(covering: wanted) }
                     // The log is whole, so nothing is lost: it is tried again a little later.
                     resting.begin(engine.configuration.clock)
                     if let failure = log.log.status.failure { engine.refuseWrites(failure) }
@@ -80,6 +88,16 @@ final class Durability: Sendable {
                 }
             }
         }
+    }
+
+    /// For changes that gain or free files out of proportion to their log.
+    func requestCheckpoint(covering commit: UInt64) { wantedCommit.max(commit, ordering: .relaxed) }
+
+    private func takeWantedCommit(published: UInt64) -> UInt64? {
+        let wanted = wantedCommit.load(ordering: .relaxed)
+        guard wanted > 0, wanted <= published else { return nil }
+        _ = wantedCommit.compareExchange(expected: wanted, desired: 0, ordering: .relaxed)
+        return wanted
     }
 
     /// How long the log may get: a restart reads it again, and a checkpoint writes the last row group of each table again, which is worth
@@ -113,6 +131,8 @@ final class Durability: Sendable {
     ) throws(LeibrixError) {
         let known = manifest?.files ?? []
         for name in try disk.files(in: directory) where (GroupFile.isOne(name) && !known.contains(name)) || name.hasSuffix(".new") {
+            // The log may name it.
+            if LoadFiles.isOne(name) { continue }
             try disk.removeFile(directory + "/" + name)
         }
     }

@@ -25,6 +25,7 @@ extension TableTransaction {
         do throws(LeibrixError) {
             try engine.requireWritable()
             guard let durability else { return try commitInMemory(number: nil) }
+            if let load { try await load.drain() }
             let position: LSN
             while true {
                 let watch = engine.changeReaders.watch
@@ -51,6 +52,10 @@ extension TableTransaction {
         if !isPublished { await engine.waitForPublication(of: number) }
         let dropsRows = ownVersion.map { own in version.stores.contains { own.stores[$0.key] !== $0.value } } ?? false
         let isBulk: Bool = writtenBytes > TableEngineLimits.uncheckedBytesMax
+        // A load writes little log, so the checkpoint that deletes its files could be far off.
+        if dropsRows, version.stores.contains(where: { current.stores[$0.key] !== $0.value && $0.value.hasLoadFiles }) {
+            durability?.requestCheckpoint(covering: number)
+        }
         finish()
         if dropsRows { durability?.hasDroppedRows.store(true, ordering: .releasing) }
         if isBulk { await engine.waitForMaintenance() }
@@ -277,7 +282,10 @@ extension TableEngine {
             }
         }
         let done = try result.get()
-        if let done { transaction.countWrites(done.number) }
+        if let done {
+            transaction.countWrites(done.number)
+            transaction.load?.committed(as: done.number)
+        }
         return done
     }
 

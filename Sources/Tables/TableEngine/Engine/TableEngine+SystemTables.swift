@@ -15,6 +15,8 @@ extension TableEngine {
             .init("row_groups", .bigInt), .init("encoded_row_groups", .bigInt), .init("versions", .bigInt),
             .init("ended_versions", .bigInt), .init("bytes", .bigInt), .init("writers", .bigInt), .init("oldest_snapshot_lag", .bigInt),
             .init("checked_at", .timestampTZ), .init("check_rows", .bigInt), .init("check", .varchar),
+            .init("time_column", .varchar), .init("retain", .varchar), .init("expired_rows", .bigInt),
+            .init("retain_checked_at", .timestampTZ), .init("retain_error", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "tables", columns: columns) { [self] () throws(LeibrixError) in
             let version = published.withLock { $0 }
@@ -36,6 +38,15 @@ extension TableEngine {
         }
         return [.string(table.schema), .string(table.name), .integer(Int64(table.id.rawValue))] + counts.map { .integer(Int64($0)) } + [
             .integer(lag), .optional(micros: checks.map(\.micros).max()), .optional(checks.map { Int64($0.rows) }.max()), .optional(verdict),
+        ] + retention(of: table)
+    }
+
+    private func retention(of table: TableDefinition) -> [Value] {
+        guard let retention = table.retention else { return [.null, .null, .null, .null, .null] }
+        let progress = retained.withLock { $0.tables[table.id] } ?? RetentionProgress()
+        return [
+            .optional(table.columnNames([retention.column]).first), .string(retention.duration.description),
+            .integer(Int64(progress.deletedRows)), .optional(micros: progress.checkedMicros), .optional(progress.failure),
         ]
     }
 

@@ -38,6 +38,8 @@ public struct TableEngineConfiguration: Sendable {
     public var loadsIndexesBehind = false
     /// For tests: that thread begins when `loadIndexes` is called.
     var holdsIndexLoading = false
+    /// A load's row group is full at this size, or at an eighth of `memoryMax`. Smaller ones are for tests.
+    var loadGroupBytes = 64 << 20
     /// A `TableFault` at which the process ends; for crash tests of debug builds.
     public var fault: String?
 
@@ -75,6 +77,7 @@ public final class TableEngine: Sendable {
     let nextOwnVersion = Atomic<UInt64>(0)
     let carriedLocks = Lock<[TransactionID: [(TableStore, RowID)]]>([:])
     let selfCheck = Lock(SelfCheck())
+    let retained = Lock(RetainedTables())
     let ticker = Lock<Ticker?>(nil)
     let maintenanceRounds = Atomic<Int>(0)
     private let openedDurability = Lock<Durability?>(nil)

@@ -13,6 +13,7 @@ extension TableEngine {
     /// One round over all tables. Called by the engine's own thread, and by tests. Takes each table's lock for a bounded number of
     /// rows at a time.
     public func maintain() {
+        let expiring = expireRows()
         let stores = liveStores()
         for store in stores {
             let horizon = snapshots.horizon(newest: snapshot)
@@ -20,13 +21,19 @@ extension TableEngine {
             // The group that takes rows is never dropped or compacted. After a large rollback it may be what fills the
             // memory, and then no write could replace it.
             store.locked { state in
-                guard memory.isOver, let hot = state.hot, hot.uncommitted == 0, hot.collected * 2 > hot.rows else {
-                    return
-                }
+                guard let hot = state.hot, hot.uncommitted == 0, hot.collected * 2 > hot.rows else { return }
+                // The same goes for a load that was rolled back, and for expired rows of a table that gets no new ones.
+                let hasExpired = expiring.contains(store.id) && hot.collected >= store.rowsPerGroup / 8
+                guard memory.isOver || hot.isReserved || hot.loadFile != nil || hasExpired else { return }
                 _ = try? store.addGroup(state)
             }
-            store.dropEnded(newest: snapshot, horizon: horizon)
+            store.freeRetired(ifIdle: snapshots)
+            let dropped = store.dropEnded(newest: snapshot, horizon: horizon)
+            if dropped.contains(where: { $0.loadFile != nil || expiring.contains(store.id) }) {
+                durability?.requestCheckpoint(covering: snapshot)
+            }
             store.freezeFull(newest: snapshot, horizon: horizon)
+            store.forgetLoadStamps(horizon)
         }
         if needsRoom { try? checkpoint() }
         releaseCold(used: memory.used)
@@ -40,7 +47,11 @@ extension TableEngine {
     /// Moves the last rows of a worn group into the hot one, as an update that changes nothing would. Whoever wants the same rows
     /// meanwhile goes first: then nothing happens this time.
     private func compact(_ store: TableStore) {
-        guard let group = store.wornGroup(), let transaction = try? begin(.repeatableRead) else { return }
+        // Moving rows that expire soon would only mix them with new ones.
+        let version = published.withLock { $0 }
+        guard version.stores[store.id] === store else { return }
+        let soon = version.catalog.table(store.id).flatMap { TimeBound($0, nowMicros: configuration.clock.wallMicros(), aheadBy: 0.25) }
+        guard let group = store.wornGroup(sparing: soon), let transaction = try? begin(.repeatableRead) else { return }
         defer { transaction.rollback() }
         transaction.beginStatement()
         transaction.onlyMoves = true
@@ -73,10 +84,11 @@ extension TableStore {
         }
     }
 
-    /// Groups all of whose rows are gone go, but for the hot one; what was retired long enough ago is let go of.
-    func dropEnded(newest: UInt64, horizon: UInt64) {
+    /// Groups all of whose rows are gone go, but for the hot one; what was retired long enough ago is let go of. Returns the former.
+    @discardableResult
+    func dropEnded(newest: UInt64, horizon: UInt64) -> [RowGroupStore] {
         // Freed outside of the lock.
-        let freed = locked { state -> [AnyObject] in
+        let (ended, freed) = locked { state -> ([RowGroupStore], [AnyObject]) in
             let ended = state.groups.dropLast().filter { $0.collected >= $0.rows && $0.uncommitted == 0 }
             for group in ended {
                 unsafe directory.set(group.number, nil)
@@ -85,14 +97,36 @@ extension TableStore {
             if !ended.isEmpty {
                 let numbers = Set(ended.map(\.number))
                 state.groups.removeAll { numbers.contains($0.number) }
+                state.kept = nil
                 state.changes += 1
             }
             let freed = state.retired.filter { $0.newest < horizon }.map(\.memory)
             state.retired.removeAll { $0.newest < horizon }
-            return freed
+            return (ended, freed)
         }
         withExtendedLifetime(freed) {}
+        return ended
     }
+
+    /// Without new commits the horizon never passes what was retired. It is also free once no transaction runs.
+    func freeRetired(ifIdle snapshots: SnapshotRegistry) {
+        let retired = locked { $0.retired.map(\.memory) }
+        guard !retired.isEmpty, snapshots.isIdle else { return }
+        let identities = Set(retired.map { ObjectIdentifier($0) })
+        locked { $0.retired.removeAll { identities.contains(ObjectIdentifier($0.memory)) } }
+        withExtendedLifetime(retired) {}
+    }
+
+    /// A load's groups were frozen before their commit, with their insert stamps.
+    func forgetLoadStamps(_ horizon: UInt64) {
+        locked { state in
+            for group in state.groups where group.hasInsertStamps && group.uncommitted == 0 && group.newestInsert <= horizon {
+                group.forgetInsertStamps()
+            }
+        }
+    }
+
+    var hasLoadFiles: Bool { locked { $0.groups.contains { $0.loadFile != nil } } }
 
     /// Encodes full groups whose rows everybody sees or nobody will. The encoding runs without the lock: such a group takes no rows.
     func freezeFull(newest: UInt64, horizon: UInt64) {
@@ -126,9 +160,11 @@ extension TableStore {
     }
 
     /// A group behind the hot one more than half of whose rows are gone.
-    func wornGroup() -> RowGroupStore? {
+    func wornGroup(sparing old: TimeBound? = nil) -> RowGroupStore? {
         locked { state in
-            state.groups.dropLast().first { $0.collected * 2 > $0.rows && $0.collected < $0.rows && $0.uncommitted == 0 }
+            state.groups.dropLast().first {
+                $0.collected * 2 > $0.rows && $0.collected < $0.rows && $0.uncommitted == 0 && old?.hasOnlyOld($0) != true
+            }
         }
     }
 

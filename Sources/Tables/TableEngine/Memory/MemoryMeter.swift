@@ -135,7 +135,7 @@ extension HotColumn {
 
 extension RowGroupStore {
     /// Pages of stamps that were written to, at most.
-    var stampBytes: Int { hot == nil ? min(rows * 16, ended * 8_192) : 0 }
+    var stampBytes: Int { hot == nil ? min(rows * 16, ended * 8_192) + (hasInsertStamps ? rows * 8 : 0) : 0 }
 }
 
 extension TableStore {

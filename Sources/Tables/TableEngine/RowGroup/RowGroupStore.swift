@@ -46,6 +46,12 @@ final class RowGroupStore: @unchecked Sendable {
     var staysHot = false
     /// Versions that nobody can see any more, out of the indexes.
     var collected = 0
+    /// It takes the rows of one load only (`TableLoad`).
+    var isReserved = false
+    /// The file that a load has written it to.
+    var loadFile: String?
+    /// It was frozen before every snapshot saw its rows.
+    var hasInsertStamps = false
 
     init(number: Int, types: [DataType], capacity: Int) throws(LeibrixError) {
         self.number = number
@@ -108,6 +114,7 @@ final class RowGroupStore: @unchecked Sendable {
     /// Gives back the pages of insert stamps: every row is older than every snapshot, or ended by its delete stamp.
     func forgetInsertStamps() {
         memory.discard(offset: 0, count: capacity * 8)
+        hasInsertStamps = false
     }
 
     /// Readers find the encoded cells from now on. Returns the hot ones, which whoever still reads them needs: they are to be kept

@@ -6,6 +6,7 @@
 // It refuses some histories that a search for dangerous structures would let pass (a single rw-dependency is enough), and accepts
 // none that has no serial order. What is read is kept as keys, ranges of keys, and whole tables where DuckDB scans.
 internal import Base
+internal import Platform
 
 final class ReadSet {
     private struct Range {
@@ -22,9 +23,11 @@ final class ReadSet {
     }
 
     private var tables: [ObjectIdentifier: Reads] = [:]
+    /// INSERT … SELECT stores rows while its scans start on other threads.
+    private let lock = Lock(())
 
     /// A scan of everything.
-    func add(_ store: TableStore) { tables[ObjectIdentifier(store), default: Reads()] = Reads(isWhole: true) }
+    func add(_ store: TableStore) { lock.withLock { _ in tables[ObjectIdentifier(store)] = Reads(isWhole: true) } }
 
     func add(_ store: TableStore, _ index: TableIndex, _ key: IndexKey) {
         change(store) { $0.keys[ObjectIdentifier(index), default: (index, [])].keys.insert(key) }
@@ -36,12 +39,14 @@ final class ReadSet {
 
     /// Many reads of one table become one of the whole.
     private func change(_ store: TableStore, _ body: (inout Reads) -> Void) {
-        var reads = tables[ObjectIdentifier(store)] ?? Reads()
+        var reads = lock.withLock { _ in tables[ObjectIdentifier(store)] } ?? Reads()
         guard !reads.isWhole else { return }
         body(&reads)
         reads.count += 1
         if reads.count > TableEngineLimits.readsTrackedMax { reads = Reads(isWhole: true) }
-        tables[ObjectIdentifier(store)] = reads
+        lock.withLock { _ in
+            if tables[ObjectIdentifier(store)]?.isWhole != true { tables[ObjectIdentifier(store)] = reads }
+        }
     }
 
     /// Whether a commit has changed what was read. O(rows written * ranges), bounded: larger ones count as changes of everything.
@@ -63,7 +68,7 @@ final class ReadSet {
 
     /// Whether a read would have found the row.
     func contains(_ store: TableStore, _ row: RowID) -> Bool {
-        tables[ObjectIdentifier(store)].map { $0.isWhole || Self.contains($0, store, row) } ?? false
+        lock.withLock { _ in tables[ObjectIdentifier(store)] }.map { $0.isWhole || Self.contains($0, store, row) } ?? false
     }
 
     private static func contains(_ reads: Reads, _ store: TableStore, _ row: RowID) -> Bool {

@@ -73,6 +73,9 @@ final class SnapshotRegistry: @unchecked Sendable {
         return result
     }
 
+    /// Whether every transaction that began before this call has ended.
+    var isIdle: Bool { oldest(.max) == .max }
+
     /// Transactions that run now.
     var count: Int {
         (0..<used.load(ordering: .relaxed)).count { unsafe slots[$0 * Self.stride].load(ordering: .relaxed) > 0 }

@@ -48,17 +48,18 @@ extension TableStore {
         var isFresh = group.rows == 0
         while true {
             if try append(group, rows, first, most, stamp) { return group }
-            guard !isFresh else {
-                throw LeibrixError(
-                    .limitExceeded, "a row is larger than a table's row can be",
-                    detail: "Text and blobs hold up to \(TableEngineLimits.heapBytesMax) bytes, lists \(TableEngineLimits.listElementsMax) elements.")
-            }
+            guard !isFresh else { throw Self.rowTooLarge }
             group = try addGroup(state)
             isFresh = true
         }
     }
 
-    private func append(
+    static let rowTooLarge = LeibrixError(
+        .limitExceeded, "a row is larger than a table's row can be",
+        detail: "Text and blobs hold up to \(TableEngineLimits.heapBytesMax) bytes, lists \(TableEngineLimits.listElementsMax) elements.")
+
+    /// False if no row fits.
+    func append(
         _ group: RowGroupStore, _ rows: RowSource, _ first: Int, _ most: Int, _ stamp: Stamp
     ) throws(LeibrixError) -> Bool {
         switch rows {

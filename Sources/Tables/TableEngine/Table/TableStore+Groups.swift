@@ -6,7 +6,7 @@ internal import Synchronization
 extension TableStore {
     /// A group with room for at least one row by count.
     func hotGroup(_ state: TableState) throws(LeibrixError) -> RowGroupStore {
-        if let hot = state.hot, !hot.isFull { return hot }
+        if let hot = state.hot, !hot.isFull, !hot.isReserved { return hot }
         return try addGroup(state)
     }
 

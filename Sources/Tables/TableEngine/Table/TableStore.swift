@@ -117,4 +117,6 @@ final class TableState {
     func sketch(_ frozen: FrozenRows) { distinct.add(frozen) }
 
     var hot: RowGroupStore? { groups.last }
+    /// The last group, if any writer may append to it.
+    var sharedGroup: RowGroupStore? { hot.flatMap { $0.isFull || $0.isReserved ? nil : $0 } }
 }

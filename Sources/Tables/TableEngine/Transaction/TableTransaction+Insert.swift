@@ -92,7 +92,7 @@ extension TableTransaction {
         let count = rows.count
         do throws(LeibrixError) {
             while next < count {
-                try engine.requireMemory()
+                try makeRoom()
                 let step = try store.locked { (state) throws(LeibrixError) in
                     try placeStep(store, state, rows, next, conflicts, &skipped)
                 }
@@ -123,7 +123,7 @@ extension TableTransaction {
         _ store: TableStore, _ state: TableState, _ rows: RowSource, _ first: Int, _ conflicts: ConflictRule, _ skipped: inout [Int]
     ) throws(LeibrixError) -> Step {
         let most = conflicts == .fail ? store.stepRows(state) : 1
-        let group = try store.append(state, rows, first, most: most, stamp: stamp)
+        guard let group = try appendStep(store, state, rows, first, most: most) else { return .rows(0) }
         let start = group.publishedRows
         let arbiters = conflicts.arbiters
         // Replay has no indexes.

@@ -7,17 +7,23 @@ extension TableTransaction {
         let writes: Int
         let edits: Int
         let sinks: Int
+        var madeStores = 0
 
         /// Before anything was written.
         package static let start = Mark(writes: 0, edits: 0, sinks: 0)
     }
 
     /// To be taken before each statement and at each savepoint. O(1).
-    public func mark() -> Mark { Mark(writes: writes.count, edits: catalogEdits.count, sinks: sinkEdits.count) }
+    public func mark() -> Mark { Mark(writes: writes.count, edits: catalogEdits.count, sinks: sinkEdits.count, madeStores: madeStores.count) }
 
     /// Undoes what was written since the mark, rows and definitions. Locks are kept. O(what was written).
     public func rollBack(to mark: Mark) {
-        while writes.count > mark.writes { undo(writes.removeLast()) }
+        let abandoned = abandonStores(madeAfter: mark)
+        while writes.count > mark.writes {
+            let entry = writes.removeLast()
+            if !abandoned.contains(where: { $0 === touched[Int(entry.store)] }) { undo(entry) }
+        }
+        load?.releaseUndone()
         sinkEdits.removeLast(max(0, sinkEdits.count - mark.sinks))
         guard catalogEdits.count > mark.edits else { return }
         let first = catalogEdits[mark.edits]

@@ -46,8 +46,11 @@ extension TableTransaction {
     private func older(_ handle: IndexHandle, _ key: IndexKey, _ newest: RowID) -> RowID? {
         var waiting = handle.store.predecessors(of: newest)
         while let row = waiting.popLast() {
-            guard let reader = unsafe handle.store.reader(row), unsafe handle.index.matches(key, reader.pointee.columns, row.slot)
-            else { continue }
+            guard let reader = unsafe handle.store.reader(row) else { continue }
+            func matches() -> Bool { unsafe handle.index.matches(key, reader.pointee.columns, row.slot) }
+            // A load frees the cells of uncommitted rows as soon as it has replaced them under the table's lock.
+            let isCommitted = unsafe reader.pointee.inserted[row.slot].load(ordering: .acquiring) < Stamps.running
+            guard isCommitted ? matches() : handle.store.locked({ _ in matches() }) else { continue }
             if unsafe reader.pointee.isVisible(row.slot, view) { return row }
             waiting += handle.store.predecessors(of: row)
         }

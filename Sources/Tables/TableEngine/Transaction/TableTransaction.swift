@@ -6,7 +6,8 @@ public import Base
 public import Catalog
 internal import Synchronization
 
-/// One thread at a time. Calls neither block nor sleep; waiting is the engine's (`TableEngine.wait`).
+/// One thread at a time. Calls neither block nor sleep; waiting is the engine's (`TableEngine.wait`). The exception is an insert
+/// that is several row groups ahead of the disk (`TableLoad`).
 ///
 /// A transaction that is let go of without an end is rolled back.
 @safe
@@ -39,6 +40,8 @@ public final class TableTransaction: @unchecked Sendable {
     var writes: ContiguousArray<WriteEntry> = []
     /// About what its new rows take, including those that were rolled back.
     var writtenBytes = 0
+    /// Set once it has inserted so much that its rows go to files.
+    var load: TableLoad?
     var touched: ContiguousArray<TableStore> = []
     /// Row locks that are held, by table.
     var rowLocks: ContiguousArray<(store: TableStore, row: RowID)> = []
@@ -205,6 +208,8 @@ public final class TableTransaction: @unchecked Sendable {
         guard !hasEnded else { return }
         hasEnded = true
         defer { letGo() }
+        load?.releaseAll()
+        load = nil
         for lock in rowLocks { lock.store.locked { $0.locks.remove(lock.row, by: id) } }
         if let number {
             for store in touched { store.locked { _ = $0.writers.remove(number) } }

@@ -53,6 +53,8 @@ extension AlterTableHandler {
             try TriggerHandler(context).set(name, of: &alteration.table, isEnabled: isEnabled, withForeignKeys: withForeignKeys)
         case .attachPartition(let name, _), .detachPartition(let name):
             throw LeibrixError(.notSupported, "ATTACH and DETACH PARTITION stand alone", hint: "Write a statement of its own.", position: name.position)
+        case .setRetention(let options): try alteration.table.setRetention(options)
+        case .resetRetention: alteration.table.retention = nil
         case .storage: break
         }
     }

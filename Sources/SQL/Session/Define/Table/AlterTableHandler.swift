@@ -192,6 +192,7 @@ struct AlterTableHandler: StatementWork {
         try await pinReaders(of: table.id, alter, control)
         var alteration = Alteration(builder: try await CreateTableHandler(context).builder(of: table, alter.addedColumns, parsed), original: table)
         for action in alter.actions { try await apply(action, &alteration, alter, parsed) }
+        try context.tableCatalog.requireRetainable(alteration.table)
         if alteration.needsCopy || !alteration.computed.isEmpty { alteration.table.dropUnwanted() }
         try await IndexHandler(context).retype(&alteration, parsed)
         try await checkRetyped(&alteration, control)

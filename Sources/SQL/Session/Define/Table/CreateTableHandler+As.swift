@@ -49,22 +49,39 @@ extension CreateTableHandler {
                 parsed, [], composed: try parsed.text.forEngine(parts, database: context.server.configuration.database), tag: "SELECT")
         }
         table.nextAttributeNumber = Int16(table.columns.count + 1)
+        try table.setRetention(create.retention)
+        try context.tableCatalog.requireRetainable(table)
         let made = table
         if create.onCommitDrop { context.work.onCommit[made.id] = .drop }
         if create.onCommitDelete { context.work.onCommit[made.id] = .deleteRows }
-        let count = try await context.atomically(control) { (tables) async throws(LeibrixError) -> Attempt<Int> in
-            let batches = create.withData ? try await context.rows(of: plan, [], control) : []
-            if made.isTemporary {
-                let outcome = try TemporaryRelations(context).makeTemporarySchema(tables)
+        let count = try await fill(made, from: create.withData ? plan : nil, control)
+        return Defined(tag: create.withData ? "SELECT \(count)" : "CREATE TABLE AS")
+    }
+
+    /// Creates the table only once its query has started, which must not find it.
+    private func fill(_ table: TableDefinition, from plan: EnginePlan?, _ control: StatementControl) async throws(LeibrixError) -> Int {
+        func create(_ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
+            let outcome = table.isTemporary ? try TemporaryRelations(context).makeTemporarySchema(tables) : .done
+            return outcome == .done ? try tables.createTable(table) : outcome
+        }
+        return try await context.atomically(control) { (tables) async throws(LeibrixError) -> Attempt<Int> in
+            guard let plan else { return Attempt(try create(tables), 0) }
+            return try await RowPortions.read(plan, [], context, control) { (portions) async throws(LeibrixError) in
+                let first = try await portions.next()
+                let outcome = try create(tables)
                 guard outcome == .done else { return Attempt(outcome, 0) }
-            }
-            let outcome = try tables.createTable(made)
-            guard outcome == .done else { return Attempt(outcome, 0) }
-            return try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }) { () throws(LeibrixError) in
-                try Self.insert(batches, into: made.id, tables)
+                var (count, next) = (0, first)
+                while let batches = next {
+                    let attempt = try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }) { () throws(LeibrixError) in
+                        try Self.insert(batches, into: table.id, tables)
+                    }
+                    guard case .done(let inserted) = attempt else { return attempt }
+                    count += inserted
+                    next = try await portions.next()
+                }
+                return .done(count)
             }
         }
-        return Defined(tag: create.withData ? "SELECT \(count)" : "CREATE TABLE AS")
     }
 
     private static func insert(

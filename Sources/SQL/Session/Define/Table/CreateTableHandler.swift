@@ -62,6 +62,7 @@ struct CreateTableHandler: StatementWork {
         // Last, since they may reference a key of this very table.
         for constraint in create.columns.flatMap(\.constraints) + create.constraints where constraint.isForeignKey { try builder.add(constraint) }
         if let syntax = create.partitionBy { builder.table.partitioning = try await PartitionHandler(context).partitioning(syntax, of: builder.table, parsed) }
+        try builder.table.setRetention(create.retention)
         return builder
     }
 

@@ -29,9 +29,9 @@ struct BackupRecord {
 
     /// Takes down every file of the backup. What bases have is known from their records: it is not read again.
     mutating func note(
-        _ target: String, _ manifest: CheckpointManifest, _ inherited: [String: Item], _ disk: any Disk
+        _ target: String, _ manifest: CheckpointManifest, loaded: [String], _ inherited: [String: Item], _ disk: any Disk
     ) throws(LeibrixError) {
-        var paths = ["tables/" + CheckpointManifest.name] + manifest.files.map { "tables/" + $0 }
+        var paths = ["tables/" + CheckpointManifest.name] + manifest.files.union(loaded).map { "tables/" + $0 }
         paths += try LogArchive.segments(target + "/wal", from: manifest.position, disk).map { "wal/" + $0 }
         for path in paths {
             if path.hasPrefix("tables/"), let known = inherited[String(path.dropFirst(7))] {

@@ -3,7 +3,8 @@
 // A checkpoint's files never change while it counts, and its log only grows. So a backup is: the manifest, the files that it names, the
 // log's segments from its position on; and then the manifest again. When that is another one, a checkpoint was made meanwhile and may have
 // deleted what was being copied: then once more, and only what the new manifest names and is not there yet is copied. The copy's log is
-// settled as after a crash: it ends with the last commit that was whole when it was read.
+// settled as after a crash: it ends with the last commit that was whole when it was read. Last come the files that loads in
+// that log name.
 //
 // An incremental backup leaves out the row groups that its base has. It needs its base to be restored, and the base's bases.
 public import Base
@@ -78,10 +79,19 @@ public enum TableBackup {
         }
         guard try DiskFiles.read(manifestPath, disk) == before else { return nil }
         try DiskFiles.write(before, Durability.tables(target) + "/" + CheckpointManifest.name, disk)
-        let extent = try LogArchive.settle(Durability.wal(target), from: manifest.position, disk)
+        var loaded: [String] = []
+        let extent = try LogArchive.settle(Durability.wal(target), from: manifest.position, disk) { (record) throws(LeibrixError) in
+            if record.kind == TableRecord.commit { loaded += try LoadedGroup.files(of: record.payload) }
+        }
+        do throws(LeibrixError) {
+            for file in loaded where inherited[file] == nil { copied += try copy("tables/" + file, data, target, disk) }
+        } catch where error.code == .io {
+            guard try DiskFiles.read(manifestPath, disk) != before else { throw error }
+            return nil
+        }
         record.end = extent.end
         record.lastMicros = extent.lastMicros
-        try record.note(target, manifest, inherited, disk)
+        try record.note(target, manifest, loaded: loaded, inherited, disk)
         try DiskFiles.write(record.encoded, target + "/" + name, disk)
         for part in [Durability.tables(target), Durability.wal(target), target] { try disk.syncDirectory(part) }
         return Summary(

@@ -22,6 +22,7 @@ private struct GroupLook {
     let group: RowGroupStore
     let rows: Int
     let frozen: FrozenRows?
+    let loadFile: String?
     /// Slots that may not be live; nil when every row has to be looked at.
     let doubtful: [UInt32]?
 
@@ -29,6 +30,7 @@ private struct GroupLook {
         self.group = group
         rows = group.publishedRows
         frozen = group.frozen
+        loadFile = group.loadFile
         doubtful = group.uncommitted == 0 && group.newestInsert <= snapshot ? group.endedSlots : nil
     }
 
@@ -73,10 +75,11 @@ extension Checkpointer {
     private func write(
         _ look: GroupLook, _ store: TableStore, _ plan: inout CheckpointPlan
     ) throws(LeibrixError) -> (rows: Int, file: String) {
+        if let file = look.loadFile { return (look.rows, file) }
         let name = "\(store.id)-\(look.group.number)-\(plan.number)"
         if let frozen = look.frozen, case .memory(let image) = frozen.place, frozen.rows == look.rows {
             let file = name + GroupFile.segmentSuffix
-            try DiskFiles.write(GroupFile.encode(image, store, group: look.group.number), directory + "/" + file, disk)
+            try DiskFiles.write(GroupFile.encode(image, store, label: String(look.group.number)), directory + "/" + file, disk)
             plan.mappable.append((store, look.group, frozen, file))
             return (look.rows, file)
         }

@@ -21,6 +21,7 @@ final class Checkpointer: Sendable {
     let directory: String
     let disk: any Disk
     private let faults: TableFaults
+    private let loadFiles: LoadFiles
     private let state: Lock<State>
 
     struct GroupKey: Hashable {
@@ -39,7 +40,8 @@ final class Checkpointer: Sendable {
         var held: [String: Int] = [:]
     }
 
-    init(_ log: TableLog, directory: String, disk: any Disk, faults: TableFaults, state: sending State) {
+    init(_ log: TableLog, directory: String, disk: any Disk, faults: TableFaults, loadFiles: LoadFiles, state: sending State) {
+        self.loadFiles = loadFiles
         self.log = log
         self.directory = directory
         self.disk = disk
@@ -95,6 +97,7 @@ final class Checkpointer: Sendable {
         state.number = manifest.number
         state.position = position
         state.files = plan.after
+        loadFiles.forget(upTo: manifest.commit)
         engine.changeReaders.release(readers.map { ($0.name, $0.reader.position) })
         try log.log.truncate(below: position)
         try removeUnneeded(state)
@@ -110,8 +113,10 @@ final class Checkpointer: Sendable {
     }
 
     private func removeUnneeded(_ state: State) throws(LeibrixError) {
-        let needed = Set(state.files.values.map(\.file)).union(state.held.keys)
-        for name in try disk.files(in: directory) where GroupFile.isOne(name) && !needed.contains(name) {
+        // Listed first: a load registers a name before it creates the file.
+        let names = try disk.files(in: directory)
+        let needed = Set(state.files.values.map(\.file)).union(state.held.keys).union(loadFiles.names)
+        for name in names where GroupFile.isOne(name) && !needed.contains(name) {
             try disk.removeFile(directory + "/" + name)
         }
     }

@@ -46,10 +46,11 @@ enum GroupFile {
 
     static func isOne(_ name: String) -> Bool { name.hasSuffix(rowsSuffix) || name.hasSuffix(segmentSuffix) }
 
-    static func encode(_ image: RowGroupImage, _ store: TableStore, group: Int) -> [UInt8] {
+    /// `label` is the group's number. For a load it is the file's name, since replay may give the group another number.
+    static func encode(_ image: RowGroupImage, _ store: TableStore, label: String) -> [UInt8] {
         image.segment(
             columns: store.types.enumerated().map { RelationColumn("c\($0)", $1) },
-            metadata: ["table": String(store.id.rawValue), "group": String(group)])
+            metadata: ["table": String(store.id.rawValue), "group": label])
     }
 
     /// An encoded group where it lies in its file. Reads all of it, unless this process has just written it.
@@ -58,8 +59,9 @@ enum GroupFile {
     ) throws(LeibrixError) -> FrozenRows {
         let segment = try SegmentFile.open(disk.mapFile(path), isTrusted: isTrusted)
         try segment.verify()
+        let label = LoadFiles.isOne(path) ? String(path.split(separator: "/").last ?? "") : String(group)
         guard segment.rowGroupCount == 1, segment.rows == rows, segment.columns.map(\.type) == types,
-            segment.metadata["table"] == String(table.rawValue), segment.metadata["group"] == String(group)
+            segment.metadata["table"] == String(table.rawValue), segment.metadata["group"] == label
         else { throw CheckpointManifest.damaged(path) }
         return FrozenRows(.file(segment))
     }

@@ -11,6 +11,9 @@
 //   9  sink        text name · u8 1 with an epoch · u64 epoch
 //  10  followed    u32 table · u8 1 it holds the same rows       a table with new rows that somebody follows has the columns that it had, and may
 //                                                                have more behind them. Unless the rows are the same, the old ones are there, too
+//  11  files       u32 count · text names                        first of all: the files that `loaded` names, for backups
+//  12  loaded      u32 table · u32 group · u32 rows · text file · u8 1 with a bitmap: (rows + 7) / 8 bytes, 1 = live
+//                                                                a whole row group is inserted from a segment file
 //
 // Row ids are those of the process that wrote the log; a row has another one after recovery where it lies elsewhere then. Rows that
 // the transaction made and ended itself, and those of stores that it replaced, are not there. What is ended comes before what is
@@ -33,15 +36,20 @@ enum CommitOperation {
     static let emptied: UInt8 = 8
     static let sink: UInt8 = 9
     static let followed: UInt8 = 10
+    static let files: UInt8 = 11
+    static let loaded: UInt8 = 12
 }
 
 extension TableTransaction {
     /// What the transaction did, before its stamps become a commit's; with whole old rows of the tables in `watched`. O(what it wrote).
     func encodeCommit(_ watched: Set<TableID> = []) throws(LeibrixError) -> [UInt8] {
         var out: [UInt8] = onlyMoves ? [CommitOperation.moved] : []
+        var loaded = LoadedGroups(self, watched: watched)
+        let rowBytes = load == nil ? writtenBytes : min(loggedBytes(besides: loaded), LogLimits.recordBytesMax)
         // The record, and the log's copy of it.
-        if writtenBytes > TableEngineLimits.uncheckedBytesMax { try engine.requireFreeMemory(2 * writtenBytes) }
-        out.reserveLarge(extra: expectedRecordBytes)
+        if rowBytes > TableEngineLimits.uncheckedBytesMax { try engine.requireFreeMemory(2 * rowBytes) }
+        out.reserveLarge(extra: load == nil ? expectedRecordBytes : rowBytes)
+        loaded.encodeFiles(into: &out)
         let renewed = encodeDefinitions(watched, into: &out)
         for (id, position, isSet) in sequencePositions.map({ ($0.id, $0.state, $0.isSet) }) {
             out.append(CommitOperation.sequence)
@@ -65,8 +73,17 @@ extension TableTransaction {
             }
         }
         for (old, new) in renewed where !holdsSameRows(new) { try encodeAllRows(old, into: &out) }
-        encodeInserted(isKept, into: &out)
+        try encodeInserted(isKept, &loaded, into: &out)
         return out
+    }
+
+    /// About what the rows of a load take that are in no file.
+    private func loggedBytes(besides loaded: LoadedGroups) -> Int {
+        let widths = touched.map { store in store.locked { $0.rowBytes.known } }
+        return writes.reduce(0) { sum, entry in
+            let isLogged = entry.kind == .insert && !loaded.contains(entry.row, of: touched[Int(entry.store)])
+            return sum + (isLogged ? Int(entry.count) * widths[Int(entry.store)] : 8)
+        }
     }
 
     /// A generous guess: capacity that stays unused is never touched, and growing would copy a bulk load many times.
@@ -174,9 +191,17 @@ extension TableTransaction {
         out.set(UInt32(out.count - lengthAt - 4), at: lengthAt)
     }
 
-    private func encodeInserted(_ isKept: [Bool], into out: inout [UInt8]) {
+    private func encodeInserted(_ isKept: [Bool], _ loaded: inout LoadedGroups, into out: inout [UInt8]) throws(LeibrixError) {
         var run: (store: UInt32, first: RowID, count: Int)?
         for entry in writes where entry.kind == .insert && isKept[Int(entry.store)] {
+            if loaded.contains(entry.row, of: touched[Int(entry.store)]) {
+                guard let group = loaded.take(entry.row, of: touched[Int(entry.store)]) else { continue }
+                encode(run, into: &out)
+                run = nil
+                group.encode(into: &out)
+                continue
+            }
+            guard out.count <= LogLimits.recordBytesMax else { throw tooLarge(touched[Int(entry.store)]) }
             guard let reader = unsafe touched[Int(entry.store)].reader(entry.row) else { continue }
             for slot in entry.row.slot..<entry.row.slot + Int(entry.count) {
                 if view.isOwn(unsafe reader.pointee.deleted[slot].load(ordering: .relaxed)) { continue }
@@ -190,6 +215,14 @@ extension TableTransaction {
             }
         }
         encode(run, into: &out)
+    }
+
+    private func tooLarge(_ store: TableStore) -> LeibrixError {
+        let name = catalog.table(store.id)?.name ?? ""
+        return LeibrixError(
+            .limitExceeded, "the transaction has more than \(LogLimits.recordBytesMax) bytes of rows for the log",
+            detail: engine.hasChangeReaders(store.id) ? "Streams read the changes of \"\(name)\" from the log." : nil,
+            hint: "Commit in smaller parts, or load a table before streams and materialized views read it.")
     }
 
     private func encode(_ run: (store: UInt32, first: RowID, count: Int)?, into out: inout [UInt8]) {

@@ -14,17 +14,21 @@ final class TableRecovery {
     private let engine: TableEngine
     /// Commits up to here are in the checkpoint.
     private let checkpoint: UInt64
+    private let loadFiles: LoadFiles
     private var moved: [TableID: [RowID: RowID]] = [:]
+    /// The same for whole groups that came from files.
+    private var movedGroups: [TableID: [Int: Int]] = [:]
     private(set) var commits = 0
 
-    init(_ engine: TableEngine, after checkpoint: UInt64) {
+    init(_ engine: TableEngine, after checkpoint: UInt64, _ loadFiles: LoadFiles) {
+        self.loadFiles = loadFiles
         self.engine = engine
         self.checkpoint = checkpoint
     }
 
     func apply(_ record: LogRecord) throws(LeibrixError) {
         if record.kind == TableRecord.recovered {
-            moved = [:]
+            (moved, movedGroups) = ([:], [:])
         } else if record.kind == TableRecord.reader {
             try applyReader(record)
         } else if record.kind == TableRecord.commit, record.transaction > checkpoint {
@@ -66,6 +70,10 @@ final class TableRecovery {
             case CommitOperation.sequence: try applySequence(&reader, transaction)
             case CommitOperation.ended: try applyEnded(&reader, transaction)
             case CommitOperation.inserted: try applyInserted(&reader, transaction)
+            case CommitOperation.files: loadFiles.keep(try LoadedGroup.files(&reader), commit: record.transaction)
+            case CommitOperation.loaded:
+                let loaded = try LoadedGroup(&reader)
+                movedGroups[loaded.table, default: [:]][loaded.saved.number] = try transaction.replay(loaded, from: loadFiles)
             case CommitOperation.oldRows:
                 _ = try reader.skip(16)
                 _ = try reader.skip(Int(try reader.number(UInt32.self)))
@@ -104,7 +112,7 @@ final class TableRecovery {
                 stores[id] = try engine.makeStore(table)
             }
         }
-        for id in newRows { moved[id] = nil }
+        for id in newRows { (moved[id], movedGroups[id]) = (nil, nil) }
         for (id, store) in transaction.current.stores where !newRows.contains(id) {
             if let table = transaction.catalog.table(id) { _ = try transaction.adopt(table, store) }
         }
@@ -132,7 +140,7 @@ final class TableRecovery {
         var rows: [RowID] = []
         for _ in 0..<count {
             let logged = RowID(rawValue: try reader.number(UInt64.self))
-            rows.append(moved[id]?[logged] ?? logged)
+            rows.append(moved[id]?[logged] ?? RowID(group: movedGroups[id]?[logged.group] ?? logged.group, slot: logged.slot))
         }
         guard try transaction.delete(id, rows) == .done else { throw PayloadReader.damaged("a row that was ended is not there") }
     }

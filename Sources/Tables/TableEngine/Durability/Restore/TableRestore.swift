@@ -53,19 +53,7 @@ struct TableRestore {
         let loaded = Lock([Int: RowGroupStore]())
         try ParallelWork.run(pieces.count) { (index) throws(LeibrixError) in
             let (store, saved) = (pieces[index].store, pieces[index].saved)
-            let path = directory + "/" + saved.file
-            let group: RowGroupStore
-            if saved.file.hasSuffix(GroupFile.segmentSuffix) {
-                let frozen = try GroupFile.map(
-                    path, configuration.disk, table: store.id, group: saved.number, rows: saved.rows, types: store.types, isTrusted: false)
-                group = try RowGroupStore(number: saved.number, capacity: store.rowsPerGroup, frozen: frozen, rows: saved.rows)
-            } else {
-                let batch = try GroupFile.read(path, configuration.disk, table: store.id, group: saved, types: store.types)
-                group = try RowGroupStore(number: saved.number, types: store.types, capacity: store.rowsPerGroup)
-                guard group.append(batch, 0..<saved.rows, stamp: 0) == saved.rows else { throw CheckpointManifest.damaged(path) }
-                group.publish()
-            }
-            group.hide(saved)
+            let group = try RowGroupStore.restored(saved, of: store, in: directory, configuration.disk)
             loaded.withLock { $0[index] = group }
         }
         let found = loaded.withLock { $0 }
@@ -74,6 +62,27 @@ struct TableRestore {
 }
 
 extension RowGroupStore {
+    /// A group from its file.
+    static func restored(
+        _ saved: CheckpointManifest.Group, of store: TableStore, in directory: String, _ disk: any Disk
+    ) throws(LeibrixError) -> RowGroupStore {
+        let path = directory + "/" + saved.file
+        let group: RowGroupStore
+        if saved.file.hasSuffix(GroupFile.segmentSuffix) {
+            let frozen = try GroupFile.map(
+                path, disk, table: store.id, group: saved.number, rows: saved.rows, types: store.types, isTrusted: false)
+            group = try RowGroupStore(number: saved.number, capacity: store.rowsPerGroup, frozen: frozen, rows: saved.rows)
+        } else {
+            let batch = try GroupFile.read(path, disk, table: store.id, group: saved, types: store.types)
+            group = try RowGroupStore(number: saved.number, types: store.types, capacity: store.rowsPerGroup)
+            guard group.append(batch, 0..<saved.rows, stamp: 0) == saved.rows else { throw CheckpointManifest.damaged(path) }
+            group.publish()
+        }
+        group.hide(saved)
+        if LoadFiles.isOne(saved.file) { group.loadFile = saved.file }
+        return group
+    }
+
     /// Notes which rows are not live.
     fileprivate func hide(_ saved: CheckpointManifest.Group) {
         guard let live = saved.live else { return }
@@ -104,7 +113,7 @@ extension RowGroupStore {
 
 extension TableStore {
     /// Puts a checkpoint's row group in its place.
-    fileprivate func attach(_ group: RowGroupStore, _ saved: CheckpointManifest.Group) throws(LeibrixError) {
+    func attach(_ group: RowGroupStore, _ saved: CheckpointManifest.Group) throws(LeibrixError) {
         try locked { (state) throws(LeibrixError) in
             guard saved.number < RowGroupDirectory.groupsMax else { throw CheckpointManifest.damaged(saved.file) }
             unsafe directory.set(saved.number, group.access)
