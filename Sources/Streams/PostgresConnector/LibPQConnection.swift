@@ -146,7 +146,11 @@ final class LibPQConnection {
             if count == -1 { return try results { _ in } }
             guard count >= 0 else { throw lost }
             defer { unsafe PQfreemem(buffer) }
-            if count == 0 { try exchange() } else { try unsafe message(UnsafeRawBufferPointer(start: buffer, count: Int(count))) }
+            if count == 0 {
+                try exchange()
+            } else {
+                try unsafe message(UnsafeRawBufferPointer(start: buffer, count: Int(count)))
+            }
         }
     }
 

@@ -143,7 +143,8 @@ extension Parser {
             guard Parser.storageNames.contains(name) || name.hasPrefix("autovacuum_") || name == "toast" else {
                 throw LeibrixError(
                     .invalidOption, "unrecognized parameter \"\(name)\"",
-                    hint: "A whole table takes retain and time_column. fillfactor and the autovacuum's may be given; they change nothing here.",
+                    hint:
+                        "A whole table takes retain and time_column. fillfactor and the autovacuum's may be given; they change nothing here.",
                     position: option.name.position)
             }
         }

@@ -53,7 +53,9 @@ struct ChangeHandler: StatementWork {
             try await TriggerFiring(context).fireStatement("AFTER", plan.cause, control)
             return .done(result)
         }
-        if plan.insertsInPortions { return try await insertInPortions(plan, parameters, tables, control, settles: settles) }
+        if plan.insertsInPortions {
+            return try await insertInPortions(plan, parameters, tables, control, settles: settles)
+        }
         var found: [[Batch]] = []
         var values = parameters
         if let drawn = plan.drawn { values = drawn.appended(try await context.rows(of: drawn.plan, parameters, control), to: parameters) }

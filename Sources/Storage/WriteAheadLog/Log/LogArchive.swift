@@ -24,7 +24,8 @@ public enum LogArchive {
 
     /// Reads every record from `position` on, as opening does: a torn end is cut off, damage is refused. Blocks.
     public static func settle(
-        _ directory: String, from position: LSN, _ disk: any Disk, visit: (LogRecord) throws(LeibrixError) -> Void = { _ in }
+        _ directory: String, from position: LSN, _ disk: any Disk,
+        visit: (LogRecord) throws(LeibrixError) -> Void = { _ in }
     ) throws(LeibrixError) -> Extent {
         let opening = try LogOpening(LogConfiguration(directory: directory, disk: disk))
         var extent = Extent(end: position, records: 0, lastMicros: nil)

@@ -58,7 +58,8 @@ final class Durability: Sendable {
         self.loadFiles = loadFiles
         self.indexes = indexes
         self.log = TableLog(log)
-        checkpointer = Checkpointer(self.log, directory: tables, disk: disk, faults: faults, loadFiles: loadFiles, state: state)
+        checkpointer = Checkpointer(
+            self.log, directory: tables, disk: disk, faults: faults, loadFiles: loadFiles, state: state)
         engine.changeReaders.holdAll(log)
         if recovery.commits > 0 { try self.log.markRecovered() }
         isOpen = true

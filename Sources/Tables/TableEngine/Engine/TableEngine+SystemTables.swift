@@ -38,7 +38,7 @@ extension TableEngine {
         }
         return [.string(table.schema), .string(table.name), .integer(Int64(table.id.rawValue))] + counts.map { .integer(Int64($0)) } + [
             .integer(lag), .optional(micros: checks.map(\.micros).max()), .optional(checks.map { Int64($0.rows) }.max()), .optional(verdict),
-        ] + retention(of: table)
+            ] + retention(of: table)
     }
 
     private func retention(of table: TableDefinition) -> [Value] {
@@ -46,7 +46,8 @@ extension TableEngine {
         let progress = retained.withLock { $0.tables[table.id] } ?? RetentionProgress()
         return [
             .optional(table.columnNames([retention.column]).first), .string(retention.duration.description),
-            .integer(Int64(progress.deletedRows)), .optional(micros: progress.checkedMicros), .optional(progress.failure),
+            .integer(Int64(progress.deletedRows)), .optional(micros: progress.checkedMicros),
+            .optional(progress.failure),
         ]
     }
 

@@ -50,7 +50,9 @@ extension TableEngine {
         // Moving rows that expire soon would only mix them with new ones.
         let version = published.withLock { $0 }
         guard version.stores[store.id] === store else { return }
-        let soon = version.catalog.table(store.id).flatMap { TimeBound($0, nowMicros: configuration.clock.wallMicros(), aheadBy: 0.25) }
+        let soon = version.catalog.table(store.id).flatMap {
+            TimeBound($0, nowMicros: configuration.clock.wallMicros(), aheadBy: 0.25)
+        }
         guard let group = store.wornGroup(sparing: soon), let transaction = try? begin(.repeatableRead) else { return }
         defer { transaction.rollback() }
         transaction.beginStatement()
@@ -120,7 +122,8 @@ extension TableStore {
     /// A load's groups were frozen before their commit, with their insert stamps.
     func forgetLoadStamps(_ horizon: UInt64) {
         locked { state in
-            for group in state.groups where group.hasInsertStamps && group.uncommitted == 0 && group.newestInsert <= horizon {
+            for group in state.groups
+            where group.hasInsertStamps && group.uncommitted == 0 && group.newestInsert <= horizon {
                 group.forgetInsertStamps()
             }
         }
@@ -163,7 +166,8 @@ extension TableStore {
     func wornGroup(sparing old: TimeBound? = nil) -> RowGroupStore? {
         locked { state in
             state.groups.dropLast().first {
-                $0.collected * 2 > $0.rows && $0.collected < $0.rows && $0.uncommitted == 0 && old?.hasOnlyOld($0) != true
+                $0.collected * 2 > $0.rows && $0.collected < $0.rows && $0.uncommitted == 0
+                    && old?.hasOnlyOld($0) != true
             }
         }
     }

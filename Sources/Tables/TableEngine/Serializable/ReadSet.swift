@@ -68,7 +68,8 @@ final class ReadSet {
 
     /// Whether a read would have found the row.
     func contains(_ store: TableStore, _ row: RowID) -> Bool {
-        lock.withLock { _ in tables[ObjectIdentifier(store)] }.map { $0.isWhole || Self.contains($0, store, row) } ?? false
+        lock.withLock { _ in tables[ObjectIdentifier(store)] }.map { $0.isWhole || Self.contains($0, store, row) }
+            ?? false
     }
 
     private static func contains(_ reads: Reads, _ store: TableStore, _ row: RowID) -> Bool {

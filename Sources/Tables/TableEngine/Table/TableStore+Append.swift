@@ -56,7 +56,9 @@ extension TableStore {
 
     static let rowTooLarge = LeibrixError(
         .limitExceeded, "a row is larger than a table's row can be",
-        detail: "Text and blobs hold up to \(TableEngineLimits.heapBytesMax) bytes, lists \(TableEngineLimits.listElementsMax) elements.")
+        detail:
+            "Text and blobs hold up to \(TableEngineLimits.heapBytesMax) bytes, lists \(TableEngineLimits.listElementsMax) elements."
+    )
 
     /// False if no row fits.
     func append(

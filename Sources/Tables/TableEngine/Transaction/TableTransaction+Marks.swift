@@ -14,7 +14,9 @@ extension TableTransaction {
     }
 
     /// To be taken before each statement and at each savepoint. O(1).
-    public func mark() -> Mark { Mark(writes: writes.count, edits: catalogEdits.count, sinks: sinkEdits.count, madeStores: madeStores.count) }
+    public func mark() -> Mark {
+        Mark(writes: writes.count, edits: catalogEdits.count, sinks: sinkEdits.count, madeStores: madeStores.count)
+    }
 
     /// Undoes what was written since the mark, rows and definitions. Locks are kept. O(what was written).
     public func rollBack(to mark: Mark) {

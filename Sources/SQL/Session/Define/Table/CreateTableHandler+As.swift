@@ -59,7 +59,9 @@ extension CreateTableHandler {
     }
 
     /// Creates the table only once its query has started, which must not find it.
-    private func fill(_ table: TableDefinition, from plan: EnginePlan?, _ control: StatementControl) async throws(LeibrixError) -> Int {
+    private func fill(_ table: TableDefinition, from plan: EnginePlan?, _ control: StatementControl)
+        async throws(LeibrixError) -> Int
+    {
         func create(_ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
             let outcome = table.isTemporary ? try TemporaryRelations(context).makeTemporarySchema(tables) : .done
             return outcome == .done ? try tables.createTable(table) : outcome
@@ -72,7 +74,8 @@ extension CreateTableHandler {
                 guard outcome == .done else { return Attempt(outcome, 0) }
                 var (count, next) = (0, first)
                 while let batches = next {
-                    let attempt = try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }) { () throws(LeibrixError) in
+                    let attempt = try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }) {
+                        () throws(LeibrixError) in
                         try Self.insert(batches, into: table.id, tables)
                     }
                     guard case .done(let inserted) = attempt else { return attempt }

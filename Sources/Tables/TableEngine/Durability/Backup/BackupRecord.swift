@@ -29,7 +29,8 @@ struct BackupRecord {
 
     /// Takes down every file of the backup. What bases have is known from their records: it is not read again.
     mutating func note(
-        _ target: String, _ manifest: CheckpointManifest, loaded: [String], _ inherited: [String: Item], _ disk: any Disk
+        _ target: String, _ manifest: CheckpointManifest, loaded: [String], _ inherited: [String: Item],
+        _ disk: any Disk
     ) throws(LeibrixError) {
         var paths = ["tables/" + CheckpointManifest.name] + manifest.files.union(loaded).map { "tables/" + $0 }
         paths += try LogArchive.segments(target + "/wal", from: manifest.position, disk).map { "wal/" + $0 }

@@ -80,12 +80,13 @@ public enum TableBackup {
         guard try DiskFiles.read(manifestPath, disk) == before else { return nil }
         try DiskFiles.write(before, Durability.tables(target) + "/" + CheckpointManifest.name, disk)
         var loaded: [String] = []
-        let extent = try LogArchive.settle(Durability.wal(target), from: manifest.position, disk) { (record) throws(LeibrixError) in
+        let extent = try LogArchive.settle(Durability.wal(target), from: manifest.position, disk) {
+            (record) throws(LeibrixError) in
             if record.kind == TableRecord.commit { loaded += try LoadedGroup.files(of: record.payload) }
         }
         do throws(LeibrixError) {
             for file in loaded where inherited[file] == nil { copied += try copy("tables/" + file, data, target, disk) }
-        } catch where error.code == .io {
+        } catch  where error.code == .io {
             guard try DiskFiles.read(manifestPath, disk) != before else { throw error }
             return nil
         }

@@ -79,7 +79,8 @@ extension Checkpointer {
         let name = "\(store.id)-\(look.group.number)-\(plan.number)"
         if let frozen = look.frozen, case .memory(let image) = frozen.place, frozen.rows == look.rows {
             let file = name + GroupFile.segmentSuffix
-            try DiskFiles.write(GroupFile.encode(image, store, label: String(look.group.number)), directory + "/" + file, disk)
+            try DiskFiles.write(
+                GroupFile.encode(image, store, label: String(look.group.number)), directory + "/" + file, disk)
             plan.mappable.append((store, look.group, frozen, file))
             return (look.rows, file)
         }

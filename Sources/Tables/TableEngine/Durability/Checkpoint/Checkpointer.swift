@@ -40,7 +40,10 @@ final class Checkpointer: Sendable {
         var held: [String: Int] = [:]
     }
 
-    init(_ log: TableLog, directory: String, disk: any Disk, faults: TableFaults, loadFiles: LoadFiles, state: sending State) {
+    init(
+        _ log: TableLog, directory: String, disk: any Disk, faults: TableFaults, loadFiles: LoadFiles,
+        state: sending State
+    ) {
         self.loadFiles = loadFiles
         self.log = log
         self.directory = directory

@@ -191,7 +191,9 @@ extension TableTransaction {
         out.set(UInt32(out.count - lengthAt - 4), at: lengthAt)
     }
 
-    private func encodeInserted(_ isKept: [Bool], _ loaded: inout LoadedGroups, into out: inout [UInt8]) throws(LeibrixError) {
+    private func encodeInserted(_ isKept: [Bool], _ loaded: inout LoadedGroups, into out: inout [UInt8])
+        throws(LeibrixError)
+    {
         var run: (store: UInt32, first: RowID, count: Int)?
         for entry in writes where entry.kind == .insert && isKept[Int(entry.store)] {
             if loaded.contains(entry.row, of: touched[Int(entry.store)]) {

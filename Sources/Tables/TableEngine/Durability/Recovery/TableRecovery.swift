@@ -73,7 +73,8 @@ final class TableRecovery {
             case CommitOperation.files: loadFiles.keep(try LoadedGroup.files(&reader), commit: record.transaction)
             case CommitOperation.loaded:
                 let loaded = try LoadedGroup(&reader)
-                movedGroups[loaded.table, default: [:]][loaded.saved.number] = try transaction.replay(loaded, from: loadFiles)
+                movedGroups[loaded.table, default: [:]][loaded.saved.number] = try transaction.replay(
+                    loaded, from: loadFiles)
             case CommitOperation.oldRows:
                 _ = try reader.skip(16)
                 _ = try reader.skip(Int(try reader.number(UInt32.self)))
@@ -140,7 +141,8 @@ final class TableRecovery {
         var rows: [RowID] = []
         for _ in 0..<count {
             let logged = RowID(rawValue: try reader.number(UInt64.self))
-            rows.append(moved[id]?[logged] ?? RowID(group: movedGroups[id]?[logged.group] ?? logged.group, slot: logged.slot))
+            rows.append(
+                moved[id]?[logged] ?? RowID(group: movedGroups[id]?[logged.group] ?? logged.group, slot: logged.slot))
         }
         guard try transaction.delete(id, rows) == .done else { throw PayloadReader.damaged("a row that was ended is not there") }
     }

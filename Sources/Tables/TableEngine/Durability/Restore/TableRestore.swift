@@ -70,12 +70,16 @@ extension RowGroupStore {
         let group: RowGroupStore
         if saved.file.hasSuffix(GroupFile.segmentSuffix) {
             let frozen = try GroupFile.map(
-                path, disk, table: store.id, group: saved.number, rows: saved.rows, types: store.types, isTrusted: false)
-            group = try RowGroupStore(number: saved.number, capacity: store.rowsPerGroup, frozen: frozen, rows: saved.rows)
+                path, disk, table: store.id, group: saved.number, rows: saved.rows, types: store.types, isTrusted: false
+            )
+            group = try RowGroupStore(
+                number: saved.number, capacity: store.rowsPerGroup, frozen: frozen, rows: saved.rows)
         } else {
             let batch = try GroupFile.read(path, disk, table: store.id, group: saved, types: store.types)
             group = try RowGroupStore(number: saved.number, types: store.types, capacity: store.rowsPerGroup)
-            guard group.append(batch, 0..<saved.rows, stamp: 0) == saved.rows else { throw CheckpointManifest.damaged(path) }
+            guard group.append(batch, 0..<saved.rows, stamp: 0) == saved.rows else {
+                throw CheckpointManifest.damaged(path)
+            }
             group.publish()
         }
         group.hide(saved)
