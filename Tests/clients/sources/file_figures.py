@@ -50,8 +50,9 @@ def large():
         FROM range(1000000) r(i)) TO '{lake}/large.csv'""")
 
     def peer():
+        sql = f"CREATE TABLE t AS FROM read_csv('{lake}/large.csv')"
         with duckdb.connect() as connection:
-            return cost(lambda: connection.sql(f"CREATE TABLE t AS FROM read_csv('{lake}/large.csv')"), time.process_time)
+            return cost(lambda: connection.sql(sql), time.process_time)
 
     return compare("Leibrix / DuckDB", lambda: cost_of_load("large", 1_000_000), peer, 3, rounds=3)
 
