@@ -212,6 +212,20 @@ with server, sync_playwright() as playwright:
 
     @checked
     def _():
+        """yearly figures are charted by year, and NaN and spaces around a value are pointed out"""
+        server.execute("""CREATE VIEW yearly AS SELECT make_date(2000 + i::int % 12, 1, 1) AS built, i % 3 AS doors,
+            CASE WHEN i % 2 = 0 THEN 'a' ELSE ' a' END AS make, CASE WHEN i = 0 THEN 'NaN'::float8 ELSE i END AS speed
+            FROM generate_series(0, 119) AS s(i)""")
+        visit(tab, ("from", "yearly"))
+        expect(page.get_by_role("img", name="Rows by year")).to_be_visible()
+        tab.shows("has NaN", card("Average speed"))
+        tab.shows('" a"', card("make"))
+        pick(tab, "doors", "2")
+        figure(tab, "Rows", 40)
+        tab.look("explore-yearly")
+
+    @checked
+    def _():
         """a failed import and a stuck dataset are shown as such, and the import is repaired in a preview"""
         (SHOP / "stock.csv").unlink()
         tab.go("Datasets")
@@ -234,15 +248,15 @@ with server, sync_playwright() as playwright:
         lines = "".join(f"{i};{MARKUP}{i % 5};{i % 50},50\n" for i in range(30_000))
         file = {"name": "Price List.csv", "mimeType": "text/csv", "buffer": f"zip;shop;price\n{lines}".encode()}
         tab.go("Datasets")
-        for is_kept in False, True:
+        for attempt, leave in enumerate([lambda: tab.press("Close"), page.reload, None]):
             tab.press("Add datasets")
             page.get_by_label("File", exact=True).set_input_files(file)
-            if is_kept:
+            if attempt:
                 tab.look("upload")
                 tab.press("Replace")
             tab.shows("30,000 rows, 3 columns", "dialog")
-            if not is_kept:
-                tab.press("Close")
+            if leave:
+                leave()
                 eventually(lambda: not server.execute("FROM leibrix.datasets WHERE dataset = 'price_list'").fetchone())
         tab.choose("Type of zip", "text")
         eventually(lambda: server.execute("SELECT max(zip) FROM price_list").fetchone() == ("9999",))

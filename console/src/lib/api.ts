@@ -37,15 +37,16 @@ export function setAuthorization(value: string | null) {
 
 export const hasAuthorization = () => authorization !== null;
 
-interface RequestOptions { body?: string | Blob; accept?: string; signal?: AbortSignal }
+interface RequestOptions { body?: string | Blob; accept?: string; signal?: AbortSignal; keepalive?: boolean }
 
 /** Paths are relative, so that the console works below a proxy's prefix. */
-export function send(method: string, path: string, { body, accept, signal }: RequestOptions = {}): Promise<Response> {
+export function send(method: string, path: string, options: RequestOptions = {}): Promise<Response> {
+  const { body, accept, signal, keepalive } = options;
   const type = body instanceof Blob ? "application/octet-stream" : "application/json";
   const headers = new Headers({ "Content-Type": type, Accept: accept ?? "application/json" });
   if (authorization) headers.set("Authorization", authorization);
   // Without credentials the browser shows no password dialog of its own at a 401.
-  return fetch(`.${path}`, { method, body, headers, signal, credentials: "omit" }).catch(() => {
+  return fetch(`.${path}`, { method, body, headers, signal, keepalive, credentials: "omit" }).catch(() => {
     throw Object.assign(new Error("The server cannot be reached."), { hint: "Check that it is running." });
   });
 }

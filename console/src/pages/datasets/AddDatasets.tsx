@@ -126,7 +126,7 @@ function TablePicker({ catalog, onDone, onPreview }: PickerProps) {
         </button>
       )}
       <button className="primary" disabled={action.isBusy || (isListed && !chosen.length)}>
-        Add {plural(chosen.length || 1, "dataset")}
+        {isListed && !chosen.length ? "Choose the tables to add" : `Add ${plural(chosen.length || 1, "dataset")}`}
       </button>
     </Form>
   );

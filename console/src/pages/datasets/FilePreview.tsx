@@ -1,8 +1,8 @@
 // Adds a table of files after showing how it is read. The preview is the dataset itself, so it cannot differ from
-// what is served: changed options replace it, and closing the dialog without adding drops it.
+// what is served: changed options replace it, and closing the dialog or the page without adding drops it.
 import { useEffect, useRef, useState } from "react";
 import { Dialog, ErrorNote, Field, Form, Note, Select } from "../../components/basics";
-import { Column, query } from "../../lib/api";
+import { Column, query, request } from "../../lib/api";
 import { datasetName, relationSQL } from "../../lib/columns";
 import { cellText, isNumeric, plural } from "../../lib/format";
 import { useAction, useSession } from "../../lib/hooks";
@@ -87,7 +87,9 @@ class Draft {
   }
 
   async discard() {
-    if (this.relation) await query(`DROP DATASET IF EXISTS ${this.relation}`);
+    // The request must outlive a page that is being closed.
+    const body = JSON.stringify({ sql: `DROP DATASET IF EXISTS ${this.relation}` });
+    if (this.relation) await request("POST", "/query", { body, keepalive: true });
     this.relation = undefined;
   }
 }
@@ -186,8 +188,11 @@ export function FilePreview({ table, onClose }: { table: FileTable; onClose: () 
   useEffect(() => {
     apply(settings);
     // If the drop fails, the dataset stays in the list, where it can be dropped.
+    const discard = () => draft.discard().catch(() => undefined);
+    addEventListener("pagehide", discard);
     return () => {
-      pending.current!.then(() => draft.discard()).catch(() => undefined);
+      removeEventListener("pagehide", discard);
+      pending.current!.then(discard, discard);
     };
   }, []);
 

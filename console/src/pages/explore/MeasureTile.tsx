@@ -19,7 +19,10 @@ interface Props {
 
 /** The newest row is seldom in a bucket's last second, so a bucket that is nearly covered counts as whole. */
 function partialEnds({ current, extent, grain }: TimeScope, starts: number[]): [boolean, boolean] {
-  const end = Math.min(current.end, extent.hasClock ? extent.last : add(extent.last, 1, "day"));
+  const isPeriodic = extent.resolution !== "minute";
+  const covered = add(extent.last, 1, isPeriodic ? extent.resolution : extent.hasClock ? "minute" : "day");
+  // A range that ends with the newest row does not cut off the period that this row stands for.
+  const end = isPeriodic && current.end > extent.last ? covered : Math.min(current.end, covered);
   const isPartial = (start: number) => {
     const next = add(start, 1, grain);
     return Math.min(next, end) - Math.max(start, current.start) < 0.97 * (next - start);
@@ -76,7 +79,7 @@ export function MeasureTile({ scope, measure, ...chart }: Props) {
             <p className={data ? "figure" : "figure skeleton"} title={String(exact ?? "")}>
               {value == null && at === undefined && exact != null ? String(exact) : amount(value)}
             </p>
-            {series?.previous && (
+            {series?.previous && (total != null || exact == null) && (
               <p className="clip">
                 {previous ? (
                   <>
@@ -87,6 +90,7 @@ export function MeasureTile({ scope, measure, ...chart }: Props) {
                 )}
               </p>
             )}
+            {total == null && exact != null && <small className="muted">The column has NaN or infinite values.</small>}
             {hasUndated && <small className="muted">Rows without a time are counted, but not plotted.</small>}
             <Statements title={title} executed={data?.executed} />
           </>

@@ -4,9 +4,11 @@ import { Column, query, select } from "../../lib/api";
 import { isInteger, kindOf, readableColumns, RelationName, relationSQL, relationTitle } from "../../lib/columns";
 import { identifier } from "../../lib/sql";
 import { Aggregate, Measure } from "./state";
+import { Grain, parseTime, resolutionOf } from "./time";
 
 const SAMPLE_ROWS = 20_000;
 const SAMPLED_COLUMNS_MAX = 80;
+const SAMPLED_TIMES_MAX = 3;
 const DEFAULT_MEASURES = 5;
 const DEFAULT_DIMENSIONS = 6;
 
@@ -14,6 +16,8 @@ export interface Model {
   columns: Column[];
   /** The best first. */
   times: Column[];
+  /** Of the first time columns, by name. */
+  resolutions: Map<string, Grain>;
   measures: Measure[];
   dimensions: string[];
   /** Too few rows for a time range to be of use. */
@@ -37,13 +41,17 @@ const isCode = (column: Column) =>
   /\b(code|zip|postcode|phone|year|quarter|month|week|weekday|day|hour|status|type|version|class)$/.test(words(column));
 const isCoordinate = (column: Column) => /\b(lat|lon|lng|latitude|longitude)\b/.test(words(column));
 const isLatency = (column: Column) => /\b(latency|duration|elapsed|delay|ms|millis|seconds)\b/.test(words(column));
+const LEVEL = new RegExp(
+  "\\b(price|rate|ratio|per|pct|percent|percentage|score|rating|age|avg|mean|median|min|max|discount|" +
+    "temp|temperature|speed|wind|pressure|humidity)\\b",
+);
 const isLevel = (column: Column) =>
-  isLatency(column) ||
-  (!/\btotal/.test(words(column)) &&
-    /\b(price|rate|ratio|pct|percent|percentage|score|rating|temp|temperature|age|avg|mean|discount)\b/.test(
-      words(column),
-    ));
+  isLatency(column) || (!/\btotal/.test(words(column)) && LEVEL.test(words(column)));
 const isAmount = (column: Column) => /revenue|sales|amount|total|profit|cost|quantity|qty/.test(words(column));
+
+/** A whole number with a handful of values, such as stars or cylinders. */
+const isClass = (column: Sampled) =>
+  isInteger(column) && !isCode(column) && !isAmount(column) && column.distinct <= Math.min(10, column.filled / 10);
 
 const best = <T>(items: T[], score: (item: T) => number) => [...items].sort((a, b) => score(b) - score(a));
 
@@ -77,11 +85,14 @@ function chooseDimensions(columns: Sampled[], rows: number): string[] {
   const candidates = columns.filter(
     (column) =>
       column.filled > 0 &&
-      (kindOf(column) === "category" || (isInteger(column) && (isCode(column) || isIdentifier(column)))),
+      (kindOf(column) === "category" ||
+        (isInteger(column) && (isCode(column) || isIdentifier(column) || isClass(column)))),
   );
   const repeats = ({ distinct, filled }: Sampled) => distinct <= filled / 2;
   const score = (column: Sampled) =>
-    (column.distinct > 1 ? 4 : 0) + (column.distinct <= 100 ? 1 : 0) + (isIdentifier(column) ? 0 : 2);
+    (column.distinct > 1 ? 4 : 0) +
+    (column.distinct <= 100 ? 1 : 0) +
+    (isIdentifier(column) || isClass(column) ? 0 : 2);
   const useful = candidates.filter((column) => repeats(column) || (rows <= 200 && !isIdentifier(column)));
   return best(useful.length ? useful : candidates, score)
     .slice(0, DEFAULT_DIMENSIONS)
@@ -100,6 +111,14 @@ async function sample(relation: RelationName, columns: Column[], signal: AbortSi
     distinct: values[2 * index + 1],
   }));
   return { total, sampled };
+}
+
+async function resolution(relation: RelationName, { name }: Column, signal: AbortSignal): Promise<[string, Grain]> {
+  const column = identifier(name);
+  const rows = `SELECT ${column} FROM ${relationSQL(relation)} LIMIT ${SAMPLE_ROWS}`;
+  const sql = `SELECT DISTINCT ${column} FROM (${rows}) AS "sample" ORDER BY 1 DESC LIMIT 50`;
+  const answer = await query(sql, {}, signal);
+  return [name, resolutionOf(answer.rows.map(([text]) => parseTime(text)).filter(Number.isFinite))];
 }
 
 export interface DatasetStatus {
@@ -125,9 +144,11 @@ export async function loadModel(relation: RelationName, tenant: string, signal: 
       filled(column) -
       (/birth|updated|modified/.test(words(column)) ? 0.5 : 0),
   );
+  const resolutions = times.slice(0, SAMPLED_TIMES_MAX).map((column) => resolution(relation, column, signal));
   return {
     columns,
     times,
+    resolutions: new Map(await Promise.all(resolutions)),
     measures: chooseMeasures(sampled),
     dimensions: chooseDimensions(sampled, total),
     isSmall: total < 1_000,

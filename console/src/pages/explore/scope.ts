@@ -66,10 +66,11 @@ function resolveTime(state: ExploreState, model: Model, bounds?: Bounds): TimeSc
   if (!column || !bounds || Number.isNaN(bounds.first)) return undefined;
   const hasClock = column.type !== "DATE";
   const zone = hasClock ? state.zone : "UTC";
-  const extent = { first: toWall(bounds.first, zone), last: toWall(bounds.last, zone), hasClock };
+  const resolution = model.resolutions.get(column.name) ?? "minute";
+  const extent = { first: toWall(bounds.first, zone), last: toWall(bounds.last, zone), hasClock, resolution };
   const range = state.range ?? (model.isSmall ? "all" : defaultRange(extent));
   const { current, previous } = resolveRange(range, extent);
-  const { allowed, best } = grainsFor(current, hasClock);
+  const { allowed, best } = grainsFor(current, extent);
   const grain = allowed.find((one) => one === state.grain) ?? best;
   return {
     column,

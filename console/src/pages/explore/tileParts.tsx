@@ -54,7 +54,9 @@ export function Change({ value, previous }: { value: number | null; previous?: n
   );
 }
 
-export const valueText = (value: Value) => (value === null ? "NULL" : value === "" ? "(empty)" : value);
+/** Quotes show the spaces at a value's ends, without which two values would look the same. */
+export const valueText = (value: Value) =>
+  value === null ? "NULL" : value === "" ? "(empty)" : value === value.trim() ? value : `"${value}"`;
 
 export const ValueLabel = ({ value }: { value: Value }) => (
   <span className={value ? "clip" : "clip null"} title={value ?? undefined}>

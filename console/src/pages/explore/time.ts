@@ -114,10 +114,21 @@ export interface Extent {
   first: number;
   last: number;
   hasClock: boolean;
+  /** Of monthly figures, the month. */
+  resolution: Grain;
+}
+
+/** The coarsest grain that keeps these times apart. They are in descending order. */
+export function resolutionOf(times: number[]): Grain {
+  const gap = Math.min(...times.slice(1).map((time, index) => times[index] - time));
+  // February is shorter than the usual month, and a few times may be far apart by chance.
+  const fitting = (Object.keys(GRAINS) as Grain[]).filter((grain) => times.length > 4 && GRAINS[grain] <= 1.1 * gap);
+  return fitting.at(-1) ?? "minute";
 }
 
 /** The longest preset whose previous period has data too. */
-export function defaultRange({ first, last }: Extent): string {
+export function defaultRange({ first, last, resolution }: Extent): string {
+  if (GRAINS[resolution] > GRAINS.month) return "all";
   const covers = (key: string) => {
     const { amount, unit } = PRESETS.get(key)!;
     return floor(first, unit) <= add(floor(last, unit), 1 - 2 * amount, unit);
@@ -151,7 +162,7 @@ export function resolveRange(range: string, extent: Extent): { current: Period; 
 }
 
 /** The grains that give a readable chart of the period, and the best of them. */
-export function grainsFor({ start, end }: Period, hasClock: boolean): { allowed: Grain[]; best: Grain } {
+export function grainsFor({ start, end }: Period, { hasClock, resolution }: Extent): { allowed: Grain[]; best: Grain } {
   const count = (grain: Grain) => (end - start) / GRAINS[grain];
   const usable = (Object.keys(GRAINS) as Grain[])
     .slice(hasClock ? 0 : 2)
@@ -159,7 +170,10 @@ export function grainsFor({ start, end }: Period, hasClock: boolean): { allowed:
   const allowed = usable.filter((grain, index) => index === 0 || count(grain) > 1);
   const isWholeMonths = count("month") > 11 && start === floor(start, "month");
   const best = allowed.find(
-    (grain) => count(grain) <= (grain === "hour" ? 96 : BUCKETS_PREFERRED) && !(grain === "week" && isWholeMonths),
+    (grain) =>
+      GRAINS[grain] >= GRAINS[resolution] &&
+      count(grain) <= (grain === "hour" ? 96 : BUCKETS_PREFERRED) &&
+      !(grain === "week" && isWholeMonths && resolution !== "week"),
   );
   return { allowed, best: best ?? allowed[allowed.length - 1] };
 }
