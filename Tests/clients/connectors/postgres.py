@@ -292,7 +292,7 @@ with running:
     def stalls():
         """neither a snapshot that waits for an open transaction, nor one that is too large, holds up other mirrors"""
         small = Leibrix("--table-memory", "8MB", folder=f"{server.folder}/small")
-        source.execute("""CREATE TABLE lively (id int PRIMARY KEY); CREATE TABLE huge (id int PRIMARY KEY, body text);
+        source.execute("""CREATE TABLE lively (id int PRIMARY KEY); CREATE TABLE huge (id int, body text PRIMARY KEY);
             CREATE TABLE events (id int PRIMARY KEY) PARTITION BY LIST (id)""")
         source.execute("INSERT INTO huge VALUES (0, 'kept')")
         small.execute(f"CREATE CATALOG shop WITH (type = 'postgres', {source.options})")
@@ -313,6 +313,30 @@ with running:
         small.restart()
         equal(small.rows("TABLE huge"), [(0, "kept")])
         small.run("DROP MIRROR lively;\nDROP MIRROR huge;\nDROP MIRROR events;\nDROP CATALOG shop")
+        small.__exit__()
+
+    @checked
+    def batches():
+        """a snapshot larger than table_memory loads, and binary COPY gives the values that the log does"""
+        columns = {name: sql for name, sql in ORDERS.items() if "[]" not in name}
+        columns |= {"big numeric(38,10)": "g * -98765432109876543210.0123456789", "tiny numeric(4,4)": "g / 10000.0",
+                    "whole numeric(9)": "g * 10000", "host inet": "'10.0.0.1'", "doc json": "'{ }'", "blank bpchar": "'a '",
+                    "until timestamp": "(ARRAY['infinity', '-infinity', '0044-03-15 BC', NULL])[g % 4 + 1]::timestamp",
+                    "since date": "(ARRAY['infinity', '-infinity', '0044-03-15 BC', NULL])[g % 4 + 1]::date",
+                    "body text": "CASE WHEN g > 8 THEN repeat(md5(g::text), 250) ELSE repeat('x', g + 7) END"}
+        source.execute(f"""DO $$ BEGIN CREATE TYPE mood AS ENUM ('fine'); EXCEPTION WHEN duplicate_object THEN END $$;
+            CREATE TABLE bulk ({", ".join(columns)}); CREATE TABLE hollow (id int PRIMARY KEY);
+            INSERT INTO bulk SELECT {", ".join(columns.values())} FROM generate_series(0, 2500) g""")
+        small = Leibrix("--table-memory", "8MB", folder=f"{server.folder}/bulk")
+        small.execute(f"CREATE CATALOG shop WITH (type = 'postgres', {source.options})")
+        small.run("CREATE MIRROR bulk FROM shop.bulk;\nCREATE MIRROR hollow FROM shop.hollow")
+        small.restart()
+        # This reads the source as text, as the log does.
+        small.execute("VERIFY MIRROR bulk")
+        equal(small.rows("SELECT count(*), sum(length(body)) FROM bulk"), source.rows("SELECT count(*), sum(length(body)) FROM bulk"))
+        source.execute("CREATE TABLE odd (id int PRIMARY KEY, n numeric(5,2)); INSERT INTO odd VALUES (1, 'NaN')")
+        small.refuses("CREATE MIRROR odd FROM shop.odd", "cannot be mirrored")
+        small.run("DROP MIRROR bulk;\nDROP MIRROR hollow;\nDROP CATALOG shop")
         small.__exit__()
 
     @checked

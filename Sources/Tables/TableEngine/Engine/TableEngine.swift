@@ -38,7 +38,7 @@ public struct TableEngineConfiguration: Sendable {
     public var loadsIndexesBehind = false
     /// For tests: that thread begins when `loadIndexes` is called.
     var holdsIndexLoading = false
-    /// A load's row group is full at this size, or at an eighth of `memoryMax`. Smaller ones are for tests.
+    /// A load's row group is full at this size, or at a sixteenth of `memoryMax`. Smaller ones are for tests.
     var loadGroupBytes = 64 << 20
     /// A `TableFault` at which the process ends; for crash tests of debug builds.
     public var fault: String?

@@ -55,23 +55,13 @@ final class TableLoad {
             filling[place].isFull = true
             return nil
         }
-        filling[place].bytes = group.bytes
+        (filling[place].bytes, filling[place].isFull) = (group.bytes, group.isFull)
         return group
     }
 
     /// Steps 2 and 3, between two steps of an insert. Blocks while the disk is behind. Throws what the disk says.
     func advance() throws(LeibrixError) {
-        filling.removeAll { current in
-            // Only this transaction changes its groups' rows, so they are counted without the lock.
-            let isFull = current.isFull || current.group.isFull || current.bytes >= groupBytesMax
-            return isFull && spill(current)
-        }
-        // Many tables at once, none of which fills a group.
-        while filling.reduce(0, { $0 + $1.bytes }) > 2 * groupBytesMax,
-            let largest = filling.indices.max(by: { filling[$0].bytes < filling[$1].bytes })
-        {
-            if spill(filling[largest]) { filling.remove(at: largest) } else { filling[largest].bytes = 0 }
-        }
+        while let place = nextToSpill() { try spill(at: place) }
         while let oldest = writing.first {
             if writing.count > TableEngineLimits.loadGroupsWritingMax { oldest.waitBlocking() }
             guard oldest.outcome != nil else { return }
@@ -79,12 +69,26 @@ final class TableLoad {
         }
     }
 
-    /// False for a group without rows.
-    private func spill(_ full: OpenGroup) -> Bool {
-        guard let rows = full.store.locked({ _ in full.group.rows > 0 ? full.group.hot : nil }) else { return false }
+    private func nextToSpill() -> Int? {
+        // Only this transaction changes its groups' rows, so they are counted without the lock.
+        let used = filling.indices.lazy.filter { [filling] in filling[$0].group.rows > 0 }
+        if let full = used.first(where: { filling[$0].isFull || filling[$0].bytes >= groupBytesMax }) { return full }
+        // Many tables at once, none of which fills a group.
+        guard filling.reduce(0, { $0 + $1.bytes }) > 2 * groupBytesMax else { return nil }
+        return used.max { filling[$0].bytes < filling[$1].bytes }
+    }
+
+    private func spill(at place: Int) throws(LeibrixError) {
+        let full = filling[place]
+        // The encoder's input, its output, and the file's bytes.
+        if !engine.configuration.hasFreeMemory(3 * full.bytes) {
+            _ = try drainBlocking()
+            try engine.requireFreeMemory(3 * full.bytes)
+        }
+        filling.remove(at: place)
+        guard let rows = full.store.locked({ _ in full.group.hot }) else { return }
         let moment = "\(engine.configuration.clock.wallMicros())-\(durability.log.log.status.end.rawValue)"
         writing.append(durability.loadFiles.write(rows, of: full.group, in: full.store, moment: moment))
-        return true
     }
 
     /// A group without a file stays in memory, and its rows go into the commit record.
@@ -157,9 +161,9 @@ final class TableLoad {
 }
 
 extension TableEngine {
-    /// A load holds about four groups of this size.
+    /// A load holds up to four groups of this size, and the encoder some copies of two.
     var loadGroupBytes: Int {
-        let share = min(configuration.loadGroupBytes, (memory.bytesMax ?? .max) / 8)
+        let share = min(configuration.loadGroupBytes, (memory.bytesMax ?? .max) / 16)
         return max(share, 2 * TableEngineLimits.loadStartBytes.lowerBound)
     }
 }

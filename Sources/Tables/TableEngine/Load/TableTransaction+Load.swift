@@ -21,6 +21,8 @@ extension TableTransaction {
         let groupBytes = engine.loadGroupBytes
         guard writtenBytes >= min(groupBytes / 2, TableEngineLimits.loadStartBytes.upperBound) else { return nil }
         if writtenBytes < groupBytes, state.sharedGroup != nil { return nil }
+        // Readers of changes take each commit whole from the log, so the memory limit must bound it.
+        if engine.hasChangeReaders(store.id) { return nil }
         if load == nil { load = TableLoad(engine) }
         return load
     }

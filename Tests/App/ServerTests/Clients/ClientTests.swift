@@ -70,6 +70,12 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
+    @Test func largeLoads() throws {
+        let folder = TemporaryFolder("loads")
+        let arguments = ["\(Self.folder)/tables/tables_loads.py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     @Test func pointPaths() throws {
         let folder = TemporaryFolder("point")
         let arguments = ["\(Self.folder)/tables/point_paths.py", BuiltExecutable.leibrix, folder.path]

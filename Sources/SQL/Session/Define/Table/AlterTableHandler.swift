@@ -278,28 +278,51 @@ struct AlterTableHandler: StatementWork {
         let original = alteration.original
         let writer = ChangeHandler(context).changeText(table, ChangeTarget(name: SQLSyntax.ObjectName([Identifier(table.name, position: 1)]), range: 0..<0), parsed)
         let composed = try parsed.text.forEngine(try writer.withGenerated(alteration.rowParts, hasRowID: false))
-        let batches: [Batch]
+        let plan: EnginePlan
         do throws(LeibrixError) {
-            batches = try await context.rows(of: try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT"), [], control)
+            plan = try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT")
         } catch {
             throw error.inAssignment()
         }
-        return try await IndexHandler(context).rewriting { () throws(LeibrixError) in
-            var outcome = try tables.truncate(original.id)
+        let attempt = try await RowPortions.read(plan, [], context, control) { (portions) async throws(LeibrixError) in
+            Attempt(try await replaceRows(of: original.id, with: portions, as: table, tables), true)
+        }
+        return switch attempt {
+        case .done: .done
+        case .blocked(let other): .blocked(by: other)
+        case .changed: .changed
+        }
+    }
+
+    /// The query has started, so it goes on reading the old rows.
+    private func replaceRows(
+        of id: TableID, with portions: RowPortions, as table: TableDefinition, _ tables: TableTransaction
+    ) async throws(LeibrixError) -> WriteOutcome {
+        func next() async throws(LeibrixError) -> [Batch]? {
+            do throws(LeibrixError) { return try await portions.next() } catch { throw error.inAssignment() }
+        }
+        var portion = try await next()
+        var outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in
+            let outcome = try tables.truncate(id)
             guard outcome == .done else { return outcome }
             // Over no rows: the shape alone.
-            outcome = try tables.rewriteTable(table, columns: table.storedTypes.map { _ in .value(.null) })
-            guard outcome == .done else { return outcome }
-            for batch in batches where batch.rowCount > 0 {
-                switch try tables.insert(table.id, batch) {
-                case .done: continue
-                case .blocked(let other): return .blocked(by: other)
-                case .changed: return .changed
-                case .duplicate: throw LeibrixError(.internal, "a duplicate was reported that nobody asked for")
-                }
-            }
-            return .done
+            return try tables.rewriteTable(table, columns: table.storedTypes.map { _ in .value(.null) })
         }
+        while outcome == .done, let batches = portion {
+            outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in
+                for batch in batches where batch.rowCount > 0 {
+                    switch try tables.insert(table.id, batch) {
+                    case .done: continue
+                    case .blocked(let other): return .blocked(by: other)
+                    case .changed: return .changed
+                    case .duplicate: throw LeibrixError(.internal, "a duplicate was reported that nobody asked for")
+                    }
+                }
+                return .done
+            }
+            if outcome == .done { portion = try await next() }
+        }
+        return outcome
     }
 }
 
