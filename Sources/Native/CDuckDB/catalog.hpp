@@ -216,6 +216,8 @@ public:
 	void Settle(ClientContext &context);
 	DatasetTraits Traits() const;
 	const duckdb::SelectStatement &GetQuery() override;
+	// The same view for another query, which is translated already.
+	shared_ptr<ViewEntry> WithQuery(unique_ptr<duckdb::SelectStatement> other);
 
 private:
 	void AddLeniencies(ClientContext &context);
@@ -247,6 +249,8 @@ public:
 	const Overlay *CurrentOverlay(ClientContext &context);
 
 	const shared_ptr<const CatalogState> state;
+	// Views as row policies make them, by the original's query and what was done to it.
+	std::map<std::pair<const void *, string>, shared_ptr<ViewEntry>> secured_views;
 
 private:
 	vector<shared_ptr<const Overlay>> overlays;

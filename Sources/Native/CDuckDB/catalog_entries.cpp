@@ -2,6 +2,7 @@
 #include "facts/facts.hpp"
 #include "named.hpp"
 #include "postgres/dialect.hpp"
+#include "postgres/passes/row_policies.hpp"
 #include "postgres/rewrites/shapes.hpp"
 #include "scan.hpp"
 
@@ -145,6 +146,9 @@ optional_ptr<CatalogEntry> RelationSchema::LookupEntry(CatalogTransaction transa
 		if (transaction.context) {
 			NoteDependency(*transaction.context, relations, name, lookup.GetEntryName(), found->second);
 		}
+		if (found->second && found->second->type == CatalogType::VIEW_ENTRY && transaction.context) {
+			return &SecuredView(*transaction.context, own, found->second->Cast<ViewEntry>(), ScopeOf(lookup));
+		}
 		return found->second.get();
 	}
 	if (transaction.context) {
@@ -267,6 +271,18 @@ const SelectStatement &ViewEntry::GetQuery() {
 	}
 	bool as_postgres = is_postgres;
 	return is_lenient[as_postgres] ? *lenient[as_postgres] : is_translated ? *translated[as_postgres] : *query;
+}
+
+shared_ptr<ViewEntry> ViewEntry::WithQuery(unique_ptr<SelectStatement> other) {
+	CreateViewInfo info;
+	info.schema = schema.name;
+	info.view_name = name;
+	info.query = std::move(other);
+	info.sql = sql;
+	auto made = make_shared_ptr<ViewEntry>(catalog.Cast<RelationCatalog>(), schema.Cast<RelationSchema>(), info);
+	made->reads_duckdb_dialect = reads_duckdb_dialect.load();
+	made->reads_other_precision = reads_other_precision.load();
+	return made;
 }
 
 RelationEntry::RelationEntry(RelationCatalog &catalog, RelationSchema &schema, CreateTableInfo &info,

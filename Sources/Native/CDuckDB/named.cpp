@@ -1,6 +1,7 @@
 #include "named.hpp"
 
 #include "lbx_system.h"
+#include "postgres/drafts.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/catalog/catalog_entry/table_function_catalog_entry.hpp"
@@ -17,6 +18,8 @@ using namespace duckdb;
 
 // No relation's name can stand at the first byte of a query.
 static constexpr idx_t NOT_NAMED = 0;
+// Nor this far behind it. A scope other than 0 is added to this place.
+static constexpr idx_t SCOPED = idx_t(1) << 40;
 
 struct NamedState final : ClientContextState {
 	// One for each who asks, the innermost last: schemas and names. A function has no schema.
@@ -37,43 +40,63 @@ EntryLookupInfo UnnamedLookup(const string &relation) {
 	return EntryLookupInfo(CatalogType::TABLE_ENTRY, relation, QueryErrorContext(optional_idx(NOT_NAMED)));
 }
 
-static void MarkBehindView(ParsedExpression &expression) {
+static void MarkBehindView(ParsedExpression &expression, idx_t scope) {
 	if (expression.GetExpressionClass() == ExpressionClass::SUBQUERY) {
-		MarkBehindView(*expression.Cast<SubqueryExpression>().subquery->node);
+		MarkBehindView(*expression.Cast<SubqueryExpression>().subquery->node, scope);
 	}
-	ParsedExpressionIterator::EnumerateChildren(expression, [](ParsedExpression &child) { MarkBehindView(child); });
+	ParsedExpressionIterator::EnumerateChildren(expression,
+	                                            [&](ParsedExpression &child) { MarkBehindView(child, scope); });
 }
 
-void MarkBehindView(QueryNode &query) {
-	auto mark = [](TableRef &ref) {
+void MarkBehindView(QueryNode &query, idx_t scope) {
+	auto mark = [&](TableRef &ref) {
 		if (ref.type == TableReferenceType::BASE_TABLE) {
-			ref.query_location = NOT_NAMED;
+			ref.query_location = scope ? SCOPED + scope : NOT_NAMED;
 		}
 	};
 	ParsedExpressionIterator::EnumerateQueryNodeChildren(
-		query, [](unique_ptr<ParsedExpression> &child) { MarkBehindView(*child); }, mark);
+		query, [&](unique_ptr<ParsedExpression> &child) { MarkBehindView(*child, scope); }, mark);
 }
 
 // The binder asks for a relation's scan right after it has looked the relation up.
 static thread_local bool was_named = true;
-static const auto BEHIND_VIEW = make_shared_ptr<TableFunctionInfo>();
+static thread_local idx_t last_scope = 0;
+
+struct BehindView final : TableFunctionInfo {
+	explicit BehindView(idx_t scope) : scope(scope) {}
+	const idx_t scope;
+};
 
 void MarkScan(TableFunction &scan) {
 	if (!std::exchange(was_named, true)) {
-		scan.function_info = BEHIND_VIEW;
+		scan.function_info = make_shared_ptr<BehindView>(last_scope);
 	}
+}
+
+bool IsBehindView(const TableFunction &scan) {
+	return scan.function_info != nullptr;
+}
+
+idx_t ScopeOf(const TableFunction &scan) {
+	return IsBehindView(scan) ? static_cast<const BehindView &>(*scan.function_info).scope : 0;
+}
+
+idx_t ScopeOf(const EntryLookupInfo &lookup) {
+	auto place = lookup.GetErrorContext().query_location;
+	return place.IsValid() && place.GetIndex() > SCOPED ? place.GetIndex() - SCOPED : 0;
 }
 
 void NoteScan(ClientContext &context, const TableFunction &scan, const string &schema, const string &relation,
               const string &column) {
 	for (auto &scans : NamedState::Of(context)->scans) {
-		scans.emplace(schema, relation, column, scan.function_info == BEHIND_VIEW);
+		scans.emplace(schema, relation, column, IsBehindView(scan));
 	}
 }
 
 void NoteLookup(ClientContext &context, const EntryLookupInfo &lookup, const string &schema, const string &relation) {
 	auto place = lookup.GetErrorContext().query_location;
-	was_named = !place.IsValid() || place.GetIndex() != NOT_NAMED;
+	last_scope = ScopeOf(lookup);
+	was_named = !place.IsValid() || (place.GetIndex() != NOT_NAMED && last_scope == 0);
 	if (was_named) {
 		NamedState::Note(context, schema, relation);
 	}

@@ -10,8 +10,11 @@ namespace lbx {
 
 // A lookup of our own, which does not count.
 duckdb::EntryLookupInfo UnnamedLookup(const string &relation);
-// Makes the lookups for a view's relations such ones.
-void MarkBehindView(duckdb::QueryNode &query);
+// Makes the lookups for a view's relations such ones. `scope` says whose row policies apply to them (row_policies.hpp).
+void MarkBehindView(duckdb::QueryNode &query, idx_t scope = 0);
+idx_t ScopeOf(const duckdb::EntryLookupInfo &lookup);
+idx_t ScopeOf(const duckdb::TableFunction &scan);
+bool IsBehindView(const duckdb::TableFunction &scan);
 void NoteLookup(ClientContext &context, const duckdb::EntryLookupInfo &lookup, const string &schema, const string &relation);
 // Has a scan remember whether the lookup that found its relation was such a one. Right after that lookup.
 void MarkScan(duckdb::TableFunction &scan);

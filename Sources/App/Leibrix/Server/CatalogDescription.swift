@@ -65,7 +65,10 @@ final class CatalogDescription: Sendable {
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
         let local = localTables.map { $0.name == "tenants" ? quotas.extending(tenants: $0, principals) : $0 }
-        let all = (clusterTables?.extending(local) ?? local).map { $0.name == "policies" ? withCurrentNames($0) : $0 }
+        let policies = PolicyDescription(tenant: tenant, tables: tables, streams: streams)
+        let all = (clusterTables?.extending(local) ?? local).map {
+            $0.name == "policies" ? policies.extending(withCurrentNames($0)) : $0
+        }
         return redacted(all + [SQLServer.visibilityTable(of: all)])
     }
 
@@ -139,7 +142,7 @@ final class CatalogDescription: Sendable {
         var snapshot = CatalogSnapshot(
             database: database, owner: UserRecord.adminName, schemas: ["leibrix"] + catalog.schemas.map(\.name),
             relations: datasets(catalog) + system + described.relations
-                + streamRelations.filter { !hidden.contains($0.name) },
+                + streamRelations(catalog).filter { !hidden.contains($0.name) },
             roles: roles)
         snapshot.databases = [SQLServerConfiguration.firstDatabase: UserRecord.adminName]
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
@@ -154,7 +157,7 @@ final class CatalogDescription: Sendable {
     }
 
     /// Sources and streams are foreign tables, their rows being elsewhere; views hold theirs.
-    private var streamRelations: [CatalogSnapshot.Relation] {
+    private func streamRelations(_ catalog: TableCatalog) -> [CatalogSnapshot.Relation] {
         guard let streams else { return [] }
         return streams.namedObjects.filter { $0.kind != .sink }.map { object in
             var relation = CatalogSnapshot.Relation(
@@ -167,6 +170,7 @@ final class CatalogDescription: Sendable {
             relation.comment(columns: object.comments)
             relation.owner = object.owner
             relation.privileges = object.privileges
+            if let security = catalog.hostViewSecurity[object.name] { relation.rules = .init(security.shown(catalog)) }
             return relation
         }
     }

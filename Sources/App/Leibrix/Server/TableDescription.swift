@@ -27,6 +27,7 @@ struct TableDescription {
         relation.oid = table.id.rawValue
         relation.owner = table.owner
         relation.privileges = table.privileges
+        relation.rules = .init(table.rowSecurity.shown(catalog))
         relation.isWritable = true
         relation.indexes = table.indexes.map { index($0, table) }
         relation.constraints = constraints(table)
@@ -81,6 +82,7 @@ struct TableDescription {
         relation.privileges = view.privileges
         relation.reads = view.reads.map(\.rawValue)
         relation.triggers = view.triggers
+        relation.rules = .init(view.rowSecurity.shown(catalog))
         relation.checkOption = view.checkOption
         relation.comment(columns: view.columnComments)
         relation.assignable = SimpleView(view, in: catalog)?.assignable

@@ -19,6 +19,21 @@ extension CatalogFunctions {
     var privileges: [ScalarFunction] {
         Self.kinds.flatMap { kind, names in Self.forms(names).map { privilege("has_\(kind)_privilege", $0) } }
             + Self.forms(1).map { privilege("pg_has_role", $0) } + [firstAccessList, grants]
+            + [DataType.bigInt, .varchar].map(rowSecurityActive)
+    }
+
+    private func rowSecurityActive(_ relationType: DataType) -> ScalarFunction {
+        strict("row_security_active", [.varchar, relationType], .boolean) { (model, values) throws(LeibrixError) in
+            let relation =
+                if case .string(let name) = values[1] { try model.requiredRelation(name) as DescribedRelation? } else {
+                    model.relation(oid: values[1].number)
+                }
+            guard let relation, relation.rules.hasRowSecurity, let role = try Self.role(values[0], model),
+                !role.isSuperuser
+            else { return false }
+            let isOwner = relation.owner.map { $0 == role.name || role.roles.contains($0) } == true
+            return .boolean(relation.rules.forcesRowSecurity || !isOwner)
+        }
     }
 
     /// The letters of everybody and of the owner on a new object, by its kind.

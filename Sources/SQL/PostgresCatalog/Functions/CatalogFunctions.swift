@@ -250,7 +250,6 @@ struct CatalogFunctions: Sendable {
             return .boolean(schemas.first { schema in alike.contains { $0.schema == schema } } == own.schema)
         }
         functions += constant("pg_relation_is_publishable", [[.bigInt], [.varchar]], .boolean, false)
-        functions += constant("row_security_active", [[.bigInt], [.varchar]], .boolean, false)
         // Bits of CmdType: INSERT 8, UPDATE 4, DELETE 16.
         functions.append(strict("pg_relation_is_updatable", [.bigInt, .boolean], .integer) { model, values in
             model.relation(oid: values[0].number)?.isWritable == true ? 28 : 0

@@ -1,17 +1,53 @@
-// Row policies and the privileges of single columns, which datasets have.
+// Row policies, and the privileges of single columns that datasets have.
 internal import Base
 package import Catalog
 internal import Columnar
 
 extension CatalogSnapshot {
+    /// A row policy, with its conditions as they are shown.
+    package struct Policy: Sendable, Hashable {
+        let command: TablePolicy.Command
+        let roles: Set<String>
+        let isRestrictive: Bool
+        let using: String?
+        var check: String?
+
+        package init(roles: Set<String>, isRestrictive: Bool, condition: String) {
+            (command, self.roles, self.isRestrictive, using) = (.select, roles, isRestrictive, condition)
+        }
+
+        init(_ policy: TablePolicy) {
+            (command, roles, isRestrictive) = (policy.command, policy.roles, policy.isRestrictive)
+            (using, check) = (policy.using?.text, policy.check?.text)
+        }
+
+        /// pg_policy.polcmd
+        var commandLetter: String {
+            switch command {
+            case .all: "*"
+            case .select: "r"
+            case .insert: "a"
+            case .update: "w"
+            case .delete: "d"
+            }
+        }
+    }
+
     package struct DatasetRules: Sendable, Hashable {
         package var hasRowSecurity = false
-        /// By name, with their conditions as they are shown.
-        package var policies: [String: DatasetAccess.Policy] = [:]
+        package var forcesRowSecurity = false
+        /// By name.
+        package var policies: [String: Policy] = [:]
         /// By column: the roles that may read it, but not the whole relation.
         package var columnReaders: [String: [String]] = [:]
 
         package init() {}
+
+        /// Of a table or materialized view.
+        package init(_ security: RowSecurity) {
+            (hasRowSecurity, forcesRowSecurity) = (security.isEnabled, security.isForced)
+            policies = security.policies.mapValues { Policy($0) }
+        }
     }
 }
 
@@ -21,21 +57,23 @@ extension PostgresModel {
         relations.flatMap { relation in
             relation.rules.policies.sorted { $0.key < $1.key }.map { name, policy -> [Value] in
                 let roles = policy.roles.sorted()
-                let condition = Value.string("(\(policy.condition))")
+                let condition = Value.optional(policy.using.map { "(\($0))" })
+                let check = Value.optional(policy.check.map { "(\($0))" })
                 guard shape.name == "pg_policy" else {
                     return shape.row([
                         "schemaname": .string(relation.schema), "tablename": .string(relation.name),
                         "policyname": .string(name), "permissive": policy.isRestrictive ? "RESTRICTIVE" : "PERMISSIVE",
-                        "roles": .list(roles.map { .string($0) }), "cmd": "SELECT", "qual": condition,
+                        "roles": .list(roles.map { .string($0) }), "cmd": .string(policy.command.rawValue),
+                        "qual": condition, "with_check": check,
                     ])
                 }
                 // PUBLIC is 0, and includes all others.
                 let numbers = roles.contains(PrivilegeGrant.everybody) ? [0] : roles.compactMap { role(named: $0)?.oid }
                 return shape.row([
                     "oid": oid(SystemOID.derived("policy", relation.schema, relation.name, name)),
-                    "polname": .string(name), "polrelid": oid(relation.oid), "polcmd": "r",
+                    "polname": .string(name), "polrelid": oid(relation.oid), "polcmd": .string(policy.commandLetter),
                     "polpermissive": .boolean(!policy.isRestrictive), "polroles": .list(numbers.map { oid($0) }),
-                    "polqual": condition,
+                    "polqual": condition, "polwithcheck": check,
                 ])
             }
         }

@@ -48,6 +48,7 @@ extension PostgresModel {
             "reloptions": relation.checkOption.map { .list([.string("check_option=" + $0)]) }
                 ?? (relation.options.isEmpty ? .null : .list(relation.options.map { .string($0) })),
             "relrowsecurity": .boolean(relation.rules.hasRowSecurity),
+            "relforcerowsecurity": .boolean(relation.rules.forcesRowSecurity),
             "relchecks": .integer(Int64(relation.constraints.count { $0.kind == .check })),
         ])
     }

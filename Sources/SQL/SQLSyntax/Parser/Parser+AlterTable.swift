@@ -99,7 +99,10 @@ extension Parser {
             advance()
             let isAll = accept("all")
             return .setTrigger(isAll || accept("user") ? nil : try identifier("a trigger"), isEnabled: word == "enable", withForeignKeys: isAll)
-        default: throw refusal(of: "this form of ALTER TABLE", "There are no rules, row policies or replicas.", at: start)
+        default:
+            throw refusal(
+                of: "this form of ALTER TABLE",
+                "There are no rules or replicas. Set ROW LEVEL SECURITY in a statement of its own.", at: start)
         }
     }
 

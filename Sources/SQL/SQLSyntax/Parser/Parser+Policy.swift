@@ -10,45 +10,52 @@ extension Parser {
         let name = try identifier("a policy").name
         try expect("on")
         var policy = PolicyStatement(
-            tag: "\(verb.uppercased()) POLICY", dataset: try objectName("a dataset"), action: .alter(name))
+            tag: "\(verb.uppercased()) POLICY", relation: try objectName("a table or dataset"), action: .alter(name),
+            isLenient: isLenient)
         if verb == "drop" {
             policy.action = .drop(name, ifExists: isLenient)
             _ = cascade()
         } else if verb == "alter", accept("rename", "to") {
             policy.action = .rename(name, to: try identifier("a policy").name)
         } else {
-            if verb == "create" { policy.action = .create(name, isRestrictive: try policyKind()) }
+            if verb == "create" {
+                let kind = try accept("as") ? expectOne(of: ["permissive", "restrictive"]) : nil
+                policy.action = .create(name, isRestrictive: kind == "restrictive")
+                if accept("for") {
+                    policy.command = try expectOne(of: ["all", "select", "insert", "update", "delete"]).uppercased()
+                }
+            }
             if accept("to") { repeat { policy.roles.append(try identifier("a role")) } while accept(.comma) }
             if accept("using") { policy.condition = text.string(try balanced()) }
-            if isAt("with", "check") { throw refusal(of: "WITH CHECK", "Datasets are read-only.", at: position) }
-            if policy.condition == nil, verb == "create" || policy.roles.isEmpty { throw unexpected(wanted: "USING") }
+            if accept("with", "check") { policy.check = text.string(try balanced()) }
+            if policy.condition == nil, policy.check == nil, verb == "create" || policy.roles.isEmpty {
+                throw unexpected(wanted: "USING")
+            }
         }
         try expectEnd()
         return policy
     }
 
-    /// [AS PERMISSIVE | RESTRICTIVE] [FOR ALL | SELECT]; true for a restrictive one.
-    private mutating func policyKind() throws(LeibrixError) -> Bool {
-        let kind = try accept("as") ? expectOne(of: ["permissive", "restrictive"]) : nil
-        if accept("for"), !accept("all"), !accept("select") {
-            throw refusal(of: "a policy for changes", "Datasets are read-only: write FOR SELECT.", at: position)
-        }
-        return kind == "restrictive"
-    }
-
-    /// DATASET | TABLE name ENABLE | DISABLE ROW LEVEL SECURITY
+    /// DATASET | TABLE | MIRROR | MATERIALIZED VIEW name ENABLE | DISABLE | [NO] FORCE ROW LEVEL SECURITY [, …]
     private mutating func rowSecurity() throws(LeibrixError) -> PolicyStatement? {
         var reader = self
-        guard isAt("dataset") || isAt("table") else { return nil }
-        reader.advance()
-        guard let name = try? reader.objectName("a dataset") else { return nil }
-        let enables = reader.accept("enable", "row")
-        guard enables || reader.accept("disable", "row") else { return nil }
-        let tag = "ALTER \(text.lowered(token).uppercased())"
+        let isView = reader.accept("materialized", "view")
+        guard isView || reader.accept("dataset") || reader.accept("table") || reader.accept("mirror"),
+            let isLenient = try? reader.ifExists(), let name = try? reader.tableName(),
+            ["enable", "disable", "force"].contains(where: { reader.isAt($0, "row") }) || reader.isAt("no", "force")
+        else { return nil }
+        let tag = "ALTER \(isView ? "MATERIALIZED VIEW" : text.lowered(token).uppercased())"
         self = reader
-        try expect("level")
-        try expect("security")
+        var (isEnabled, isForced): (Bool?, Bool?) = (nil, nil)
+        repeat {
+            let word = try expectOne(of: ["enable", "disable", "force", "no"])
+            if word == "no" { try expect("force") }
+            if word == "no" || word == "force" { isForced = word == "force" } else { isEnabled = word == "enable" }
+            for word in ["row", "level", "security"] { try expect(word) }
+        } while accept(.comma)
         try expectEnd()
-        return PolicyStatement(tag: tag, dataset: name, action: .setRowSecurity(enables))
+        return PolicyStatement(
+            tag: tag, relation: name, action: .setRowSecurity(isEnabled: isEnabled, isForced: isForced),
+            isLenient: isLenient)
     }
 }

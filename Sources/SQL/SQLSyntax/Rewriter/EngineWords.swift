@@ -99,7 +99,9 @@ package enum EngineWords {
 
     /// has_table_privilege(table, privilege) and its kin, before whose arguments the user belongs.
     package static func asksOfUser(_ function: String, count: @autoclosure () -> Int) -> Bool {
-        (function == "pg_has_role" || function.hasPrefix("has_") && function.hasSuffix("_privilege")) && count() == (function == "has_column_privilege" ? 3 : 2)
+        if function == "row_security_active" { return count() == 1 }
+        return (function == "pg_has_role" || function.hasPrefix("has_") && function.hasSuffix("_privilege"))
+            && count() == (function == "has_column_privilege" ? 3 : 2)
     }
 
     /// One of `settingCalls`. nil where not all of its `count` arguments are constants.

@@ -6,13 +6,18 @@ internal import TableEngine
 
 extension AccessHandler {
     func perform(_ statement: PolicyStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
-        guard let dataset = try dataset(statement.dataset) else {
-            guard try context.names.lookup(statement.dataset) != nil else {
-                throw try context.names.missing(statement.dataset, wanted: "dataset")
-            }
+        guard let dataset = try dataset(statement.relation) else {
+            return try await TablePolicyHandler(context).perform(statement, parsed)
+        }
+        guard statement.check == nil, ["ALL", "SELECT"].contains(statement.command) else {
             throw LeibrixError(
-                .notSupported, "row policies are supported only on datasets", hint: "Grant a view of the rows instead.",
-                position: statement.dataset.position)
+                .notSupported, "a policy for changes is not supported on a dataset",
+                hint: "Datasets are read-only: write FOR SELECT and USING.")
+        }
+        if case .setRowSecurity(_, isForced: .some) = statement.action {
+            throw LeibrixError(
+                .notSupported, "FORCE ROW LEVEL SECURITY is not supported on a dataset",
+                hint: "A dataset has no owner: its policies apply to all but administrators.")
         }
         try requireAdministrator(statement.tag, on: dataset)
         let roles = Set(try roles(statement.roles))
@@ -31,12 +36,7 @@ extension AccessHandler {
 
     /// The condition as it is stored, once the engine has planned it.
     private func checked(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> PolicyBinder.Bound {
-        guard written.utf8.count <= DatasetAccess.conditionBytesMax else {
-            throw LeibrixError(
-                .limitExceeded, "a policy's condition has at most \(DatasetAccess.conditionBytesMax) bytes",
-                hint: "Keep long lists in a table or dataset, and read it in a subquery.")
-        }
-        let bound = try await PolicyBinder(context).bind(written, on: spec)
+        let bound = try await PolicyBinder(context).bind(written, on: spec.qualifiedName.name)
         var policy = DatasetAccess.Policy(roles: [], isRestrictive: false, condition: bound.condition)
         policy.dependencies = bound.dependencies
         let condition = PolicyText(policy, on: spec.qualifiedName, context.tableCatalog)
@@ -61,9 +61,7 @@ extension AccessHandler {
             _ = try await context.planner.enginePlan(
                 context.server.parsed.parse("\(query) WHERE (\(portable))"), [], tag: "SELECT")
         } catch  where error.message.contains("lbx_policy") {
-            throw LeibrixError(
-                .typeMismatch, "argument of POLICY must be type boolean", hint: "Write a condition, as in WHERE.",
-                sqlState: "42804")
+            throw .policyNotBoolean
         } catch {
             var error = context.planner.explained(error)
             error.position = nil
@@ -93,7 +91,7 @@ extension DatasetAccess {
             try add(policy, name)
         case .rename(let name, let new): try add(remove(name), new)
         case .drop(let name, _): _ = try remove(name)
-        case .setRowSecurity(let isOn): rowSecurity = isOn
+        case .setRowSecurity(let isOn, _): rowSecurity = isOn
         }
     }
 
@@ -111,5 +109,13 @@ extension DatasetAccess {
     private mutating func remove(_ name: String) throws(LeibrixError) -> Policy {
         if let policy = policies.removeValue(forKey: name) { return policy }
         throw LeibrixError(.undefinedObject, "policy \"\(name)\" does not exist", hint: "leibrix.policies lists them.")
+    }
+}
+
+extension LeibrixError {
+    static var policyNotBoolean: LeibrixError {
+        LeibrixError(
+            .typeMismatch, "argument of POLICY must be type boolean", hint: "Write a condition, as in WHERE.",
+            sqlState: "42804")
     }
 }

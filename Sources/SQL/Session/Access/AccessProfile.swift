@@ -4,18 +4,25 @@ internal import Catalog
 internal import DuckDBKit
 internal import SQLSyntax
 
-/// What a user's grants and row policies make of the datasets. The session's values stand in the conditions as
-/// constants, so users who see the same rows and columns share plans and cached results.
+/// What a user's grants and row policies make of datasets and tables. The session's values stand in the conditions
+/// as constants, so users who see the same rows and columns share plans and cached results.
 struct AccessProfile: Sendable {
     var policies: [RowPolicy] = []
     /// Empty for a user who reads everything.
     var key = ""
     /// A condition calls now() or the like.
     var isVolatile = false
+    var tables = TablePolicies.unrestricted
 
     init() {}
 
     init(_ context: StatementContext) {
+        tables = TablePolicies.of(context)
+        if tables !== TablePolicies.unrestricted {
+            (policies, isVolatile) = (tables.entries(context), tables.isVolatile)
+            // Plans of changes also hold the policies for INSERT, UPDATE and DELETE.
+            key = (policies.map(\.key) + tables.own.map(\.signature)).joined()
+        }
         let restricted = context.user.isAdministrator ? [] : context.datasetDirectory.restricted
         guard !restricted.isEmpty else { return }
         let (roles, loginRoles) = (context.privileges.roles, context.privileges.loginRoles)
@@ -40,27 +47,32 @@ struct AccessProfile: Sendable {
     }
 
     mutating func add(_ condition: String, on spec: DatasetSpec, _ context: StatementContext) throws(LeibrixError) {
-        let text = try SQLText(condition)
-        let rewritten = try text.forEngine(database: context.server.configuration.database)
-        guard rewritten.parameters.isEmpty, rewritten.references.allSatisfy({ Self.sql($0, context) != nil }) else {
+        let sql = try Self.rewritten(condition, context).assemble { Self.sql($0, context) ?? "NULL" }.sql
+        policies.append(RowPolicy(schema: spec.relationPath.schema, name: spec.relationPath.name, condition: sql))
+        key += JSON(names: ["rows", spec.name, sql]).text()
+        isVolatile = isVolatile || Self.isVolatile(sql, context)
+    }
+
+    static func rewritten(_ condition: String, _ context: StatementContext) throws(LeibrixError) -> RewrittenSQL {
+        let rewritten = try SQLText(condition).forEngine(database: context.server.configuration.database)
+        guard rewritten.parameters.isEmpty, rewritten.references.allSatisfy({ sql($0, context) != nil }) else {
             throw LeibrixError(
                 .notSupported, "a policy cannot use parameters or this state of a session",
                 hint: "Use current_user, session_user and current_setting('name').")
         }
-        let sql = rewritten.assemble { Self.sql($0, context) ?? "NULL" }.sql
-        policies.append(RowPolicy(schema: spec.relationPath.schema, name: spec.relationPath.name, condition: sql))
-        key += JSON(names: ["rows", spec.name, sql]).text()
-        let names = Set(((try? SQLText(sql)).map { engine in engine.tokens.compactMap { engine.name($0) } }) ?? [])
-        // Catalog functions such as pg_has_role answer by the roles of the moment.
-        if names.contains(where: {
+        return rewritten
+    }
+
+    /// Catalog functions such as pg_has_role answer by the roles of the moment.
+    static func isVolatile(_ sql: String, _ context: StatementContext) -> Bool {
+        let names = (try? SQLText(sql)).map { engine in engine.tokens.compactMap { engine.name($0) } } ?? []
+        return names.contains {
             context.server.volatileNames.contains($0) || $0.hasPrefix("pg_") || $0.hasPrefix("local")
-        }) {
-            isVolatile = true
         }
     }
 
     /// A setting that is not set is NULL, which hides rows.
-    private static func sql(_ reference: SessionReference, _ context: StatementContext) -> String? {
+    static func sql(_ reference: SessionReference, _ context: StatementContext) -> String? {
         switch reference {
         case .currentUser: sqlString(context.user.name)
         case .sessionUser: sqlString(context.login.name)

@@ -30,7 +30,8 @@ final class ClaimsGuard: Sendable {
         let catalog = server.tables?.catalog ?? TableCatalog()
         let policies = (server.datasets?.directory.all ?? []).flatMap { $0.spec.access.policies.values }
         let texts = policies.map(\.condition) + catalog.views.map(\.definition) + catalog.functions.map(\.body)
-        let isRead = texts.contains(where: Self.mayReadClaims)
+        let ofTables = SecuredRelation.all(catalog) { _ in nil }.flatMap(\.security.policies.values)
+        let isRead = (texts + ofTables.flatMap(\.conditions).map(\.text)).contains(where: Self.mayReadClaims)
         known.withLock { $0 = (versions, isRead) }
         return isRead
     }

@@ -14,10 +14,16 @@ struct PolicyBinder: StatementWork {
 
     let context: StatementContext
 
-    func bind(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> Bound {
+    /// `own` is the name of the policy's relation, without its schema.
+    func bind(_ written: String, on own: String) async throws(LeibrixError) -> Bound {
+        guard written.utf8.count <= DatasetAccess.conditionBytesMax else {
+            throw LeibrixError(
+                .limitExceeded, "a policy's condition has at most \(DatasetAccess.conditionBytesMax) bytes",
+                hint: "Keep long lists in a table or dataset, and read it in a subquery.")
+        }
         let resolver = RelationResolver(context)
         let qualified = try SQLText(written).qualifying { resolver.resolve(nil, $0)?.schema }
-        var bound = try await bind(stored: qualified, on: spec)
+        var bound = try await bind(stored: qualified, on: own)
         // Planning the condition reports what is missing.
         bound.dependencies.removeAll { $0.kind == .relation && $0.id == nil }
         if let temporary = bound.dependencies.first(where: { $0.schema.hasPrefix("pg_temp") }) {
@@ -34,7 +40,7 @@ struct PolicyBinder: StatementWork {
         for spec in context.datasetDirectory.all.map(\.spec) where !spec.isShard {
             var found: [String: Bound] = [:]
             for policy in spec.access.policies.values where policy.dependencies == nil {
-                found[policy.condition] = try await bind(stored: policy.condition, on: spec)
+                found[policy.condition] = try await bind(stored: policy.condition, on: spec.qualifiedName.name)
             }
             guard !found.isEmpty else { continue }
             try await context.server.datasets?.changeAccess(spec.name) { [found] access in
@@ -47,7 +53,7 @@ struct PolicyBinder: StatementWork {
         }
     }
 
-    private func bind(stored: String, on spec: DatasetSpec) async throws(LeibrixError) -> Bound {
+    private func bind(stored: String, on own: String) async throws(LeibrixError) -> Bound {
         let server = context.server
         let condition = try SQLText(stored).qualifying { name in
             if server.relationNumbers("pg_catalog", name) != nil { return "pg_catalog" }
@@ -59,7 +65,7 @@ struct PolicyBinder: StatementWork {
             guard !dependencies.contains(where: { ($0.schema, $0.name) == (schema, name) }),
                 var dependency = await relation(schema, name, in: text)
             else { continue }
-            let reads = try PolicyReads(condition, relation: name, dataset: spec.qualifiedName.name)
+            let reads = try PolicyReads(condition, relation: name, dataset: own)
             dependency.columns = dependency.columns?.filter { reads.mayRead($0.name) }
             dependencies.append(dependency)
         }

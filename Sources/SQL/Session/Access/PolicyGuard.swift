@@ -4,22 +4,27 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import SQLSyntax
+internal import StreamHost
 
 struct PolicyGuard: StatementWork {
     private struct Entry {
-        let spec: DatasetSpec
+        let relation: DatasetName
+        let kind: String
         let name: String
         let policy: DatasetAccess.Policy
+        /// For a policy of a table or materialized view, which has an entry for each condition.
+        var condition: TablePolicy.Condition?
 
-        var dependencies: [PolicyDependency] { policy.dependencies ?? [] }
+        var dependencies: [PolicyDependency] { (policy.dependencies ?? []) + [condition?.own].compactMap(\.self) }
 
-        func text(_ catalog: TableCatalog) -> PolicyText { PolicyText(policy, on: spec.qualifiedName, catalog) }
+        func text(_ catalog: TableCatalog) -> PolicyText { PolicyText(policy, on: relation, catalog) }
 
         func refusal(_ action: String, _ what: String) -> LeibrixError {
             LeibrixError(
                 .objectInUse, "cannot \(action) \(what) because a policy depends on it",
-                detail: "policy \(name) on dataset \(spec.qualifiedName) depends on \(what)",
-                hint: "An administrator must ALTER or DROP the policy first. CASCADE does not drop policies.",
+                detail: "policy \(name) on \(kind) \(relation) depends on \(what)",
+                hint: "\(condition == nil ? "An administrator" : "Its owner") must ALTER or DROP the policy first. "
+                    + "CASCADE does not drop policies.",
                 sqlState: "2BP01")
         }
     }
@@ -27,10 +32,30 @@ struct PolicyGuard: StatementWork {
     let context: StatementContext
 
     /// With what the transaction has changed.
-    private var entries: [Entry] {
+    private var entries: [Entry] { datasetEntries + tableEntries }
+
+    private var datasetEntries: [Entry] {
         context.datasetDirectory.all.filter { !$0.spec.isShard }.flatMap { record in
             let access = (try? AccessHandler(context).access(of: record)) ?? record.spec.access
-            return access.policies.sorted { $0.key < $1.key }.map { Entry(spec: record.spec, name: $0, policy: $1) }
+            return access.policies.sorted { $0.key < $1.key }.map {
+                Entry(relation: record.spec.qualifiedName, kind: "dataset", name: $0, policy: $1)
+            }
+        }
+    }
+
+    private var tableEntries: [Entry] {
+        let relations = SecuredRelation.all(context.tableCatalog) { context.server.streams?.object($0) }.filter {
+            $0.id != nil || !$0.owner.isEmpty && context.work.views.dropped[$0.name.name] == nil
+        }
+        return relations.flatMap { relation in
+            relation.security.policies.sorted { $0.key < $1.key }.flatMap { name, policy in
+                policy.conditions.map { condition in
+                    var stored = DatasetAccess.Policy(roles: [], isRestrictive: false, condition: condition.text)
+                    stored.dependencies = condition.dependencies
+                    return Entry(
+                        relation: relation.name, kind: relation.kind, name: name, policy: stored, condition: condition)
+                }
+            }
         }
     }
 
@@ -58,20 +83,23 @@ struct PolicyGuard: StatementWork {
                 }
                 if others[1] > others[0] { throw entry.refusal("overload", dependency.title) }
             }
+            if let condition = entry.condition, condition.current(after) == nil, condition.current(before) != nil {
+                throw entry.refusal("rename", condition.own.title)
+            }
         }
     }
 
-    /// Before a drop that takes streams or datasets along, which no rollback brings back. The policies of datasets in
-    /// `schemas` go with them.
+    /// Before a drop that takes streams or datasets along, which no rollback brings back. The policies of what is
+    /// dropped, and of all in `schemas`, go with it.
     func refuse(dropOf ids: [TableID], schemas: Set<String> = []) throws(LeibrixError) {
-        let entries = entries.filter { !schemas.contains($0.spec.qualifiedName.schema) }
+        let entries = entries.filter { !schemas.contains($0.relation.schema) }
         guard !entries.isEmpty else { return }
         let catalog = context.tableCatalog
         var (gone, open) = (Set(ids), ids)
         while let id = open.popLast() {
             open += catalog.views.filter { $0.reads.contains(id) && gone.insert($0.id).inserted }.map(\.id)
         }
-        for entry in entries {
+        for entry in entries where entry.condition?.own.id.map(gone.contains) != true {
             let lost = entry.dependencies.first { dependency in
                 guard let id = dependency.id else { return false }
                 let schema = catalog.function(id)?.schema ?? catalog.type(id)?.schema
@@ -85,12 +113,12 @@ struct PolicyGuard: StatementWork {
     }
 
     func refuse(dropOf dataset: DatasetName) throws(LeibrixError) {
-        let reader = entries.first { $0.spec.qualifiedName != dataset && datasets(readBy: $0).contains(dataset) }
+        let reader = entries.first { $0.relation != dataset && datasets(readBy: $0).contains(dataset) }
         if let reader { throw reader.refusal("drop", "dataset \(dataset)") }
     }
 
     func refuse(dropOfStreams names: [String]) throws(LeibrixError) {
-        for entry in entries {
+        for entry in entries where entry.condition?.own.kind != .stream || !names.contains(entry.relation.name) {
             guard let lost = entry.dependencies.first(where: { $0.kind == .stream && names.contains($0.name) }) else {
                 continue
             }
@@ -111,7 +139,7 @@ struct PolicyGuard: StatementWork {
         var changes: [AccessChange] = []
         for entry in entries {
             var policy = entry.policy
-            let isOwn = entry.spec.qualifiedName == old
+            let isOwn = entry.condition == nil && entry.relation == old
             if isOwn { policy.condition = try requalified(entry, as: new) }
             for (place, dependency) in entry.dependencies.enumerated()
             where dependency.kind == .dataset && dependency.path.key.lowercased() == old.key.lowercased() {
@@ -121,9 +149,11 @@ struct PolicyGuard: StatementWork {
                 policy.dependencies?[place].name = new.name
             }
             guard policy != entry.policy else { continue }
+            // No commit changes both the dataset's record and the tables' catalog.
+            guard entry.condition == nil else { throw entry.refusal("rename", "dataset \(old)") }
             let (name, before, after) = (entry.name, entry.policy, policy)
             changes.append(
-                AccessChange(dataset: isOwn ? new.key : entry.spec.name) { access in
+                AccessChange(dataset: isOwn ? new.key : entry.relation.key) { access in
                     guard access.policies[name]?.condition == before.condition else { return }
                     access.policies[name]?.condition = after.condition
                     access.policies[name]?.dependencies = after.dependencies
@@ -134,7 +164,7 @@ struct PolicyGuard: StatementWork {
 
     /// A condition with its own dataset's new name before columns.
     private func requalified(_ entry: Entry, as new: DatasetName) throws(LeibrixError) -> String {
-        let (text, old) = (try SQLText(entry.policy.condition), entry.spec.qualifiedName)
+        let (text, old) = (try SQLText(entry.policy.condition), entry.relation)
         let mentions = text.columnMentions().filter { $0.relation?.lowercased() == old.name.lowercased() }
         guard !mentions.isEmpty else { return entry.policy.condition }
         let names = [old.name.lowercased(), new.name.lowercased()]

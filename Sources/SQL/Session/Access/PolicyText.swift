@@ -32,11 +32,15 @@ package struct PolicyText {
     func enforced(named name: String, _ directory: DatasetDirectory) -> String {
         for dependency in dependencies {
             guard let lost = loss(of: dependency) ?? Self.loss(of: dependency, in: directory) else { continue }
-            // Nobody can create a relation in this schema. The error shows its name up to the first space or dot.
-            let reason = String("policy \(name) lacks \(lost)".map { $0.isLetter || $0.isNumber ? $0 : "_" })
-            return "EXISTS (SELECT 1 FROM leibrix.\(sqlIdentifier(reason)))"
+            return Self.failure(of: name, lacking: lost)
         }
         return (try? translated(forEngine: true)) ?? "false"
+    }
+
+    /// Nobody can create a relation in this schema. The error shows its name up to the first space or dot.
+    static func failure(of name: String, lacking lost: String) -> String {
+        let reason = String("policy \(name) lacks \(lost)".map { $0.isLetter || $0.isNumber ? $0 : "_" })
+        return "EXISTS (SELECT 1 FROM leibrix.\(sqlIdentifier(reason)))"
     }
 
     /// The part of a dependency that the catalog lacks, in words. nil if the condition can still use it.

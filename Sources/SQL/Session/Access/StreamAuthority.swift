@@ -10,10 +10,15 @@ struct StreamAuthority: Sendable {
     let principals: PrincipalDirectory
     let datasets: (any DatasetAdministration)?
     let tables: TableEngine?
+    /// Weak: the host keeps this.
+    weak let host: StreamHost?
 
     /// Who lacks which privilege, in words. `inputs` are the sources, streams and lookup tables that it reads.
     func missingPrivilege(of stream: StreamObject, inputs: [StreamObject]) -> String? {
         let catalog = tables?.catalog ?? TableCatalog()
+        if let (role, relation) = policies(catalog)?.restriction(running: stream) {
+            return "\(role) is restricted by the row policies of \(relation.title)"
+        }
         // The stream behind a view of the catalog also reads what is behind other views, which their owners answer for.
         let view = stream.backedView.flatMap(catalog.view)
         let owner = view?.owner ?? stream.owner
@@ -40,10 +45,16 @@ struct StreamAuthority: Sendable {
     /// For a subscription, which never ends by itself: whether its user may still read the stream.
     func allowsReading(_ stream: StreamObject, user: String, roles: Set<String>) -> Bool {
         if principals.user(user)?.isAdministrator == true { return true }
-        guard let catalog = tables?.catalog, let view = stream.backedView.flatMap(catalog.asTable) else {
+        let catalog = tables?.catalog
+        if catalog.flatMap(policies)?.restriction(reading: stream, roles: roles) != nil { return false }
+        guard let catalog, let view = stream.backedView.flatMap(catalog.asTable) else {
             return Need(stream).isMet(by: roles)
         }
         return view.owner == user || Need.of([.select], on: view, catalog).allSatisfy { $0.isMet(by: roles) }
+    }
+
+    private func policies(_ catalog: TableCatalog) -> StreamPolicies? {
+        StreamPolicies(catalog, principals) { host?.object($0) }
     }
 }
 

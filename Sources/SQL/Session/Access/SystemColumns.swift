@@ -100,7 +100,7 @@ struct SystemColumns: Sendable {
                 stream position operator rows_in emitted filtered late buffered rows_out failed last_error state_bytes
                 state_keys dropped busy_ms
                 """),
-        "policies": .init(all: "tenant dataset policy permissive roles condition enabled"),
+        "policies": .init(all: "tenant dataset policy permissive roles condition enabled command with_check"),
         "queries": .init(
             .session,
             all: """

@@ -168,6 +168,7 @@ struct AdministrationHandler: StatementWork {
             guard name.name != context.user.name else {
                 throw LeibrixError(.objectInUse, "current user cannot be dropped", hint: "Connect as another administrator.", position: name.position)
             }
+            try await TablePolicyHandler(context).reconcileHostViews()
             var object = context.tableCatalog.object(of: name.name)
             // What the transaction has dropped is still there for others.
             let gone = object == nil ? context.server.tables?.catalog.object(of: name.name) : nil

@@ -32,11 +32,13 @@ extension ChangeHandler {
         let view = try insteadOf(change)
         var table = if let own = source ?? view { own } else { try PartitionHandler(context).writtenTable(change.target.name, change.command) }
         table.checks += viewChecks
+        let policies = try ChangePolicies(change, of: table, parsed.text, context)
+        if let policies { table = policies.applied(to: table, change.firstKind) }
         let isInstead = table.isInstead(change.command)
         var writer = changeText(table, change.target, parsed)
         writer.isOfView = isInstead
         if !isInstead { writer.nameOthers(of: change, context.planner.namespace) }
-        let planner = ChangePlanner(context: context, parsed: parsed, types: types, writer: writer)
+        let planner = ChangePlanner(context: context, parsed: parsed, types: types, writer: writer, policies: policies)
         var steps: [ChangeStep] = []
         var conflict: ConflictPlan?
         var drawn: DrawnSource?
@@ -72,7 +74,8 @@ extension ChangeHandler {
         return ChangePlan(
             parsed: parsed, text: text, clientTypes: types, statement: change, table: table, version: version, steps: steps, conflict: conflict,
             returningPlan: returningPlan, refits: refits, drawn: drawn,
-            dependence: RowDependence(change, parsed.text, table, context.tableCatalog), returned: returned)
+            dependence: RowDependence(change, parsed.text, table, context.tableCatalog), returned: returned,
+            policies: policies)
     }
 
     /// Of a change that could not be analyzed as a whole.
@@ -103,13 +106,16 @@ struct ChangePlanner {
     let parsed: ParsedQuery
     let types: [DataType?]
     let writer: ChangeText
+    /// Needed for rows of another kind than those whose policies the table has among its checks.
+    var policies: ChangePolicies?
 
     var table: TableDefinition { writer.table }
 
-    func described(_ parts: [TextPart], tag: String) async throws(LeibrixError) -> EnginePlan {
+    func described(_ parts: [TextPart], tag: String, scope: RowScope? = nil) async throws(LeibrixError) -> EnginePlan {
         let composed = try parsed.text.forEngine(parts, database: context.server.configuration.database)
         do throws(LeibrixError) {
-            return try await context.planner.enginePlan(parsed, types, composed: composed, tag: tag)
+            return try await context.planner.reading(scope ?? .reader).enginePlan(
+                parsed, types, composed: composed, tag: tag)
         } catch {
             throw error.inAssignment(table)
         }
@@ -142,7 +148,7 @@ struct ChangePlanner {
         guard let conflict = insert.conflict else { return nil }
         var plan = ConflictPlan(indexes: try arbiters(conflict))
         guard case .update(let assignments, let condition) = conflict.action else { return plan }
-        let first = highestParameter + 1
+        let (first, writer) = (highestParameter + 1, checking(.update))
         let row = table.columns.map { DataType.Field($0.name, $0.type) }
         plan.existingParameter = first
         plan.excludedParameter = first + 1
@@ -155,7 +161,7 @@ struct ChangePlanner {
         let (parts, columns) = try writer.update(
             assignments, with: insert.with, from: from, condition: condition.map { [.text(" WHERE "), .source($0)] } ?? [], returning: nil)
         let described = try await described(parts, tag: "INSERT")
-        let checks = writer.needsWholeRow(nil) ? table.checks : []
+        let checks = writer.needsWholeRow(nil) ? writer.table.checks : []
         plan.update = ChangeStep(kind: .update, plan: described, columns: columns, checks: checks, returning: 0)
         return plan
     }
@@ -215,7 +221,7 @@ struct ChangePlanner {
         let (parts, columns) = try writer.update(
             update.assignments, with: update.with, from: writer.sources(update.from), condition: writer.filter(update.condition),
             returning: update.returning)
-        let plan = try await described(parts, tag: "UPDATE")
+        let plan = try await described(parts, tag: "UPDATE", scope: policies?.scope(.update))
         let checks = writer.needsWholeRow(update.returning) ? table.checks : []
         return ChangeStep(
             kind: .update, plan: plan, columns: columns, checks: checks, returning: returned(plan, before: 1 + columns.count + checks.count))
@@ -224,7 +230,7 @@ struct ChangePlanner {
     func delete(_ delete: DeleteStatement) async throws(LeibrixError) -> ChangeStep {
         let parts = try writer.delete(
             with: delete.with, from: writer.sources(delete.using), condition: writer.filter(delete.condition), returning: delete.returning)
-        let plan = try await described(parts, tag: "DELETE")
+        let plan = try await described(parts, tag: "DELETE", scope: policies?.scope(.delete))
         return ChangeStep(kind: .delete, plan: plan, columns: [], checks: [], returning: returned(plan, before: 1))
     }
 }

@@ -25,9 +25,10 @@ struct ChangeHandler: StatementWork {
         return SQLExecution(columns: plan.returned ?? [], batches: result.returned, tag: Self.tag(plan.statement, result.rows), notices: context.takeFunctionNotices())
     }
 
-    /// The plan, made again if definitions have changed since.
+    /// The plan, made again if definitions or the user's policies have changed since.
     private func current(_ plan: ChangePlan) async throws(LeibrixError) -> ChangePlan {
-        guard plan.version != context.planVersion else { return plan }
+        let hasSamePolicies = plan.policies?.rules.signature == context.rowRules(on: plan.table.id)?.signature
+        guard plan.version != context.planVersion || !hasSamePolicies else { return plan }
         let made = try await makeChangePlan(plan.parsed, plan.text, plan.clientTypes, plan.statement, viewChecks: plan.table.checks.filter(\.isOfView))
         guard made.returned == plan.returned, made.parameterTypes == plan.parameterTypes else {
             throw LeibrixError(
@@ -73,6 +74,7 @@ struct ChangeHandler: StatementWork {
         var skipped: [PlacedRow] = []
         let (firing, command) = (TriggerFiring(context), tables.command)
         func write(_ step: ChangeStep, _ batches: [Batch]) async throws(LeibrixError) -> WriteOutcome {
+            try await plan.policies?.requireMergeable(step, batches, run, context, control)
             for portion in firing.portions(step, batches, plan.table) {
                 let left = try await firing.firingBefore(step, portion, plan, parameters, tables, control)
                 tables.noteCalls(since: command)
@@ -129,6 +131,8 @@ struct ChangeHandler: StatementWork {
     ) async throws(LeibrixError) -> WriteOutcome {
         guard let step = conflict.update else { return .done }
         let pairs = try existing(rows, conflict, run)
+        // Before SET and WHERE, whose errors could show a hidden row.
+        try await plan.policies?.require(pairs.map(\.row), of: plan.table, for: [.update, .select], context, control)
         let names = plan.table.columns.map(\.name)
         var next = 0
         while next < pairs.count {

@@ -71,6 +71,8 @@ final class ChangePlan: Sendable {
     let drawn: DrawnSource?
     /// Where rows must be computed and written one at a time.
     let dependence: RowDependence?
+    /// nil where no row policy restricts the user.
+    let policies: ChangePolicies?
     /// All queries of it.
     let plans: [EnginePlan]
     let parameterTypes: [DataType]
@@ -81,7 +83,7 @@ final class ChangePlan: Sendable {
         parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], statement: ChangeStatement, table: TableDefinition,
         version: PlanVersion, steps: [ChangeStep], conflict: ConflictPlan? = nil, returningPlan: ReturningPlan? = nil,
         refits: [ChangeStep.Kind: RefitPlan] = [:], drawn: DrawnSource? = nil, dependence: RowDependence? = nil,
-        returned: [ResultColumn]?
+        returned: [ResultColumn]?, policies: ChangePolicies? = nil
     ) {
         self.parsed = parsed
         self.text = text
@@ -96,6 +98,7 @@ final class ChangePlan: Sendable {
         self.drawn = drawn
         self.dependence = dependence
         self.returned = returned
+        self.policies = policies
         plans = steps.map(\.plan) + [conflict?.update?.plan, returningPlan?.plan, drawn?.plan].compactMap { $0 } + refits.values.map(\.step.plan)
         let own = [conflict?.existingParameter, conflict?.excludedParameter, returningPlan?.parameter, drawn?.parameter]
         parameterTypes = Self.parameterTypes(plans, clientTypes, own: own + refits.values.map { Optional($0.parameter) })

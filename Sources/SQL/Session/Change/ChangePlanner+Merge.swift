@@ -45,8 +45,9 @@ extension ChangePlanner {
                 let plan = try await described(writer.delete(with: merge.with, from: from, condition: condition, returning: nil), tag: "MERGE")
                 steps.append(ChangeStep(kind: .delete, plan: plan, columns: [], checks: [], returning: 0, isOnce: true))
             case .update(let assignments):
+                let writer = checking(.update)
                 let (parts, columns) = try writer.update(assignments, with: merge.with, from: from, condition: condition, returning: nil)
-                let checks = writer.needsWholeRow(nil) ? table.checks : []
+                let checks = writer.needsWholeRow(nil) ? writer.table.checks : []
                 steps.append(
                     ChangeStep(
                         kind: .update, plan: try await described(parts, tag: "MERGE"), columns: columns, checks: checks, returning: 0, isOnce: true))

@@ -186,15 +186,21 @@ struct ChangeRun: Sendable {
 
     // MARK: Constraints of a row
 
-    /// NOT NULL and CHECK, with the row in the error's detail.
+    /// Row policies, then NOT NULL and CHECK with the row in the error's detail.
     private func verify(_ step: ChangeStep, _ batch: Batch) throws(LeibrixError) {
+        for (index, check) in step.checks.enumerated() where check.isOfPolicy {
+            for row in 0..<batch.rowCount where batch.value(row: row, column: step.firstCheck + index) != .boolean(true)
+            {
+                throw .policyViolated(check, table)
+            }
+        }
         for (index, place) in step.columns.enumerated() where place < table.columns.count && table.columns[place].isNotNull && batch.columns[step.firstValue + index].hasNulls {
             let column = batch.columns[step.firstValue + index]
             if let row = (0..<batch.rowCount).first(where: { !column.isValid($0) }) {
                 throw .nullValue(table.columns[place], table, row: self.row(step, batch, row))
             }
         }
-        for (index, check) in step.checks.enumerated() {
+        for (index, check) in step.checks.enumerated() where !check.isOfPolicy {
             for row in 0..<batch.rowCount where batch.value(row: row, column: step.firstCheck + index) == .boolean(false) {
                 throw .checkViolated(check, table, row: self.row(step, batch, row))
             }

@@ -7,7 +7,7 @@ internal import SQLSyntax
 
 /// Writes the queries of one change.
 struct ChangeText {
-    let table: TableDefinition
+    var table: TableDefinition
     let target: ChangeTarget
     let text: SQLText
     /// Of a partition: which rows of its table are meant.
@@ -95,7 +95,10 @@ struct ChangeText {
     func withChecks(_ parts: [TextPart]) throws(LeibrixError) -> [TextPart] {
         guard !table.checks.isEmpty else { return parts }
         var checks: [String] = []
-        for (index, check) in table.checks.enumerated() { checks.append("CAST((\(rewritten(check.sql))) AS BOOLEAN) AS lbx_check\(index)") }
+        for (index, check) in table.checks.enumerated() {
+            checks.append(
+                "CAST((\(check.isOfPolicy ? check.sql : rewritten(check.sql))) AS BOOLEAN) AS lbx_check\(index)")
+        }
         return [.text("SELECT *, \(checks.joined(separator: ", ")) FROM (")] + parts + [.text(") AS \(quoted(table.name))")]
     }
 

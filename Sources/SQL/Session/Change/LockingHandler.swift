@@ -87,7 +87,8 @@ struct LockingHandler: StatementWork {
         }
         return try await context.planner.analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in
             let composed = try engineText(parsed.text, query, rowIDs, more: 0)
-            let plan = try await context.planner.enginePlan(parsed, types, composed: composed, tag: "SELECT")
+            let plan = try await context.planner.reading(.target(targets.map(\.table), [.update, .select]))
+                .enginePlan(parsed, types, composed: composed, tag: "SELECT")
             return LockingPlan(
                 parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: rowIDs,
                 types: context.tableCatalog.types)
@@ -127,7 +128,8 @@ struct LockingHandler: StatementWork {
             let before = count(batches)
             let composed = try engineText(plan.parsed.text, plan.query, plan.rowIDs, more: more)
             batches = try await context.rows(
-                of: try await context.planner.enginePlan(plan.parsed, plan.clientTypes, composed: composed, tag: "SELECT"), parameters, control)
+                of: try await context.planner.reading(plan.plan.scope)
+                    .enginePlan(plan.parsed, plan.clientTypes, composed: composed, tag: "SELECT"), parameters, control)
             if count(batches) <= before { return attempt }
             more *= 8
         }

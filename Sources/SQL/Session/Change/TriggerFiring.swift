@@ -98,6 +98,7 @@ extension TriggerDefinition {
 extension ChangePlanner {
     /// For rows that triggers may have changed; nil where none can.
     func refit(_ kind: ChangeStep.Kind, returning: Returning?, after first: ChangeStep? = nil) async throws(LeibrixError) -> RefitPlan? {
+        let writer = checking(kind)
         guard !writer.table.triggers("BEFORE", kind.event, isOfRows: true).isEmpty, kind != .delete else { return nil }
         let table = writer.table
         let hasRowID = kind == .update

@@ -51,7 +51,10 @@ extension CopyHandler {
                 .notSupported, "COPY into a source takes no WHERE", hint: "A stream over the source can leave rows out.",
                 position: parsed.text.characters(before: condition.lowerBound) + 1)
         }
-        let table = if let source { source } else { try PartitionHandler(context).writtenTable(copy.name, "INSERT") }
+        var table = if let source { source } else { try PartitionHandler(context).writtenTable(copy.name, "INSERT") }
+        if let policies = try ChangePolicies(nil, of: table, parsed.text, context) {
+            table = policies.applied(to: table, .insert)
+        }
         let target = ChangeTarget(name: copy.name, range: 0..<0)
         let writer = ChangeHandler(context).changeText(table, target, parsed)
         let places = copy.columns.isEmpty ? table.columns.indices.filter { table.columns[$0].generatedSQL == nil } : try writer.places(copy.columns)

@@ -28,7 +28,14 @@ struct RelationResolver: Sendable {
         )
     }
 
+    /// A view with row security is `other`: its query must not stand in for it, as it would at a source.
     func resolve(_ schema: String?, _ name: String) -> Relation? {
+        let found = find(schema, name)
+        if case .view(let view)? = found, view.rowSecurity.isEnabled { return .other(schema: view.schema) }
+        return found
+    }
+
+    private func find(_ schema: String?, _ name: String) -> Relation? {
         for schema in schema.map({ [$0 == "main" ? "public" : $0] }) ?? searchPath {
             if let id =
                 (catalog.lookup(schema: schema, engineName: name) ?? catalog.lookup(schema: schema, name: name))?.id
@@ -48,7 +55,7 @@ struct RelationResolver: Sendable {
             for (schema, name) in next.relations(named: {
                 directory.has(name: $0) || viewNames.contains($0.lowercased())
             }) {
-                switch resolve(schema, name) {
+                switch find(schema, name) {
                 case .dataset(let record)?: found.append(record.spec)
                 case .view(let view)?:
                     if seen.insert(view.id).inserted, let text = try? SQLText(view.sql) { texts.append(text) }

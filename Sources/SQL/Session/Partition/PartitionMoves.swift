@@ -36,6 +36,10 @@ struct PartitionMoves: StatementWork {
     }
 
     private func move(_ statements: [String], from tables: [TableID]) async throws(LeibrixError) {
+        // The statements would leave out the rows that policies hide.
+        for table in tables {
+            try context.privileges.requireUnrestricted(table, for: "ATTACH, DETACH, DROP and TRUNCATE of partitions")
+        }
         let before = exchange(&context.work.movesRows, with: true)
         defer { context.work.movesRows = before }
         try await context.tableTransaction().readingLatest(of: tables) { () async throws(LeibrixError) in
@@ -123,6 +127,12 @@ struct PartitionMoves: StatementWork {
             throw LeibrixError(
                 .notSupported, "table \"\(old.name)\" would lose \"\(rule)\" as a partition", detail: "A partition has the keys and triggers of its table.",
                 hint: "Drop it, or give \"\(table.name)\" the same.", position: name.position)
+        }
+        guard old.rowSecurity.isEmpty else {
+            throw LeibrixError(
+                .notSupported, "table \"\(old.name)\" would lose its row security as a partition",
+                hint: "A partition has the policies of its table: drop its own, and disable row security.",
+                position: name.position)
         }
         try await remake(old, of: old, as: "PARTITION OF \(parent.sql) \(bound)")
     }

@@ -9,6 +9,8 @@ extension QueryPlanner {
     func explained(_ error: LeibrixError) -> LeibrixError {
         var error = error.inAssignment()
         error.message = TwinNames.shown(error.message)
+        // The failing row may have values that the user cannot read.
+        if error.code == .constraint, context.hidesRows(of: error.subject) { error.detail = nil }
         if let name = Self.quotedName(in: error.message), error.message.contains("does not exist"),
             error.message.hasPrefix("Catalog \"") || error.code == .undefinedRelation && name.contains("."),
             let better = context.names.catalogIsNoSchema(String(name.prefix { $0 != "." }), at: error.position)

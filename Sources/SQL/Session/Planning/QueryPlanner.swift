@@ -9,6 +9,16 @@ internal import TableEngine
 /// Makes plans for the engine out of queries, and of the parts of other statements that are queries.
 struct QueryPlanner: StatementWork {
     let context: StatementContext
+    private var scope = RowScope.reader
+
+    init(context: StatementContext) { self.context = context }
+
+    /// A planner whose plans see these rows of tables with policies.
+    func reading(_ scope: RowScope) -> QueryPlanner {
+        var planner = self
+        planner.scope = scope
+        return planner
+    }
 
     /// Describes a query, or a part of a statement that is one. One hop, unless it was described before.
     func enginePlan(
@@ -41,7 +51,7 @@ struct QueryPlanner: StatementWork {
             rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
             volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames,
             output: isClients ? outputQuestion(parsed, range) : nil)
-        let profile = context.profile
+        let profile = context.profile(for: scope)
         let key = DescriptionCache.Key(
             sql: prefix + rewritten.assemble(session: session).sql + suffix, parameters: rewritten.parameters, profile: profile, version: context.server.relationVersion,
             tables: context.planVersion, clientTypes: types, wantedTypes: describer.wantedTypes)
@@ -65,7 +75,7 @@ struct QueryPlanner: StatementWork {
                     if isClients, let analysis = parsed.analysis { source.description.output = analysis.columns }
                     return EnginePlan(
                         parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,
-                        sourceNames: source.names)
+                        sourceNames: source.names, scope: scope)
                 }
                 throw explained(error)
             }
@@ -74,7 +84,9 @@ struct QueryPlanner: StatementWork {
         if context.derived.hasVolatilePolicy { description.isCacheable = false }
         if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
         return EnginePlan(
-            parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag, types: context.tableCatalog.types)
+            parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag,
+            types: context.tableCatalog.types,
+            scope: scope)
     }
 
     /// Functions that may answer otherwise each time: the engine's, and all whose statements the session runs.

@@ -94,8 +94,10 @@ struct PointPlanning: StatementWork {
         return first.map { $0.schema == table.schema } ?? true ? table : nil
     }
 
-    /// nil where a constant has blanks at its end, which mean nothing beside a character(n): the evaluator compares all of them.
+    /// nil for a table whose policies restrict the user, and where a constant has blanks at its end, which mean
+    /// nothing beside a character(n): the evaluator compares all of them.
     private func planner(_ table: TableDefinition?, _ text: SQLText, _ parameterTypes: [DataType?]) -> PointPlanner? {
+        if let table, context.rowRules(on: table.id) != nil { return nil }
         if table?.hasFixedLengths == true, text.tokens.contains(where: { $0.isString && text.stringValue($0)?.hasSuffix(" ") == true }) { return nil }
         let derived = table.map { [$0.id: $0.derived.map { SQLPlanning.Expression(stored: $0.sql) }] } ?? [:]
         return PointPlanner(catalog: context.tableCatalog, searchPath: context.searchSchemas, parameterTypes: parameterTypes, derived: derived)

@@ -47,7 +47,10 @@ extension SQLSession {
         guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC, !statement.readsAllRows || readsFewRows else { return .declined }
         // A block with a snapshot takes it with its first query, whatever that is.
         if statement.tables.isEmpty, transaction.holdsSnapshot { return .declined }
-        if !user.isAdministrator { try context.privileges.requirePrivileges(statement) }
+        if !user.isAdministrator {
+            try context.privileges.requirePrivileges(statement)
+            if statement.tables.contains(where: { self.context.rowRules(on: $0.id) != nil }) { return .declined }
+        }
         if statement.hasFixedLengths, parameters.contains(where: \.endsWithBlank) { return .declined }
         guard let scalars = statement.scalars(parameters) else { return .declined }
         let start = PointStart(micros: server.clock.wallMicros(), nanos: server.clock.monotonicNanos())

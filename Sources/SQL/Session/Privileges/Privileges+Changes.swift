@@ -20,30 +20,32 @@ extension Privileges {
             }
         for privilege in wanted { try require(privilege, on: plan.table) }
         guard !context.user.isAdministrator else { return }
-        if reads(plan) { try require(.select, on: plan.table) }
+        if reads(plan.statement, of: plan.table, plan.parsed.text) { try require(.select, on: plan.table) }
         if let drawn = plan.drawn { try requireReadable(drawn.plan) }
         for step in plan.steps { try requireReadable(step.plan, except: step.kind == .insert ? [] : [plan.table.id]) }
     }
 
     /// Whether a change looks at the columns of the rows it changes.
-    private func reads(_ plan: ChangePlan) -> Bool {
-        if plan.statement.returning != nil { return true }
-        switch plan.statement {
+    func reads(_ statement: ChangeStatement, of table: TableDefinition, _ text: SQLText) -> Bool {
+        if statement.returning != nil { return true }
+        switch statement {
         case .insert(let insert):
             if case .update? = insert.conflict?.action { return true }
             return false
-        case .update(let update): return update.condition != nil || update.from != nil || update.with != nil || update.assignments.contains { mayRead($0, plan) }
+        case .update(let update):
+            return update.condition != nil || update.from != nil || update.with != nil
+                || update.assignments.contains { mayRead($0, table, as: statement.target.reference.name, text) }
         case .delete(let delete): return delete.condition != nil || delete.using != nil
         case .merge: return true
         }
     }
 
     /// By its words: the table, a column of it, or a function that could read it.
-    private func mayRead(_ assignment: Assignment, _ plan: ChangePlan) -> Bool {
+    private func mayRead(_ assignment: Assignment, _ table: TableDefinition, as alias: String, _ text: SQLText) -> Bool
+    {
         guard assignment.path.isEmpty, case .value(let value) = assignment.source else { return true }
         guard case .expression(let range) = value else { return false }
-        let text = plan.parsed.text
-        let names = plan.table.columns.map(\.name) + context.tableCatalog.functions.map(\.name) + [plan.table.name, plan.statement.target.reference.name]
+        let names = table.columns.map(\.name) + context.tableCatalog.functions.map(\.name) + [table.name, alias]
         return !Set(names.map { $0.lowercased() }).isDisjoint(with: text.tokens(in: range).compactMap { text.name($0)?.lowercased() })
     }
 

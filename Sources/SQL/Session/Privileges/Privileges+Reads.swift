@@ -22,7 +22,10 @@ extension Privileges {
     /// For the moment when a plan is run: another session may have replaced a function since the query was described.
     func lateCheck(_ plan: EnginePlan, except exempt: [TableID] = []) -> (@Sendable (AskedNames) throws(LeibrixError) -> Void)? {
         guard !context.user.isAdministrator else { return nil }
-        return { (names) throws(LeibrixError) in if !plan.description.named.covers(names) { try requireReadable(names, exempt) } }
+        return { (names) throws(LeibrixError) in
+            try requireKnown(names)
+            if !plan.description.named.covers(names) { try requireReadable(names, exempt) }
+        }
     }
 
     private func requireReadable(_ named: AskedNames, _ exempt: [TableID]) throws(LeibrixError) {
@@ -31,6 +34,9 @@ extension Privileges {
             throw LeibrixError(.permissionDenied, "permission denied for function \(name)", hint: "Only administrators call it.")
         }
         try requireReadableDatasets(named)
+        if let name = functions.first, let rules = context.derived.tablePolicies.own.first {
+            throw rules.relation.refusal(of: "\(name)()", to: context.user.name)
+        }
         for id in relations(named) where !exempt.contains(id) || !functions.isEmpty {
             if let table = catalog.table(id) { try require(.select, on: table) }
             if let sequence = catalog.sequence(id) { try require(oneOf: [.select], on: sequence) }

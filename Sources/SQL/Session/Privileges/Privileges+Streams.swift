@@ -17,7 +17,10 @@ extension Privileges {
     func requireReadableInputs(_ stream: StreamObject, _ host: StreamHost) async throws(LeibrixError) {
         guard !context.user.isAdministrator else { return }
         let (tables, names) = try await host.pool.run { () throws(LeibrixError) in (try host.tables(in: stream), try host.relations(in: stream)) }
-        for table in tables { try require(.select, on: table) }
+        for table in tables {
+            try require(.select, on: table)
+            try requireUnrestricted(table.id, for: "streams, sinks and materialized views over it")
+        }
         let resolver = RelationResolver(context)
         for (schema, name) in try SQLText(stream.query ?? "").relations(named: {
             context.datasetDirectory.has(name: $0)
@@ -34,6 +37,7 @@ extension Privileges {
     }
 
     func requireReadable(stream name: String, _ host: StreamHost) throws(LeibrixError) {
+        if let object = host.object(name) ?? host.object(name.lowercased()) { try requireUnrestricted(object) }
         if let view = host.object(name)?.backedView.flatMap(context.tableCatalog.view) {
             try require(.select, on: view)
             return context.user.isAdministrator ? () : try requireOwnersRights(behind: view, AskedNames())

@@ -111,7 +111,8 @@ extension SQLSession {
         context.privileges.noteReads(plan, try tableTransaction())
         let resolved = try resolve(plan.rewritten.references, parameters)
         var request = EngineRequest(
-            text: plan.text { resolved[$0] ?? "NULL" }, profile: profile, parameters: bound(plan, parameters),
+            text: plan.text { resolved[$0] ?? "NULL" }, profile: context.profile(for: plan.scope),
+            parameters: bound(plan, parameters),
             expected: plan.description.columns, scanToken: try tableTransaction().scanToken, requireReadable: context.privileges.lateCheck(plan, except: exempt))
         if plan.description.datasetFacts != nil {
             request.routed = RoutedQuery(.init(), cache: server.results, accelerator: server.datasets?.accelerator)

@@ -288,9 +288,9 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         }
     }
 
-    /// Changes whenever the user's `AccessProfile` may have.
+    /// Changes whenever the user's `AccessProfile` may have. An administrator's has the policies of views' owners.
     private var accessVersion: UInt64 {
-        user.isAdministrator ? 0 : (server.datasets?.directoryVersion ?? 0) &+ server.principals.version
+        (user.isAdministrator ? 0 : server.datasets?.directoryVersion ?? 0) &+ server.principals.version
     }
 
     var profile: ExecutionProfile {

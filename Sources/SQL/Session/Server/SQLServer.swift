@@ -24,6 +24,7 @@ public final class SQLServer: DoorService {
     package let mirrors = Lock<(any MirrorAdministration)?>(nil)
     let parsed: ParsedQueries
     let descriptions = DescriptionCache()
+    let tablePolicies = TablePolicies.makeCache()
     let analyses = AnalysisCache()
     /// Numbers of relations and columns for result columns.
     let relationNumbers: RelationLookup
@@ -120,7 +121,7 @@ public final class SQLServer: DoorService {
             metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
         }
         streams?.runStatementsOfSinks(by: self)
-        let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables)
+        let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables, host: streams)
         streams?.checkOwners { authority.missingPrivilege(of: $0, inputs: $1) }
     }
 

@@ -9,6 +9,7 @@ final class DerivedSettings: Sendable {
     let searchSchemas: [String]
     let accessVersion: UInt64
     let hasVolatilePolicy: Bool
+    let tablePolicies: TablePolicies
     let application: String
     let statementTimeoutMS: Int
     let idleTimeoutMS: Int
@@ -29,6 +30,7 @@ final class DerivedSettings: Sendable {
         var profile = settings.profile(catalog: catalog, user: user, tableSchemas: tableSchemas, temporary: temporary)
             .restricted(by: access.profile)
         (accessVersion, hasVolatilePolicy) = (access.version, access.profile.isVolatile)
+        tablePolicies = access.profile.tables
         profile.accelerates = settings.isOn("acceleration")
         self.profile = profile
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)

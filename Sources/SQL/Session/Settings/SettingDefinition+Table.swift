@@ -56,7 +56,9 @@ extension SettingDefinition {
         .init("check_function_bodies", .boolean, "on", "Statements", "Whether CREATE FUNCTION plans a body that is one query."),
         .init("session_replication_role", .choice(["origin", "replica", "local"]), "origin", "Statements", "replica runs no triggers and checks no foreign keys."),
         .init("default_with_oids", .choice(["off", "false"]), "off", "Statements", "Rows have no numbers; older dumps say so."),
-        .init("row_security", .choice(["on", "off"]), "on", "Statements", "There are no row policies."),
+        .init(
+            "row_security", .choice(["on", "off"]), "on", "Statements",
+            "Off: a statement that a table's policies would filter fails instead."),
         .init("default_tablespace", .choice(["", "pg_default"]), "", "Statements", "There are no tablespaces."),
         .init("default_table_access_method", .choice(["columnar", "heap"]), "columnar", "Statements", "Relations are stored in columns, whatever is said."),
         .init("password_encryption", .choice(["scram-sha-256"]), "scram-sha-256", "Statements", "How passwords are kept."),

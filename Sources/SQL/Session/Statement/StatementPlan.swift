@@ -56,12 +56,13 @@ final class EnginePlan: Sendable {
     let sourceNames: [String]
     /// As clients see them; `description.columns` has the engine's names.
     let columns: [ResultColumn]
+    let scope: RowScope
     /// The engine's text, where the session has no part in it.
     private let plainText: EngineText?
 
     init(
         parsed: ParsedQuery, rewritten: RewrittenSQL, prefix: String, suffix: String, description: Description, tag: String,
-        sourceNames: [String] = [], types: [TypeDefinition] = []
+        sourceNames: [String] = [], types: [TypeDefinition] = [], scope: RowScope = .reader
     ) {
         self.parsed = parsed
         self.rewritten = rewritten
@@ -70,6 +71,7 @@ final class EnginePlan: Sendable {
         self.description = description
         self.tag = tag
         self.sourceNames = sourceNames
+        self.scope = scope
         columns = ResultColumn.all(description.columns, description.output, types)
         plainText = rewritten.references.isEmpty ? Self.text(parsed, rewritten, prefix, suffix, description.casts) { _ in "NULL" } : nil
     }

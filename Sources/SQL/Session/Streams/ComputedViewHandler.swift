@@ -95,6 +95,7 @@ struct ComputedViewHandler: StatementWork {
         (view.isMaterialized, view.columns) = (true, create.columns)
         _ = try await DefinitionHandler(context).defined(.createView(view), parsed)
         guard let made = try computedView(create.name) else { return [] }
+        try context.privileges.requireUnrestricted(behind: made)
         var refusal: LeibrixError? = LeibrixError(.notSupported, "only a tenant's first database has streams")
         if let host = context.server.streams {
             let (catalog, meaning) = (context.tableCatalog, meaning(of: made))

@@ -79,9 +79,10 @@ struct MaterializedViewHandler: StatementWork {
         if !cascade { try views.map { Dependent($0) }.refuse(dropOf: object.title) }
         try await context.run(views.map { Dependent($0).drop })
         guard isDeferred else {
-            return try await host.pool.run { () throws(LeibrixError) in
+            try await host.pool.run { () throws(LeibrixError) in
                 try host.drop(object.name, object.kind, cascade: cascade)
             }
+            return try await TablePolicyHandler(context).reconcileHostViews()
         }
         var changes = context.work.views
         for gone in [object] + readers where changes.dropped[gone.name] == nil {

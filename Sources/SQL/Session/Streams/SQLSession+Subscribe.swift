@@ -52,7 +52,8 @@ extension SQLSession {
 
     /// Throws once the user who subscribes now may no longer read the stream.
     private func readerCheck(_ name: String, _ host: StreamHost) -> @Sendable () throws(LeibrixError) -> Void {
-        let authority = StreamAuthority(principals: server.principals, datasets: server.datasets, tables: server.tables)
+        let authority = StreamAuthority(
+            principals: server.principals, datasets: server.datasets, tables: server.tables, host: host)
         let (user, users) = (user.name, SessionUsers(server: server, work: TransactionWork(), token: token))
         return { () throws(LeibrixError) in
             guard let stream = host.object(name),
@@ -60,6 +61,7 @@ extension SQLSession {
             else { return }
             throw LeibrixError(
                 .permissionDenied, "permission denied for the subscription: its privilege was revoked",
+                detail: "A row policy that restricts the user has the same effect.",
                 hint: "Ask the stream's owner for GRANT SELECT, and subscribe again.")
         }
     }

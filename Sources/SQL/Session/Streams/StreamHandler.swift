@@ -57,12 +57,14 @@ struct StreamHandler: StatementWork {
             var (object, query) = try stream(create, name, plan?.parsed ?? parsed)
             object.declared = (plan?.columns ?? []).filter { $0.declared != nil }.map { ColumnDefinition($0.name, showing: $0) }
             try checkLateName(create)
+            try await TablePolicyHandler(context).reconcileHostViews()
             let hasLostEvents = try await host.pool.run { () throws(LeibrixError) in
                 create.isView && host.object(name.name).map(ViewMaintenance(host).readsEvents) == true
             }
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return try await ComputedViewHandler(context).computed(create, object, parsed, host, instead: error)
             }
+            try await TablePolicyHandler(context).reconcileHostViews(changed: name.name)
             return ViewMaintenance(host).notices(of: name.name, hasLostEvents: hasLostEvents)
                 + host.missedRows(of: name.name)
         case .createSink(let create):
@@ -342,6 +344,7 @@ struct StreamHandler: StatementWork {
                 throw try context.names.missing(table, wanted: "table")
             }
             for privilege in [TablePrivilege.insert, .update, .delete] { try context.privileges.require(privilege, on: definition) }
+            try context.privileges.requireUnrestricted(id, for: "a sink into it")
             object.table = [definition.schema, definition.name]
             if let format = create.format ?? create.options.first?.name {
                 throw LeibrixError(.streamConfiguration, "a sink into a table has no format and no options", hint: "Leave them out.", position: format.position)

@@ -16,7 +16,7 @@ struct WrittenHandler: StatementWork {
     /// nil where the general way plans it.
     func written(_ parsed: ParsedQuery, _ text: StatementText, _ change: ChangeStatement) throws(LeibrixError) -> WrittenStatement? {
         guard context.server.tables != nil, context.derived.profile.dialect != .duckDB, change.mayBeWritten,
-            case .table(let id)? = try context.names.lookup(change.target.name),
+            case .table(let id)? = try context.names.lookup(change.target.name), context.rowRules(on: id) == nil,
             let table = context.tableCatalog.table(id).map({ PartitionHandler(context).withRules($0) }), table.storesAsWritten,
             let zone = TimeZone(named: context.derived.profile.timeZone),
             let syntax = StatementSyntax(parsed.sql)
@@ -48,7 +48,9 @@ struct WrittenHandler: StatementWork {
         let rows = try await context.recorded(statement.parsed, route: "point") { (control) async throws(LeibrixError) -> [[Value]]? in
             try await context.atomically(control) { (tables) async throws(LeibrixError) -> Attempt<[[Value]]?> in
                 // Who was waited for may have altered the table.
-                guard statement.version == context.planVersion else { return .done(nil) }
+                guard statement.version == context.planVersion, context.rowRules(on: statement.table.id) == nil else {
+                    return .done(nil)
+                }
                 return try await attempt(statement, tables, control)
             }
         }

@@ -42,7 +42,7 @@ extension DatasetAccess: ControlRecordCoding {
 }
 
 extension PolicyDependency {
-    fileprivate var json: JSON {
+    var json: JSON {
         let numbers: JSON =
             columns.map { .object($0.map { JSON.Member($0.name, .integer(Int64($0.number))) }) } ?? .null
         return [
@@ -51,7 +51,7 @@ extension PolicyDependency {
         ]
     }
 
-    fileprivate init?(json: JSON) {
+    init?(json: JSON) {
         guard let kind = json["kind"]?.string.flatMap(Kind.init(rawValue:)), let schema = json["schema"]?.string,
             let name = json["name"]?.string
         else { return nil }

@@ -38,6 +38,7 @@ extension TableDefinition {
             "comment": .optional(comment), "temporary": .bool(isTemporary), "derived": .array(derived.map(\.coded)),
             "constraintComments": .array(constraintComments.sorted { $0.key.rawValue < $1.key.rawValue }.map { ["id": $0.key.coded, "text": .string($0.value)] }),
             "triggers": .array(triggers.map(\.coded)), "partitioning": partitioning?.coded ?? .null, "ignoresForeignKeys": .bool(ignoresForeignKeys),
+            "rowSecurity": rowSecurity.coded,
         ]
     }
 
@@ -54,6 +55,8 @@ extension TableDefinition {
             id: id, schema: schema, name: name, columns: columns, nextAttributeNumber: json.attribute("nextAttribute"), keys: keys,
             checks: checks, foreignKeys: foreignKeys, indexes: indexes, owner: owner, privileges: privileges,
             comment: json["comment"]?.string, isTemporary: json.flag("temporary"))
+        guard let rowSecurity = RowSecurity(coded: json["rowSecurity"]) else { return nil }
+        self.rowSecurity = rowSecurity
         self.derived = derived
         mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
         retention = json["retention"].flatMap { TableRetention(coded: $0) }
@@ -279,6 +282,7 @@ extension ViewDefinition {
             "reads": .array(reads.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "materialized": .bool(isMaterialized), "partition": partition?.coded ?? .null,
             "checkOption": .optional(checkOption), "columnComments": JSON(texts: columnComments), "triggers": .array(triggers.map(\.coded)),
+            "rowSecurity": rowSecurity.coded,
         ]
     }
 
@@ -298,6 +302,8 @@ extension ViewDefinition {
         guard let triggers = json.list("triggers", { TriggerDefinition(coded: $0) }) else { return nil }
         self.triggers = triggers
         partition = json["partition"].flatMap { PartitionDefinition(coded: $0) }
+        guard let rowSecurity = RowSecurity(coded: json["rowSecurity"]) else { return nil }
+        self.rowSecurity = rowSecurity
     }
 }
 
@@ -334,6 +340,7 @@ extension SchemaDefinition {
         [
             "id": id.coded, "name": .string(name), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "restricted": .bool(isRestricted),
+            "hostViewSecurity": .object(hostViewSecurity.sorted { $0.key < $1.key }.map { JSON.Member($0, $1.coded) }),
             "defaults": .array(defaults.map { ["creator": .string($0.creator), "kind": .string($0.kind.rawValue), "grants": .array($0.grants.map(\.coded))] }),
         ]
     }
@@ -344,6 +351,10 @@ extension SchemaDefinition {
         else { return nil }
         self.init(id: id, name: name, owner: owner, privileges: privileges, comment: json["comment"]?.string)
         isRestricted = json.flag("restricted")
+        for member in json["hostViewSecurity"]?.members ?? [] {
+            guard let security = RowSecurity(coded: member.value) else { return nil }
+            hostViewSecurity[member.name] = security
+        }
         for entry in json["defaults"]?.array ?? [] {
             guard let creator = entry["creator"]?.string, let kind = entry["kind"]?.string.flatMap({ DefaultPrivileges.Kind(rawValue: $0) }),
                 let grants = entry.list("grants", { PrivilegeGrant(coded: $0) })

@@ -10,6 +10,12 @@ extension TableCatalog {
             if owner == role { return "owner of \(what)" }
             if grants.contains(where: { $0.grantee == role || $0.grantor == role }) { return "privileges for \(what)" }
         }
+        let secured =
+            tables.map { ($0.name, $0.rowSecurity) } + views.map { ($0.name, $0.rowSecurity) }
+            + hostViewSecurity.map { ($0.key, $0.value) }
+        for (name, security) in secured {
+            if let policy = security.policy(for: role) { return "target of policy \(policy) on \(name)" }
+        }
         return nil
     }
 }

@@ -30,6 +30,7 @@ public struct TableCatalog: Sendable {
         /// Relations with capitals in their names, by what is left without them.
         let alike: [RelationName: NamedRelation]
         let namesakes: Set<String>
+        let secured: [TableID]
         private let twins = AtomicLazyReference<Box>()
 
         private final class Box: Sendable {
@@ -55,6 +56,8 @@ public struct TableCatalog: Sendable {
             self.types = types
             self.functions = functions
             namesakes = Set(types.values.filter(\.isNamesake).map(\.name) + functions.values.filter(\.isNamesake).map(\.name))
+            let securedTables = tables.compactMap { $1.rowSecurity.isEmpty ? nil : $0 }
+            secured = (securedTables + views.compactMap { $1.rowSecurity.isEmpty ? nil : $0 }).sorted()
             self.schemas = schemas
             self.tables = tables
             self.views = views
@@ -124,6 +127,8 @@ extension TableCatalog {
     public func type(_ id: TableID) -> TypeDefinition? { storage.types[id] }
     /// Names of types and functions that the engine finds only with their schemas.
     public var namesakes: Set<String> { storage.namesakes }
+    /// The tables and views that have policies or a setting of row security. O(1).
+    package var securedRelations: [TableID] { storage.secured }
     public func function(_ id: TableID) -> FunctionDefinition? { storage.functions[id] }
     /// O(types).
     public func type(schema: String, name: String) -> TypeDefinition? {

@@ -33,6 +33,7 @@ public struct TableDefinition: Sendable, Hashable {
     public var partitioning: Partitioning?
     /// WITH (time_column = …, retain = …)
     package var retention: TableRetention?
+    package var rowSecurity = RowSecurity()
 
     public init(
         id: TableID, schema: String, name: String, columns: [TableColumn], nextAttributeNumber: Int16? = nil,

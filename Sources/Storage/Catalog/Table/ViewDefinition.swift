@@ -23,6 +23,8 @@ public struct ViewDefinition: Sendable, Hashable {
     public var columnComments: [String: String] = [:]
     /// By their names.
     public var triggers: [TriggerDefinition] = []
+    /// Of a materialized view.
+    package var rowSecurity = RowSecurity()
 
     public init(
         id: TableID, schema: String, name: String, sql: String, columns: [ColumnDefinition], reads: [TableID] = [], owner: String,
@@ -50,6 +52,8 @@ public struct SchemaDefinition: Sendable, Hashable {
     /// Of `public`: what everybody has there from the start was changed, so that `privileges` is all there is.
     public var isRestricted = false
     public var defaults: [DefaultPrivileges] = []
+    /// Of `public`: see `TableCatalog.hostViewSecurity`.
+    package var hostViewSecurity: [String: RowSecurity] = [:]
     public var comment: String?
 
     public init(id: TableID, name: String, owner: String, privileges: [PrivilegeGrant] = [], comment: String? = nil) {

@@ -15,6 +15,7 @@ extension TableTransaction {
         guard store.isMirror, var allowed = catalog.table(table.id) else { return }
         let keepsUniqueness = allowed.indexes.filter(\.isUnique) == table.indexes.filter(\.isUnique)
         (allowed.schema, allowed.name, allowed.indexes) = (table.schema, table.name, table.indexes)
+        allowed.rowSecurity = table.rowSecurity
         if !keepsUniqueness || allowed != table { try refuseMirror(store) }
     }
 }

@@ -1,5 +1,5 @@
-// Access to datasets, in the bound plan, where no way to spell a name is missed. The columns of each scan are reported
-// to the session, which checks the grants. A scan for which the connection has a row policy is replaced:
+// Access to datasets and tables, in the bound plan, where no way to spell a name is missed. The columns of a dataset's
+// scan are reported to the session, which checks the grants. A scan for which there is a row policy is replaced:
 //
 //   orders  =>  (SELECT the scanned columns FROM orders WHERE lbx_policy(condition))
 //
@@ -18,6 +18,7 @@
 #include "duckdb/parser/keyword_helper.hpp"
 #include "duckdb/parser/parser.hpp"
 #include "duckdb/parser/query_node/select_node.hpp"
+#include "duckdb/parser/tableref/subqueryref.hpp"
 #include "duckdb/planner/binder.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
@@ -41,12 +42,56 @@ struct RowPolicies final : ClientContextState {
 		       KeywordHelper::WriteQuoted(name, '"');
 	}
 
-	case_insensitive_map_t<string> conditions;
+	// In the place of a scope.
+	static constexpr idx_t TARGET = ~idx_t(0), INHERITED = TARGET - 1;
+
+	void Add(const string &key, const string &entry) {
+		if (!StringUtil::StartsWith(entry, "-- ")) {
+			conditions[key][0] = entry;
+			return;
+		}
+		auto end = entry.find('\n');
+		auto words = StringUtil::Split(entry.substr(3, end - 3), ' ');
+		if (words.at(0) == "owner" || words[0] == "partition") {
+			view_scopes[key] = words[0] == "owner" ? std::stoull(words.at(1)) : INHERITED;
+		} else {
+			conditions[key][words[0] == "target" ? TARGET : std::stoull(words.at(1))] = entry.substr(end + 1);
+		}
+	}
+
+	const string *Find(const string &key, idx_t scope) const {
+		auto relation = conditions.find(key);
+		return relation == conditions.end() || !relation->second.count(scope) ? nullptr : &relation->second.at(scope);
+	}
+
+	// By relation and scope.
+	case_insensitive_map_t<std::map<idx_t, string>> conditions;
+	case_insensitive_map_t<idx_t> view_scopes;
 };
+
+// SELECT `list` FROM `relation` WHERE lbx_policy(`condition`). Its subqueries are in the condition's scope.
+unique_ptr<SelectStatement> PolicyQuery(ClientContext &context, const string &list, const string &relation,
+                                        const string &name, const string &condition, idx_t scope) {
+	if (condition.empty()) {
+		Fail("LBX-7002", "42501",
+		     "query would be affected by row-level security policy for table \"" + name + "\"\nSET row_security = on.");
+	}
+	Parser parser;
+	parser.ParseQuery("SELECT " + list + " FROM " + relation + " WHERE " + POLICY + "((" + condition + "\n))");
+	auto statement = unique_ptr_cast<SQLStatement, SelectStatement>(std::move(parser.statements.at(0)));
+	auto &query = statement->node->Cast<SelectNode>();
+	query.from_table->query_location = UnnamedLookup(relation).GetErrorContext().query_location;
+	Translate(query, true, &context);
+	if (scope != 0 && scope != RowPolicies::TARGET) {
+		MarkBehindView(query, scope);
+	}
+	return statement;
+}
 
 class PolicyPlacer {
 public:
-	explicit PolicyPlacer(Binder &binder) : binder(binder), context(binder.context) {}
+	explicit PolicyPlacer(Binder &binder)
+		: binder(binder), context(binder.context), policies(RowPolicies::Of(context)) {}
 
 	// `filtered` is a scan that has its policy already.
 	void Visit(unique_ptr<LogicalOperator> &plan, const LogicalOperator *filtered = nullptr) {
@@ -69,42 +114,60 @@ private:
 	void VisitScan(unique_ptr<LogicalOperator> &plan) {
 		auto &get = plan->Cast<LogicalGet>();
 		auto scan = get.function.name == "lbx_scan" ? &get.bind_data->Cast<ScanBindData>() : nullptr;
-		if (!scan || !scan->entry->relation.snapshot) {
+		if (!scan) {
 			return;
 		}
-		NoteScan(context, get.function, scan->schema, scan->name, "");
-		for (auto &column : get.GetColumnIds()) {
-			if (!column.IsVirtualColumn()) {
-				auto &name = scan->entry->relation.columns->names[column.GetPrimaryIndex()];
-				NoteScan(context, get.function, scan->schema, scan->name, name);
-			}
+		if (scan->entry->relation.snapshot) {
+			NoteColumns(get, *scan);
 		}
-		auto &conditions = RowPolicies::Of(context)->conditions;
-		auto policy = conditions.find(RowPolicies::Key(scan->schema, scan->name));
-		if (policy == conditions.end()) {
+		if (policies->conditions.empty()) {
 			return;
 		}
-		if (!open.insert(policy->first).second) {
+		auto key = RowPolicies::Key(scan->schema, scan->name);
+		auto scope = ScopeFor(get, *scan, key);
+		auto condition = policies->Find(key, scope);
+		if (!condition) {
+			return;
+		}
+		if (!open.emplace(key, scope).second) {
 			Fail(failures::INVALID_OPTION, "42P17",
 			     "infinite recursion detected in policy for relation \"" + scan->name +
-			         "\"\nA policy cannot read its own dataset.");
+			         "\"\nA policy for SELECT cannot read its own relation.");
 		}
-		plan = Filtered(get, KeywordHelper::WriteQuoted(scan->catalog, '"') + "." + policy->first, policy->second);
+		auto relation = KeywordHelper::WriteQuoted(scan->catalog, '"') + "." + key;
+		plan = Filtered(get, *PolicyQuery(context, "true", relation, scan->name, *condition, scope));
 		auto own = plan.get();
 		while (!own->children.empty()) {
 			own = own->children[0].get();
 		}
 		Visit(plan, own);
-		open.erase(policy->first);
+		open.erase({key, scope});
+	}
+
+	void NoteColumns(LogicalGet &get, const ScanBindData &scan) {
+		NoteScan(context, get.function, scan.schema, scan.name, "");
+		for (auto &column : get.GetColumnIds()) {
+			if (!column.IsVirtualColumn()) {
+				auto &name = scan.entry->relation.columns->names[column.GetPrimaryIndex()];
+				NoteScan(context, get.function, scan.schema, scan.name, name);
+			}
+		}
+	}
+
+	// A dataset has the reader's policies behind views too.
+	idx_t ScopeFor(LogicalGet &get, const ScanBindData &scan, const string &key) {
+		if (scan.entry->relation.snapshot) {
+			return 0;
+		}
+		auto &columns = get.GetColumnIds();
+		bool has_row_ids = std::any_of(columns.begin(), columns.end(), [](auto &id) { return id.IsRowIdColumn(); });
+		bool is_target = has_row_ids && !IsBehindView(get.function) && policies->Find(key, RowPolicies::TARGET);
+		return is_target ? RowPolicies::TARGET : ScopeOf(get.function);
 	}
 
 	// A plan with the bindings of the scan.
-	unique_ptr<LogicalOperator> Filtered(LogicalGet &get, const string &relation, const string &condition) {
-		Parser parser;
-		parser.ParseQuery("SELECT true FROM " + relation + " WHERE " + POLICY + "((" + condition + "\n))");
-		auto &query = QueryOf(*parser.statements.at(0))->Cast<SelectNode>();
-		query.from_table->query_location = UnnamedLookup(relation).GetErrorContext().query_location;
-		Translate(query, true, &context);
+	unique_ptr<LogicalOperator> Filtered(LogicalGet &get, SQLStatement &statement) {
+		auto &query = QueryOf(statement)->Cast<SelectNode>();
 		auto &list = query.select_list;
 		for (auto &column : get.GetColumnIds()) {
 			auto item =
@@ -113,15 +176,16 @@ private:
 		}
 		list.resize(std::max<idx_t>(get.GetColumnIds().size(), 1));
 		// As a view's, this binder does not see the statement's WITH items.
-		auto plan = Binder::CreateBinder(context, &binder, BinderType::VIEW_BINDER)->Bind(*parser.statements[0]).plan;
+		auto plan = Binder::CreateBinder(context, &binder, BinderType::VIEW_BINDER)->Bind(statement).plan;
 		plan->Cast<LogicalProjection>().table_index = get.table_index;
 		return plan;
 	}
 
 	Binder &binder;
 	ClientContext &context;
-	// The datasets whose policies are being bound.
-	std::set<string> open;
+	const shared_ptr<RowPolicies> policies;
+	// The relations and scopes whose policies are being bound.
+	std::set<std::pair<string, idx_t>> open;
 };
 
 bool IsPolicy(const LogicalOperator &plan) {
@@ -179,6 +243,36 @@ bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
 	return RowPolicies::Of(context)->conditions.count(RowPolicies::Key(scan.schema, scan.name));
 }
 
+ViewEntry &SecuredView(ClientContext &context, RelationTransaction &transaction, ViewEntry &view, idx_t scope) {
+	auto policies = RowPolicies::Of(context);
+	if (policies->conditions.empty()) {
+		return view;
+	}
+	auto key = RowPolicies::Key(view.schema.name, view.name);
+	auto condition = policies->Find(key, scope);
+	auto owner = policies->view_scopes.find(key);
+	idx_t inner = owner == policies->view_scopes.end() ? 0 : owner->second;
+	inner = inner == RowPolicies::INHERITED ? scope : inner;
+	if (!condition && inner == 0) {
+		return view;
+	}
+	// The binder detects recursion by meeting the same entry again.
+	auto &original = view.GetQuery();
+	auto change = to_string(inner) + (condition ? " " + to_string(scope) + " " + *condition : "");
+	auto &secured = transaction.secured_views[{&original, change}];
+	if (!secured) {
+		auto query = unique_ptr_cast<SQLStatement, SelectStatement>(original.Copy());
+		MarkBehindView(*query->node, inner);
+		if (condition) {
+			auto filter = PolicyQuery(context, "*", "(SELECT 1)", view.name, *condition, scope);
+			filter->node->Cast<SelectNode>().from_table = make_uniq<SubqueryRef>(std::move(query), view.name);
+			query = std::move(filter);
+		}
+		secured = view.WithQuery(std::move(query));
+	}
+	return *secured;
+}
+
 void ApplyRowPolicies(PlannerExtensionInput &input, BoundStatement &statement) {
 	if (statement.plan) {
 		PolicyPlacer(input.binder).Visit(statement.plan);
@@ -201,11 +295,13 @@ void AddRowPolicies(Functions &functions) {
 } // namespace lbx
 
 void lbx_connection_clear_policies(duckdb_connection connection) {
-	lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->conditions.clear();
+	auto policies = lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
+	policies->conditions.clear();
+	policies->view_scopes.clear();
 }
 
 void lbx_connection_add_policy(duckdb_connection connection, const char *schema, const char *name,
                                const char *condition) {
 	auto policies = lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
-	policies->conditions[lbx::RowPolicies::Key(schema, name)] = condition;
+	policies->Add(lbx::RowPolicies::Key(schema, name), condition);
 }

@@ -144,7 +144,8 @@ struct ConstraintChecks: StatementWork {
             SELECT c.rowid, \(list) FROM \(sqlIdentifier(child.schema)).\(sqlIdentifier(child.name)) AS c \
             JOIN (SELECT unnest(CAST($1 AS \(type)), max_depth := 2)) AS k ON \(condition)
             """
-        let plan = try await context.planner.enginePlan(try context.server.parsed.parse(sql), [type], tag: "SELECT")
+        let plan = try await context.planner.reading(.integrity([child.id]))
+            .enginePlan(try context.server.parsed.parse(sql), [type], tag: "SELECT")
         let parameter = Value.list(values.map { value in .structure(zip(fields, value).map { .init($0.name, $1) }) })
         var found: [(id: RowID, key: [Value])] = []
         let tables = try context.tableTransaction()

@@ -61,7 +61,7 @@ struct RowByRowChange {
         _ step: ChangeStep, _ prefix: String = "", _ suffix: String = ""
     ) async throws(LeibrixError) -> EnginePlan {
         let text = dependence.callingSession(step.plan.rewritten, of: plan.parsed.text)
-        return try await context.planner.enginePlan(
+        return try await context.planner.reading(step.plan.scope).enginePlan(
             plan.parsed, plan.clientTypes, composed: text, prefix: prefix, suffix: suffix, tag: step.plan.tag)
     }
 

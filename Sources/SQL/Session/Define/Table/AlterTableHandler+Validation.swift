@@ -74,10 +74,10 @@ extension AlterTableHandler {
 }
 
 extension StatementContext {
-    /// Among the latest committed rows, whatever the isolation level.
+    /// Among the latest committed rows, whatever the isolation level. Policies hide none of `exempt` or of own tables.
     func hasRows(_ sql: String, _ control: StatementControl, exempt: [TableID] = []) async throws(LeibrixError) -> Bool {
         let plan = try await planner.correcting(try ParsedQuery(sql + " LIMIT 1")) { (parsed) async throws(LeibrixError) in
-            try await planner.enginePlan(parsed, [], tag: "SELECT")
+            try await planner.reading(.integrity(exempt)).enginePlan(parsed, [], tag: "SELECT")
         }
         return try await tablesForStatement().readingLatest(of: exempt) { () async throws(LeibrixError) in
             try await rows(of: plan, [], control, exempt: exempt).contains { $0.rowCount > 0 }

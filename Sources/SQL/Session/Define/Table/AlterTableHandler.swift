@@ -115,6 +115,7 @@ struct AlterTableHandler: StatementWork {
         guard owner != view.owner else { return Defined() }
         try context.privileges.requireNoBlock(forGrantsOn: [view], "ALTER MATERIALIZED VIEW", alter.name.position)
         try await host.pool.run { () throws(LeibrixError) in try host.setOwner(owner, of: view.name) }
+        try await TablePolicyHandler(context).reconcileHostViews(changed: view.name)
         return Defined()
     }
 
@@ -223,7 +224,8 @@ struct AlterTableHandler: StatementWork {
     ) async throws(LeibrixError) -> WriteOutcome {
         let (table, original) = (alteration.table, alteration.original)
         for check in alteration.checks {
-            let plan = try await context.planner.enginePlan(parsed, [], composed: try parsed.text.forEngine(check.parts), tag: "SELECT")
+            let plan = try await context.planner.reading(.integrity([original.id]))
+                .enginePlan(parsed, [], composed: try parsed.text.forEngine(check.parts), tag: "SELECT")
             if try await context.rows(of: plan, [], control).contains(where: { $0.rowCount > 0 }) { throw check.error }
         }
         for var sequence in alteration.sequences + alteration.builder.sequences {
@@ -280,7 +282,8 @@ struct AlterTableHandler: StatementWork {
         let composed = try parsed.text.forEngine(try writer.withGenerated(alteration.rowParts, hasRowID: false))
         let plan: EnginePlan
         do throws(LeibrixError) {
-            plan = try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT")
+            plan = try await context.planner.reading(.integrity([original.id]))
+                .enginePlan(parsed, [], composed: composed, tag: "SELECT")
         } catch {
             throw error.inAssignment()
         }

@@ -72,6 +72,7 @@ struct ViewHandler: StatementWork {
         view.definition = try qualified(parsed.text.string(create.query))
         view.isMaterialized = create.isMaterialized
         view.triggers = old?.triggers ?? []
+        view.rowSecurity = old?.rowSecurity ?? RowSecurity()
         view.checkOption = create.checkOption
         guard view.checkOption == nil || SimpleView(view, in: context.tableCatalog) != nil else {
             throw LeibrixError(

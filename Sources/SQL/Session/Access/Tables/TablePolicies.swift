@@ -1,0 +1,104 @@
+// The policies of tables reach the engine as those of datasets do: as conditions in the execution profile, which
+// CDuckDB/postgres/passes/row_policies.cpp puts above each scan. As in PostgreSQL, a view reads a table with the
+// policies of the view's owner. So each condition belongs to a numbered scope: 0 is the session's user, and the others
+// are owners of views. A first line tells the engine what an entry is for (see row_policies.hpp).
+internal import Base
+internal import Caching
+internal import Catalog
+internal import ControlStore
+internal import DuckDBKit
+internal import Platform
+internal import SQLSyntax
+internal import StreamHost
+internal import TableEngine
+
+/// What row security on tables and materialized views means for one user. Empty if nothing that they read is filtered.
+final class TablePolicies: Sendable {
+    struct CacheKey: Hashable {
+        /// Of the tables' catalog, the datasets and the users.
+        let versions: [UInt64]
+        /// nil for an administrator.
+        let roles: Set<String>?
+    }
+
+    static let unrestricted = TablePolicies(scopes: [[]], views: [], twins: TwinNames())
+
+    static func makeCache() -> Lock<LRUCache<CacheKey, TablePolicies>> { Lock(LRUCache(countMax: 1_024)) }
+
+    private let scopes: [[RowRules]]
+    /// The scope of each view that reads a secured relation.
+    private let views: [RowPolicy]
+    private let twins: TwinNames
+    private let byID: [TableID: RowRules]
+
+    private init(scopes: [[RowRules]], views: [RowPolicy], twins: TwinNames) {
+        (self.scopes, self.views, self.twins) = (scopes, views, twins)
+        byID = Dictionary(uniqueKeysWithValues: scopes[0].compactMap { rules in rules.relation.id.map { ($0, rules) } })
+    }
+
+    /// Cached, since sessions ask again after each SET.
+    static func of(_ context: StatementContext) -> TablePolicies {
+        let (server, catalog) = (context.server, context.tableCatalog)
+        guard catalog.hasRowSecurity else { return unrestricted }
+        let key = CacheKey(
+            versions: [catalog.version, server.datasets?.directoryVersion ?? 0, server.principals.version],
+            roles: context.user.isAdministrator ? nil : context.privileges.roles)
+        let isCommitted = context.tables?.hasDefined != true && context.work.userChanges.isEmpty
+        if isCommitted, let known = server.tablePolicies.withLock({ $0.value(for: key) }) { return known }
+        let made = make(for: key.roles, catalog, context)
+        if isCommitted { server.tablePolicies.withLock { $0.insert(made, for: key) } }
+        return made
+    }
+
+    private static func make(for roles: Set<String>?, _ catalog: TableCatalog, _ context: StatementContext)
+        -> TablePolicies
+    {
+        let secured = SecuredRelation.all(catalog) { context.server.streams?.object($0) }.filter {
+            $0.security.isEnabled && context.datasetDirectory.dataset(schema: $0.name.schema, name: $0.name.name) == nil
+        }
+        func rules(_ relations: [SecuredRelation], _ roles: Set<String>?) -> [RowRules] {
+            guard let roles else { return [] }
+            return relations.filter { $0.security.restricts(roles, owner: $0.owner) }.map {
+                RowRules($0, roles: roles, catalog, context)
+            }
+        }
+        var (scopes, owners, views) = ([rules(secured, roles)], [String: Int](), [RowPolicy]())
+        for view in catalog.views where secured.contains(where: { $0.isRead(by: view, catalog) }) {
+            if view.partition == nil, owners[view.owner] == nil {
+                owners[view.owner] = scopes.count
+                let isAdministrator = context.users.user(view.owner)?.isAdministrator == true
+                scopes.append(rules(secured, isAdministrator ? nil : context.users.roles(of: view.owner)))
+            }
+            let purpose = view.partition == nil ? "owner \(owners[view.owner] ?? 0)" : "partition"
+            views.append(
+                RowPolicy(schema: view.schema, name: catalog.twins.engineName(view.name), condition: "-- \(purpose)\n"))
+        }
+        return scopes.allSatisfy(\.isEmpty)
+            ? unrestricted : TablePolicies(scopes: scopes, views: views, twins: catalog.twins)
+    }
+
+    /// Those of the user.
+    var own: [RowRules] { scopes[0] }
+    var isVolatile: Bool { scopes.contains { $0.contains(where: \.isVolatile) } }
+
+    func rules(on table: TableID) -> RowRules? { byID[table] }
+
+    /// The entries for a query.
+    func entries(_ context: StatementContext) -> [RowPolicy] {
+        views
+            + scopes.enumerated().flatMap { scope, all in
+                all.map { entry("scope \(scope)", $0, for: [.select], context) }
+            }
+    }
+
+    /// With row_security off the condition is empty, and the engine refuses to read the relation.
+    func entry(_ purpose: String, _ rules: RowRules, for commands: [TablePolicy.Command], _ context: StatementContext)
+        -> RowPolicy
+    {
+        let name = rules.relation.name
+        let condition = context.settings.isOn("row_security") ? rules.filter(for: commands, context) : ""
+        return RowPolicy(
+            schema: name.schema, name: twins.engineName(name.name),
+            condition: "-- \(purpose)\n" + twins.applied(to: condition))
+    }
+}
