@@ -61,10 +61,15 @@ extension Value {
         case .boolean, .integer, .unsigned, .hugeInt, .decimal: plainText ?? "null"
         case .double(let number) where number.isFinite: "\(number)"
         case .real(let number) where number.isFinite: "\(number)"
-        // As DuckDB reads them back.
-        case .blob(let bytes): JSON.string(bytes.map { "\\x" + Value.hexadecimal([$0]) }.joined()).text()
+        case .blob(let bytes): JSON.string(bytes.map(Self.escaped).joined()).text()
         default: JSON.string(plainText ?? shownText).text()
         }
+    }
+
+    /// As DuckDB's to_json writes a byte: lists are compared by their texts, whoever wrote them.
+    private static func escaped(_ byte: UInt8) -> String {
+        let isPlain = (32...126).contains(byte) && !#"\'""#.utf8.contains(byte)
+        return isPlain ? String(UnicodeScalar(byte)) : "\\x" + Value.hexadecimal([byte]).uppercased()
     }
 }
 
@@ -77,6 +82,20 @@ extension LeibrixError {
 }
 
 extension DataType {
+    /// SQL that reads a list of this type from its JSON text.
+    func list(fromJSON text: String) -> String {
+        var (element, depth) = (self, 0)
+        while case .list(let inner) = element.base { (element, depth) = (inner, depth + 1) }
+        guard element.base == .blob else { return "CAST(CAST(\(text) AS JSON) AS \(self))" }
+        // A cast from JSON would keep the escapes. The leading byte keeps "\x00ab" from being read as hexadecimal.
+        var value = "(CAST('-' || item0 AS BLOB))[2:]"
+        for level in 0..<depth {
+            let texts = "CAST(CAST(\(text) AS JSON) AS VARCHAR\(String(repeating: "[]", count: depth)))"
+            value = "list_transform(\(level == depth - 1 ? texts : "item\(level + 1)"), lambda item\(level): \(value))"
+        }
+        return value
+    }
+
     /// An enumeration as streams carry it: labels, under a name that the library casts them to. nil for other types.
     var enumAsText: DataType? { if case .enumeration = base { .alias(base.description, .varchar) } else { nil } }
 

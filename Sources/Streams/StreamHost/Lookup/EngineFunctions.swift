@@ -55,7 +55,7 @@ final class EngineFunctions: FunctionLibrary {
 
     /// What reads JSON as a list of this type.
     func lists(_ type: DataType) throws(LeibrixError) -> ListReader {
-        ListReader(try queried("CAST(CAST(c0 AS JSON) AS \(type))", [.varchar]))
+        ListReader(try queried(type.list(fromJSON: "c0"), [.varchar]))
     }
 
     func elements(_ sql: [String], _ types: [DataType], functions: [String]) throws(LeibrixError) -> (columns: [DataType], source: any LookupSource) {
@@ -69,7 +69,7 @@ final class EngineFunctions: FunctionLibrary {
     private func rows(_ types: [DataType]) -> String {
         let columns = types.enumerated().map { place, type in
             let values = "unnest(CAST($\(place + 2) AS \(name(type.carried))[]))"
-            return (type.isList ? "CAST(CAST(\(values) AS JSON) AS \(type))" : values) + " AS c\(place)"
+            return (type.isList ? type.list(fromJSON: values) : values) + " AS c\(place)"
         }
         return "(SELECT " + (["unnest(range(CAST($1 AS BIGINT))) AS i"] + columns).joined(separator: ", ") + ")"
     }
