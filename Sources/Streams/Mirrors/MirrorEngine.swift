@@ -34,11 +34,11 @@ package final class MirrorEngine: Sendable {
     /// Before the table engine closes. Blocks.
     package func close() { for worker in (workers.withLock { $0.take() } ?? [:]).values { worker.stop() } }
 
-    /// Returns when the snapshot is committed. `source` starts with the catalog's name.
+    /// Returns notices when the snapshot is committed. `source` starts with the catalog's name.
     package func create(
         schema: String, name: String, owner: String, source: [String], options: [SpecOption],
         check: @escaping CancellationCheck
-    ) async throws(LeibrixError) {
+    ) async throws(LeibrixError) -> [LeibrixError] {
         guard (2...3).contains(source.count) else {
             throw LeibrixError(
                 .undefinedSourceTable, "\"\(source.joined(separator: "."))\" names no table of a catalog",
@@ -46,7 +46,9 @@ package final class MirrorEngine: Sendable {
         }
         let options = try MirrorOptions(options, isNew: true)
         let empty = emptyTable(DatasetName(schema: schema, name: name), owner: owner)
-        try await runTask(of: source[0], check: check) { try $0.create(empty, from: Array(source[1...]), options) }
+        return try await runTask(of: source[0], check: check) {
+            try $0.create(empty, from: Array(source[1...]), options)
+        }
     }
 
     /// A table without columns, with its name, owner and default privileges.
@@ -86,7 +88,7 @@ package final class MirrorEngine: Sendable {
     package func set(_ options: [SpecOption], of table: TableDefinition, check: @escaping CancellationCheck)
         async throws(LeibrixError)
     {
-        let intervalMS = try MirrorOptions(options, isNew: false).verifyIntervalMS
+        let intervalMS = try MirrorOptions(options, isNew: false, isAlteration: true).verifyIntervalMS
         try await worker(table.mirror?.catalog ?? "").runTask(check: check) { replication in
             try replication.shared.log.hold(check: replication.check) {
                 try replication.update([table.id]) { $0.state.verifyIntervalMS = intervalMS }

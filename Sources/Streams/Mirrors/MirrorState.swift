@@ -55,9 +55,10 @@ struct Verification: Sendable, Equatable {
 package struct MirrorOptions: Sendable {
     private(set) var columns: [String]?
     private(set) var filter: String?
+    private(set) var hasOrderedEnums = false
     private(set) var verifyIntervalMS: Int64? = MirrorLimits.verifyIntervalMS
 
-    package init(_ options: [SpecOption], isNew: Bool) throws(LeibrixError) {
+    package init(_ options: [SpecOption], isNew: Bool, isAlteration: Bool = false) throws(LeibrixError) {
         var reader = try OptionReader(options, subject: "mirror")
         if isNew {
             if let option = reader.take("columns") {
@@ -68,6 +69,7 @@ package struct MirrorOptions: Sendable {
             }
             filter = try reader.text("where")
         }
+        if !isAlteration { hasOrderedEnums = try reader.boolean("ordered_enums") ?? false }
         if let option = reader.take("verify_interval") {
             let text = option.value.plainText?.lowercased() ?? ""
             if ["off", "false"].contains(text) {
@@ -78,6 +80,6 @@ package struct MirrorOptions: Sendable {
                 throw reader.invalid(option, takes: "'off', or seconds to days, such as '6 hours'")
             }
         }
-        try reader.finish(allowed: ["verify_interval"])
+        try reader.finish(allowed: ["verify_interval"] + (isAlteration ? [] : ["ordered_enums"]))
     }
 }

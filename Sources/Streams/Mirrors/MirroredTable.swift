@@ -42,6 +42,7 @@ extension MirroredTable {
         throws(LeibrixError)
     {
         var source = described
+        source.setOrderedEnums(options.hasOrderedEnums)
         let columns = try source.select(options.columns)
         try source.requireMirrorable()
         self.init(
@@ -101,8 +102,8 @@ extension TableDefinition {
     mutating func append(_ column: SourceTable.Column, isKey: Bool) {
         columns.append(
             TableColumn(
-                attributeNumber: nextAttributeNumber, name: column.name, type: column.type, modifier: column.modifier,
-                isNotNull: isKey))
+                attributeNumber: nextAttributeNumber, name: column.name, type: column.storedType,
+                modifier: column.modifier, isNotNull: isKey))
         nextAttributeNumber += 1
     }
 }

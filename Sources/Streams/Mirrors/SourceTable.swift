@@ -16,6 +16,10 @@ package struct SourceTable: Sendable, Equatable {
         package var number: Int?
         /// What its stored values rely on, such as the labels of an enum. Gaining one is harmless, losing one is not.
         package var invariants: Set<String> = []
+        /// Of an enum, in the source's order. A mirror keeps them only where it stores the column as an enum.
+        package var labels: [String]?
+        /// At the source, however it is mirrored. Not stored.
+        package var isEnum = false
         package var isMirrored = true
         /// Added since the snapshot: older rows in the log lack it.
         package var isAdded = false
@@ -27,6 +31,8 @@ package struct SourceTable: Sendable, Equatable {
         package init(name: String, type: DataType, declared: String, paddedLength: Int? = nil) {
             (self.name, self.type, self.declared, self.paddedLength) = (name, type, declared, paddedLength)
         }
+
+        var storedType: DataType { labels.map(DataType.enumeration) ?? type }
 
         func hasDefinition(of other: Column) -> Bool {
             (name, type, declared, paddedLength, number)
@@ -49,6 +55,8 @@ package struct SourceTable: Sendable, Equatable {
     package var formerColumns: [Column] = []
     /// With a column list, columns that the source gains are not mirrored.
     var hasColumnList = false
+    /// Whether enums are stored as enums, and not as text.
+    var hasOrderedEnums = false
     /// The tables that it is a partition of, and its own partitions. Not stored.
     package var ancestors: [[String]] = []
     package var partitions: [[String]] = []
@@ -60,6 +68,11 @@ package struct SourceTable: Sendable, Equatable {
     package var path: [String] { [schema, name] }
     package var text: String { schema + "." + name }
     var mirroredColumns: [Column] { columns.filter(\.isMirrored) }
+
+    mutating func setOrderedEnums(_ isOrdered: Bool) {
+        hasOrderedEnums = isOrdered
+        if !isOrdered { for place in columns.indices { columns[place].labels = nil } }
+    }
 
     /// Whether rows that were read under this description are valid under a later one.
     func isContinued(by later: SourceTable) -> Bool {
@@ -83,6 +96,7 @@ extension SourceTable {
             "capture": .optional(capture),
             "rewrite_marks": .array(rewriteMarks.map(JSON.string)),
             "former_columns": .array(formerColumns.map(\.coded)), "has_column_list": .bool(hasColumnList),
+            "has_ordered_enums": .bool(hasOrderedEnums),
         ]
     }
 
@@ -96,6 +110,7 @@ extension SourceTable {
         (capture, rewriteMarks) = (json["capture"]?.string, texts("rewrite_marks"))
         formerColumns = json["former_columns"]?.array?.compactMap(Column.init(coded:)) ?? []
         hasColumnList = json["has_column_list"]?.bool ?? false
+        hasOrderedEnums = json["has_ordered_enums"]?.bool ?? false
         // The first format had the columns' numbers behind the three words of the identity.
         let words = identity.split(separator: " ", omittingEmptySubsequences: false)
         guard json["state"] == nil, words.count == 3 + columns.count else { return }
@@ -111,6 +126,7 @@ extension SourceTable.Column {
             "padded": .optional(paddedLength.map(Int64.init)), "number": .optional(number.map(Int64.init)),
             "mirrored": .bool(isMirrored), "added": .bool(isAdded),
             "invariants": .array(invariants.sorted().map(JSON.string)),
+            "labels": labels.map { .array($0.map(JSON.string)) } ?? .null,
         ]
     }
 
@@ -121,6 +137,7 @@ extension SourceTable.Column {
         self.init(name: name, type: type, declared: declared, paddedLength: json["padded"]?.integer.map(Int.init))
         number = json["number"]?.integer.map(Int.init)
         invariants = Set(json["invariants"]?.array?.compactMap(\.string) ?? [])
+        labels = json["labels"]?.array?.compactMap(\.string)
         (isMirrored, isAdded) = (json["mirrored"]?.bool ?? true, json["added"]?.bool ?? false)
     }
 }

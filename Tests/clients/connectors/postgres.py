@@ -236,6 +236,31 @@ with running:
         server.reports("mirror", "evolving", "STOPPED", "changed its type")
 
     @checked
+    def enums():
+        """enums keep the source's order where that is asked for, through new and renamed labels; a notice says so"""
+        source.execute("""CREATE TYPE level AS ENUM ('low', 'high'); CREATE TABLE texts (id int PRIMARY KEY, n level);
+            CREATE TABLE levels (LIKE texts INCLUDING ALL); INSERT INTO levels VALUES (1, 'high'), (2, 'low')""")
+        notices = []
+        with server.connect() as client:
+            client.add_notice_handler(lambda notice: notices.append(notice.message_hint))
+            client.execute("CREATE MIRROR texts FROM shop.texts")
+        assert "ordered_enums" in notices[0]
+        create = "CREATE MIRROR levels FROM shop.levels WHERE {} WITH (ordered_enums = true)".format
+        server.refuses(create("n > 'low'"), "by its order")
+        server.execute(create("n <> 'none'"))
+        query = "SELECT min(n)::text, max(n)::text, string_agg(n::text, ' ' ORDER BY n) FROM levels WHERE n >= 'low'"
+        for sql, reloads in ("SELECT", 0), ("ALTER TYPE level ADD VALUE 'medium' BEFORE 'high'", 0), (
+                "INSERT INTO levels VALUES (3, 'medium')", 0), ("ALTER TYPE level RENAME VALUE 'high' TO 'extreme'", 1):
+            source.execute(sql)
+            server.expect(query, source.rows(query))
+            equal(server.reloads("levels"), reloads)
+        server.restart()
+        server.run("VERIFY MIRROR levels;\nCREATE MATERIALIZED VIEW top AS SELECT max(n) FROM levels")
+        equal(server.rows("TABLE top"), [("extreme",)])
+        source.execute("ALTER TYPE level ADD VALUE 'beyond'")
+        server.reports("mirror", "levels", "STOPPED", "has other labels")
+
+    @checked
     def selections():
         """a column list and a row filter hold for the snapshot and the log, whose updates move rows in and out"""
         source.execute(f"""CREATE TABLE wide (id int PRIMARY KEY, secret int[], region text, body text);

@@ -6,9 +6,11 @@ internal import SQLSyntax
 
 /// The engine that keeps a tenant's mirrors. `check` throws once the statement is cancelled.
 package protocol MirrorAdministration: Sendable {
+    /// Returns notices.
     func create(
         schema: String, name: String, owner: String, source: [String], options: [SpecOption],
-        check: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError)
+        check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> [LeibrixError]
     /// Throws where the source is not set up for mirrors, with what to change there.
     func importableTables(of catalog: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError) -> [(path: [String], isImplied: Bool, mirror: DatasetName?)]
@@ -46,7 +48,7 @@ struct MirrorHandler: StatementWork {
             guard new.schema != context.names.temporarySchema else {
                 throw LeibrixError(.notSupported, "a mirror cannot be temporary", hint: "Name another schema.")
             }
-            try await context.tracked { (control) async throws(LeibrixError) in
+            return try await context.tracked { (control) async throws(LeibrixError) in
                 try await mirrors.create(
                     schema: new.schema, name: new.name, owner: context.user.name, source: source.parts.map(\.name),
                     options: options.map(\.spec), check: control.check)

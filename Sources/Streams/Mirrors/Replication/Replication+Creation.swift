@@ -16,11 +16,16 @@ extension Replication {
             hint: steps.joined(separator: "\n"))
     }
 
-    /// `empty` has the mirror's name and owner.
-    func create(_ empty: TableDefinition, from name: [String], _ options: MirrorOptions) throws {
+    /// `empty` has the mirror's name and owner. Returns notices.
+    func create(_ empty: TableDefinition, from name: [String], _ options: MirrorOptions) throws -> [LeibrixError] {
         try requireSetup()
         let new = try newMirror(empty, from: name, options, beside: mirrors)
         try snapshot(SnapshotRequest(ids: [new.id], new: [new], requested: new.id))
+        return new.source.mirroredColumns.filter { $0.isEnum && $0.labels == nil }.map { column in
+            LeibrixError(
+                .incompatibleSchema, "enum column \"\(column.name)\" is mirrored as text, and sorts alphabetically",
+                hint: "WITH (ordered_enums = true) keeps the source's order for ORDER BY, min, max and comparisons.")
+        }
     }
 
     /// From one snapshot, in one transaction. Returns, for each, why it was left out.

@@ -20,6 +20,7 @@ struct Migration {
     init(from old: SourceTable, to current: SourceTable, _ alteration: Alteration?) throws(LeibrixError) {
         (self.old, table) = (old, current)
         (table.hasColumnList, table.formerColumns) = (old.hasColumnList, old.formerColumns)
+        table.setOrderedEnums(old.hasOrderedEnums)
         let places = matchColumns(alteration)
         for (column, place) in zip(old.columns, places) { try carry(column, to: place) }
         for place in table.columns.indices where !places.contains(place) { add(place) }
@@ -71,6 +72,12 @@ struct Migration {
         successors[column.name] = new.name
         if !column.invariants.isSubset(of: new.invariants) { reloadReason = "the type of \(subject) was altered" }
         if new.name != column.name { changes.append((column.name, "\(subject) was renamed")) }
+        if let labels = new.labels {
+            // Stored rows may have a label that the source has lost, until they are loaded again.
+            let kept = Set(labels)
+            table.columns[place].labels = column.labels.map { labels + $0.filter { !kept.contains($0) } }
+        }
+        if table.columns[place].labels != column.labels { changes.append((column.name, "\(subject) has other labels")) }
         if new.type == column.type, new.paddedLength == column.paddedLength { return }
         changes.append((column.name, "\(subject) changed its type"))
         if Self.widensInPlace(column.type, to: new.type) { return }
@@ -140,7 +147,7 @@ struct Migration {
             guard let source = mirrored.first(where: { $0.name == name }),
                 new.position(ofColumn: source.name, isExact: true) == nil
             else { continue }
-            let type = source.type
+            let type = source.storedType
             sources.append(
                 column.type == type
                     ? .column(place) : .computed { (row) throws(LeibrixError) in row[place].widened(to: type) })

@@ -24,7 +24,26 @@ final class RowFilter {
                     "Use mirrored columns, constants, comparisons, IN, LIKE, CASE and simple functions, in up to 16 KB; "
                     + "no subquery or now().")
         }
+        let enums = Set(columns.filter { $0.labels != nil }.map { $0.name.lowercased() })
+        guard !expression.contains(where: { Self.orders($0, by: enums) }) else {
+            throw LeibrixError(
+                .incompatibleSchema, "the WHERE clause compares an enum by its order", hint: "List the labels with IN.")
+        }
         self.program = program
+    }
+
+    /// The filter sees labels as text.
+    private static func orders(_ expression: Expression, by columns: Set<String>) -> Bool {
+        let operands: [Expression] =
+            switch expression.kind {
+            case .comparison(let comparison, let left, let right):
+                [.less, .lessOrEqual, .greater, .greaterOrEqual].contains(comparison) ? [left, right] : []
+            case .between(let value, let lower, let upper): [value, lower, upper]
+            default: []
+            }
+        return operands.contains { operand in
+            if case .column(let path) = operand.kind { columns.contains(path.last?.lowercased() ?? "") } else { false }
+        }
     }
 
     private static func readsClock(_ expression: Expression, _ scope: ScalarScope) -> Bool {

@@ -14,9 +14,12 @@ struct RowMapping {
         let (table, columns) = (mirror.table, mirror.source.columns)
         sources = table.columns.map { column in columns.firstIndex { $0.isMirrored && $0.name == column.name } }
         key = table.primaryKey?.columns.compactMap(table.position(ofAttribute:)) ?? Array(sources.indices)
-        filter = try RowFilter(
-            mirror.state.filter,
-            columns: table.columns.map { SourceTable.Column(name: $0.name, type: $0.type, declared: "") })
+        let described = table.columns.map { column in
+            var described = SourceTable.Column(name: column.name, type: column.type, declared: "")
+            if case .enumeration(let labels) = column.type { (described.type, described.labels) = (.varchar, labels) }
+            return described
+        }
+        filter = try RowFilter(mirror.state.filter, columns: described)
     }
 
     /// nil for a row that the filter leaves out.

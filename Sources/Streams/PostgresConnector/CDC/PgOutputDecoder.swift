@@ -101,6 +101,11 @@ struct PgOutputDecoder {
             let values = try tuple(tables[table].table.columns, places[table] ?? [], &reader)
             if isNew { new = values } else { old = values }
         }
+        for (column, value) in zip(tables[table].table.columns, new ?? []) {
+            guard let labels = column.labels, case .string(let label)? = value else { continue }
+            // The log does not show that a label was added.
+            if !labels.contains(label) { return .altered(table: table, nil) }
+        }
         // An update that keeps the key sends no old tuple.
         return .row(table: table, old: isUpdate ? old ?? new : old, new: new)
     }

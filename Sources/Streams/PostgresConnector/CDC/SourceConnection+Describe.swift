@@ -14,13 +14,15 @@ extension SourceConnection {
               a.attnum, a.attname, a.atttypid || ' ' || a.atttypmod, coalesce(nullif(t.typbasetype, 0), t.oid),
               greatest(a.atttypmod, t.typtypmod), i.indnkeyatts,
               array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum),
-              a.attnotnull OR a.atthasdef OR a.atthasmissing, a.xmin
+              a.attnotnull OR a.atthasdef OR a.atthasmissing, a.xmin,
+              (SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum
+               WHERE enumtypid = coalesce(nullif(t.typbasetype, 0), t.oid))
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
             JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
             JOIN pg_type t ON t.oid = a.atttypid
             LEFT JOIN pg_index i ON \(Self.isIdentityIndex)
             WHERE n.nspname = \(sqlString(schema)) AND c.relname = \(sqlString(name)) ORDER BY a.attnum
-            """, width: 13)
+            """, width: 14)
         guard let first = found.first, let oid = UInt32(first[0]) else { return nil }
         guard ["rp", "pp"].contains(first[1]) else {
             throw LeibrixError(
@@ -41,6 +43,8 @@ extension SourceConnection {
                 name: row[5], declared: row[6], oid: UInt32(row[7]) ?? 0, modifier: Int(Int32(row[8]) ?? -1))
             (column.number, column.invariants) = (Int(row[4]), Set(invariants[row[4]] ?? []))
             column.startsNull = row[11] == "f" && !family.filledColumns.contains(row[4])
+            column.labels = (try? JSON.parse(row[13]))?.array?.compactMap(\.string)
+            column.isEnum = column.labels != nil
             return column
         }
         let identity = [first[0], first[1], family.files].joined(separator: " ")
