@@ -98,6 +98,7 @@ let rooms: [Room] = [
     Room(2, "Cluster/Coordination", uses: ["Base"]),
     Room(2, "Storage/Audit", uses: ["Base", "Platform", "Columnar", "Catalog"]),
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
+    Room(2, "Storage/AWSSigning", uses: ["Base", "Platform", "Columnar", "Reactor", "HTTPClient"]),
     Room(2, "Storage/Avro", uses: ["Base", "Columnar"]),
     Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     Room(2, "Streams/RE2Kit", uses: ["CRE2"]),
@@ -110,8 +111,11 @@ let rooms: [Room] = [
     Room(3, "Datasets/TextFiles", uses: [
         "CDecompress", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog",
     ]),
+    Room(3, "Datasets/LakeFormats", uses: [
+        "Base", "Platform", "Columnar", "HTTPClient", "AWSSigning", "DuckDBKit", "Catalog", "ControlStore",
+    ]),
     Room(3, "Datasets/DatasetEngine", uses: [
-        "Confinement", "RemoteCalls",
+        "Confinement", "RemoteCalls", "LakeFormats",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
     ]),
@@ -140,10 +144,10 @@ let rooms: [Room] = [
         "Connectors",
     ]),
     Room(3, "Streams/ObjectStore", uses: [
-        "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "Catalog", "Connectors",
+        "Base", "Platform", "Columnar", "HTTPClient", "AWSSigning", "Catalog", "Connectors",
     ]),
     Room(3, "Streams/LakeConnector", uses: [
-        "ObjectStore", "ControlStore",
+        "ObjectStore", "LakeFormats",
         "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "DuckDBKit", "Catalog", "IcebergWriter", "Connectors",
     ]),
     Room(3, "Streams/WebSocketConnector", uses: [

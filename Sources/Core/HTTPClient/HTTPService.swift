@@ -3,6 +3,13 @@ internal import Reactor
 
 /// A server at an http:// or https:// address, for occasional requests. Each request has its own connection.
 package struct HTTPService: Sendable {
+    package struct Response: Sendable {
+        package let status: Int
+        package let body: [UInt8]
+        /// Where a redirect leads.
+        package let location: String?
+    }
+
     private static let connectMS = 5_000
     private static let readMS = 30_000
 
@@ -31,20 +38,45 @@ package struct HTTPService: Sendable {
         basePath = String(path.hasSuffix("/") ? path.dropLast() : path)
     }
 
-    /// The Host field of requests.
     package var authority: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+
+    /// The Host field of requests, which leaves the scheme's default port out.
+    package var hostField: String {
+        port == (isSecure ? 443 : 80) ? String(authority.dropLast("\(port)".count + 1)) : authority
+    }
+
+    package var origin: String { (isSecure ? "https://" : "http://") + hostField }
 
     /// Blocks. Throws `sourceUnavailable` where no response comes.
     package func request(_ method: String, _ path: String, fields: [String] = [], body: [UInt8] = [])
         throws(LeibrixError) -> (status: Int, body: [UInt8])
     {
-        let tls = isSecure ? try TLSClientContext(roots: nil) : nil
+        let response = try response(method, path, fields: fields, body: body, HTTPEnvironment([]))
+        return (response.status, response.body)
+    }
+
+    /// The same, through the environment's proxy and with its certificate authorities.
+    package func response(
+        _ method: String, _ path: String, fields: [String], body: [UInt8], _ environment: HTTPEnvironment
+    ) throws(LeibrixError) -> Response {
+        let tls = isSecure ? try TLSClientContext(roots: environment.roots) : nil
+        let proxy = try environment.proxy(for: self)
+        var (target, fields) = (basePath + path, ["Host: " + hostField, "Connection: close"] + fields)
         do throws(HTTPFailure) {
             let socket = try HTTPSocket(
-                host: host, port: port, tls: tls, timeoutMS: Self.connectMS, readTimeoutMS: Self.readMS)
-            try socket.send(method, basePath + path, fields: fields, bytes: body)
+                host: proxy?.service.host ?? host, port: proxy?.service.port ?? port, tls: proxy == nil ? tls : nil,
+                timeoutMS: Self.connectMS, readTimeoutMS: Self.readMS)
+            if let proxy, let tls {
+                try socket.send("CONNECT", authority, fields: ["Host: " + authority] + proxy.fields)
+                let status = try socket.head().status
+                guard status == 200 else { throw .unreachable("the proxy answered \(status) for \(authority)") }
+                try socket.startTLS(host: host, tls)
+            } else if let proxy {
+                (target, fields) = (origin + target, fields + proxy.fields)
+            }
+            try socket.send(method, target, fields: fields, bytes: body)
             let head = try socket.head()
-            return (head.status, try socket.body(head))
+            return Response(status: head.status, body: try socket.lastBody(head), location: head.location)
         } catch {
             throw LeibrixError(.sourceUnavailable, error.reason, hint: "Check the address, and that the server runs.")
         }

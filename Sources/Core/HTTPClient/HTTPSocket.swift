@@ -29,6 +29,7 @@ public final class HTTPSocket: @unchecked Sendable {
     private var tls: TLSClient?
     private var input: [UInt8] = []
     private var position = 0
+    private var isClosedByPeer = false
 
     /// `timeoutMS` bounds connecting, and each wait for bytes; 0 waits for ever for bytes.
     public init(host name: String, port: Int, tls context: TLSClientContext?, timeoutMS: Int, readTimeoutMS: Int) throws(HTTPFailure) {
@@ -39,19 +40,35 @@ public final class HTTPSocket: @unchecked Sendable {
         let code = unsafe getaddrinfo(name, String(port), &hints, &list)
         guard code == 0, let first = unsafe list else { throw .unreachable("\(name): \(unsafe String(cString: gai_strerror(code)))") }
         defer { unsafe freeaddrinfo(list) }
-        descriptor = unsafe Glibc.socket(first.pointee.ai_family, first.pointee.ai_socktype | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { throw .unreachable(Self.lastError()) }
-        // On Linux the time for sending bounds connect, too.
-        set(SO_SNDTIMEO, timeoutMS)
-        set(SO_RCVTIMEO, context != nil ? timeoutMS : readTimeoutMS)
-        guard unsafe Glibc.connect(descriptor, first.pointee.ai_addr, first.pointee.ai_addrlen) == 0 else {
-            throw .unreachable("\(host): \(Self.lastError())")
+        // The first address that takes the connection.
+        var (connected, reason, next): (Int32, String, UnsafeMutablePointer<addrinfo>?) = unsafe (-1, "", first)
+        while connected < 0, let address = unsafe next?.pointee {
+            unsafe next = address.ai_next
+            let attempt = unsafe Glibc.socket(address.ai_family, address.ai_socktype | Int32(SOCK_CLOEXEC.rawValue), 0)
+            // On Linux the time for sending bounds connect, too.
+            if attempt >= 0 { Self.set(SO_SNDTIMEO, timeoutMS, of: attempt) }
+            if attempt >= 0, unsafe Glibc.connect(attempt, address.ai_addr, address.ai_addrlen) == 0 {
+                connected = attempt
+            } else {
+                reason = Self.lastError()
+                if attempt >= 0 { _ = Glibc.close(attempt) }
+            }
         }
+        guard connected >= 0 else { throw .unreachable("\(host): \(reason)") }
+        descriptor = connected
+        set(SO_RCVTIMEO, context != nil ? timeoutMS : readTimeoutMS)
         var one: Int32 = 1
         unsafe setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &one, 4)
         guard let context else { return }
-        do throws(LeibrixError) { tls = try TLSClient(descriptor: descriptor, host: name, context: context) } catch { throw .unreachable(error.message) }
+        try startTLS(host: name, context)
         set(SO_RCVTIMEO, readTimeoutMS)
+    }
+
+    /// Also after a proxy has opened a tunnel.
+    func startTLS(host name: String, _ context: TLSClientContext) throws(HTTPFailure) {
+        do throws(LeibrixError) { tls = try TLSClient(descriptor: descriptor, host: name, context: context) } catch {
+            throw .unreachable(error.message)
+        }
     }
 
     init(accepted descriptor: Int32, timeoutMS: Int) {
@@ -61,7 +78,9 @@ public final class HTTPSocket: @unchecked Sendable {
 
     deinit { _ = Glibc.close(descriptor) }
 
-    private func set(_ option: Int32, _ milliseconds: Int) {
+    private func set(_ option: Int32, _ milliseconds: Int) { Self.set(option, milliseconds, of: descriptor) }
+
+    private static func set(_ option: Int32, _ milliseconds: Int, of descriptor: Int32) {
         var time = timeval(tv_sec: milliseconds / 1_000, tv_usec: milliseconds % 1_000 * 1_000)
         unsafe setsockopt(descriptor, SOL_SOCKET, option, &time, socklen_t(MemoryLayout<timeval>.size))
     }
@@ -77,7 +96,8 @@ public final class HTTPSocket: @unchecked Sendable {
     }
 
     public func send(_ method: String, _ path: String, fields: [String], bytes: [UInt8]) throws(HTTPFailure) {
-        let lines = ["\(method) \(path) HTTP/1.1", "Host: \(host)", "Content-Length: \(bytes.count)"] + fields
+        let own = fields.contains { $0.hasPrefix("Host: ") } ? [] : ["Host: \(host)"]
+        let lines = ["\(method) \(path) HTTP/1.1", "Content-Length: \(bytes.count)"] + own + fields
         guard !lines.contains(where: { $0.utf8.contains { $0 < 32 } }) else { throw .unreachable("a request's head has a control character") }
         try sendAll(Array((lines + ["", ""]).joined(separator: "\r\n").utf8) + bytes)
     }
@@ -115,6 +135,8 @@ public final class HTTPSocket: @unchecked Sendable {
         public var length: Int?
         public var closes = false
         public var retryAfterSeconds: Int?
+        var statesLength = false
+        var location: String?
     }
 
     public func head() throws(HTTPFailure) -> Head {
@@ -128,7 +150,8 @@ public final class HTTPSocket: @unchecked Sendable {
             guard parts.count == 2 else { continue }
             let value = parts[1].drop { $0 == " " }
             switch parts[0].lowercased() {
-            case "content-length": head.length = Int(value) ?? 0
+            case "content-length": (head.length, head.statesLength) = (Int(value) ?? 0, true)
+            case "location": head.location = String(value)
             case "retry-after": head.retryAfterSeconds = Int(value)
             case "transfer-encoding" where value.lowercased() == "chunked": head.length = nil
             case "connection" where value.lowercased() == "close": head.closes = true
@@ -145,6 +168,18 @@ public final class HTTPSocket: @unchecked Sendable {
             guard all.count <= Self.bodyMax else { throw .lost("\(host) sent more than \(Self.bodyMax) bytes") }
         }
         return all
+    }
+
+    /// For a request that asked to close the connection: a body that states no length ends with it.
+    func lastBody(_ head: Head) throws(HTTPFailure) -> [UInt8] {
+        guard head.length != nil, !head.statesLength, ![204, 304].contains(head.status) else { return try body(head) }
+        while input.count - position <= Self.bodyMax {
+            do throws(HTTPFailure) { try receive() } catch {
+                guard isClosedByPeer else { throw error }
+                break
+            }
+        }
+        return try take(input.count - position)
     }
 
     /// The next chunk; nil after the last.
@@ -204,6 +239,7 @@ public final class HTTPSocket: @unchecked Sendable {
                 count = unsafe space.withUnsafeMutableBytes { unsafe Glibc.recv(descriptor, $0.baseAddress, $0.count, 0) }
             }
             if count < 0 && errno == EINTR { continue }
+            isClosedByPeer = count == 0
             guard count > 0 else { throw .lost(count == 0 ? "\(host) closed the connection" : "\(host): \(Self.lastError())") }
             input += space[..<count]
             return

@@ -40,13 +40,25 @@ package enum LakeConnector {
         guard spec.format?.lowercased() ?? "parquet" == "parquet" else {
             throw LeibrixError(.streamConnector, "\(kind) tables hold Parquet", hint: "Leave FORMAT out.")
         }
-        let storage = LakeStorage(
-            s3: try S3Client(&options), extensions: extensions, checkPlace: context.checkPlace,
+        let isREST = kind == "ICEBERG" && options.has("uri")
+        // Only a catalog can vend the keys that go with the other options.
+        let s3 = isREST || options.has("key") ? try options.texts(S3Client.options) : [:]
+        let storage = try LakeStorage(
+            s3: s3, extensions: extensions, checkPlace: context.checkPlace,
             memory: try context.reserveBuffer(LakeStorage.memoryBytes, for: spec))
-        if kind == "ICEBERG", options.has("uri") { return IcebergTable(try RESTCatalog(&options), storage) }
+        if isREST { return IcebergTable(try RESTCatalog(&options, s3: s3, storage, context.clock), storage) }
         let path = try storage.resolve(try options.required("path", of: kind, example: "s3://bucket/sales/orders"))
         if kind == "DELTA" { return DeltaTable(path, storage) }
         let owner = isSink ? ManagingCatalog.ignored : try ManagingCatalog(&options, isNew: context.isNew)
         return IcebergTable(FolderCatalog(path, storage, owner), storage)
+    }
+}
+
+extension OptionReader {
+    /// Those of these options that are given.
+    mutating func texts(_ names: [String]) throws(LeibrixError) -> [String: String] {
+        var found: [String: String] = [:]
+        for name in names { found[name] = try text(name) }
+        return found
     }
 }

@@ -1,5 +1,5 @@
 // Reads the rows that a table has, then those of each later commit. A version's files never change and are read in
-// the order of their paths, so a file number and a row number are an exact position.
+// the order of their paths, so a file number and a count of its rows are an exact position.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -69,7 +69,9 @@ final class LakeSource: SourceConnector {
         if work == nil { work = try plan(position) }
         guard let (version, files) = work else { return .idle }
         while position.file < files.count {
-            if result == nil { result = try read(files[position.file], from: position.row) }
+            if result == nil {
+                result = try LakeFileScan(files[position.file], of: table).rows(schema, from: position.row)
+            }
             if unread == nil { unread = try result?.next() }
             if let batch = unread.take() {
                 let count = min(rowsMax, batch.rowCount)
@@ -98,52 +100,4 @@ final class LakeSource: SourceConnector {
         }
         return (version, (files ?? []).sorted { $0.path < $1.path })
     }
-
-    private func read(_ file: LakeFile, from row: Int) throws(LeibrixError) -> QueryResult {
-        let (path, known) = (sqlString(try table.storage.resolve(file.path)), table.columns)
-        let stored = Self.topLevel(
-            try table.storage.objects("SELECT name, field_id, num_children FROM parquet_schema(\(path))"))
-        let list = try schema.map { (column) throws(LeibrixError) in
-            guard let source = known.first(where: { $0.name.lowercased() == column.name.lowercased() }) else {
-                throw LeibrixError(.streamSchema, "\(table.location) has no column \"\(column.name)\"")
-            }
-            return "CAST(\(try expression(for: source, in: file, stored)) AS \(column.type))"
-        }
-        let sql =
-            "SELECT \(list.joined(separator: ", ")) FROM read_parquet(\(path), hive_partitioning = false) OFFSET \(row)"
-        return try table.storage.connection().query(sql, streaming: true)
-    }
-
-    /// The root's children in Parquet's schema, which lists nested fields depth first.
-    private static func topLevel(_ elements: [JSON]) -> [JSON] {
-        var nestedLeft: Int64 = 0
-        return elements.dropFirst().filter { element in
-            defer { nestedLeft = max(nestedLeft - 1, 0) + (element["num_children"]?.integer ?? 0) }
-            return nestedLeft == 0
-        }
-    }
-
-    /// In the order of Iceberg's "Column Projection": field id, partition value, name mapping, initial default, NULL.
-    private func expression(for column: LakeColumn, in file: LakeFile, _ stored: [JSON]) throws(LeibrixError) -> String
-    {
-        func name(_ field: JSON) -> String { sqlIdentifier(field["name"]?.string ?? "") }
-        if let id = column.fieldID, let field = stored.first(where: { $0["field_id"]?.integer == Int64(id) }) {
-            return name(field)
-        }
-        if let constant = file.constants[column.name] {
-            // Delta writes NULL as an empty text.
-            return constant.isNull || constant == "" && column.fieldID == nil ? "NULL" : Self.literal(constant)
-        }
-        let unnumbered = stored.filter { column.fieldID == nil || $0["field_id"]?.integer == nil }
-        if column.wasRenamed, column.mappedNames == nil, !unnumbered.isEmpty {
-            throw table.unreadable(
-                "\(file.path) has no field ids, \"\(column.name)\" was renamed, and no name mapping says how")
-        }
-        let names = column.mappedNames ?? [column.name]
-        if let field = unnumbered.first(where: { names.contains($0["name"]?.string ?? "") }) { return name(field) }
-        guard let value = column.initialDefault, !value.isNull else { return "NULL" }
-        return column.type == .blob ? "unhex(\(Self.literal(value)))" : Self.literal(value)
-    }
-
-    private static func literal(_ value: JSON) -> String { sqlString(value.string ?? value.text()) }
 }

@@ -1,6 +1,7 @@
 internal import Base
 internal import Columnar
 internal import IcebergWriter
+internal import LakeFormats
 
 /// What sources and sinks need of a table format. Properties are as of the last `refresh`.
 protocol LakeTable: AnyObject {
@@ -62,6 +63,16 @@ struct LakeFile {
     var path: String
     /// Partition values that the file itself may lack, by column.
     var constants: JSON = [:]
+    var deletes: [LakeDelete] = []
+}
+
+/// What removes rows from a data file.
+enum LakeDelete {
+    case vector(DeletionVector.Place)
+    /// A file of paths and row numbers. `dataPath` is how it spells the data file.
+    case positions(String, dataPath: String)
+    /// A file of values of these fields.
+    case equality(String, fieldIDs: [Int64])
 }
 
 struct LakeColumn: Equatable {
@@ -72,6 +83,8 @@ struct LakeColumn: Equatable {
     var fieldID: Int?
     /// The table's name mapping: what files without field ids call the column. nil without a mapping.
     var mappedNames: [String]?
+    /// Delta's type of a nested column whose fields have other names in the files.
+    var mappedType: JSON?
     var wasRenamed = false
     /// The value in files that are older than the column.
     var initialDefault: JSON?

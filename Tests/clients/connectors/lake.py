@@ -4,6 +4,7 @@ import decimal
 import glob
 import json
 import os
+import runpy
 import shutil
 
 import boto3
@@ -11,6 +12,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 from check import done, equal
 from deltalake import DeltaTable, write_deltalake
+from lakes import root
 from peers import FOLDER, KILLS, WEED, Leibrix, ObjectStore, checked, eventually, running
 from pyiceberg.catalog.rest import RestCatalog
 from pyiceberg.catalog.sql import SqlCatalog
@@ -28,6 +30,12 @@ COMMITS = int(os.environ.get("TEST_COMMITS", "70"))
 
 def ids(*numbers, **more):
     return pa.table({"id": pa.array(numbers, pa.int32()), **{k: [v] * len(numbers) for k, v in more.items()}})
+
+
+def writers(folder):
+    """Functions that write what few libraries can, below a folder."""
+    os.makedirs(f"{FOLDER}/{folder}")
+    return runpy.run_path(f"{root}/Tests/Datasets/DatasetEngineTests/Support/lake.py", {"root": f"{FOLDER}/{folder}"})
 
 
 def follow(name, connector, more=""):
@@ -202,6 +210,9 @@ with running:
         server.expect("SELECT rows FROM leibrix.sinks WHERE sink = 'u'", [(500 + 12 * 8,)])
         equal(served("iceberg", "keyed", "ns.t"), server.rows("SELECT * FROM stock ORDER BY 1"))
         server.reports("sink", "u", "RUNNING")
+        follow("upserted", f"ICEBERG (path = '{FOLDER}/keyed/ns/t')")
+        server.expect("SELECT * FROM upserted_rows ORDER BY 1", server.rows("SELECT * FROM stock ORDER BY 1"))
+        server.execute("DROP SOURCE upserted CASCADE")
         assert count_files("keyed/ns/t/data/*") < 50, count_files("keyed/ns/t/data/*")
         server.execute("DROP TABLE stock CASCADE")
 
@@ -295,6 +306,53 @@ with running:
         server.refuses(f"CREATE SINK s AS SELECT p AS id FROM d INTO {connectors['d']}", 'no column "id" of type')
         server.refuses(f"CREATE SINK s AS SELECT count(*) FROM d EMIT CHANGES INTO {connectors['d']}", "only appends")
         server.execute("DROP SOURCE d, i, new_d, new_i CASCADE")
+
+    @checked
+    def delta_features():
+        """a source reads column mapping, deletion vectors and version 2 checkpoints; a sink appends after one"""
+        write = writers("features")
+        numbered = {"delta.columnMapping.id": 9, "delta.columnMapping.physicalName": "c9"}
+        nested = {"type": "struct", "fields": [{"name": "x", "type": "long", "nullable": True, "metadata": numbered}]}
+        data = pa.table({"c0": [0, 1, 2, 3], "c1": [{"c9": 7}] * 4})
+        write["delta_table"]("mapped", [("id", "c0", "long"), ("s", "c1", nested), ("p", "c2", "string")], ["p"], [
+            (data, {"c2": "eu"}, {"deletionVector": write["inline_vector"]([0, 2])}), (data[:1], {"c2": ""}, {})])
+        write_deltalake(f"{FOLDER}/features/plain", ids(1))
+        for name in "mapped", "plain":
+            write["checkpoint_version_2"](name)
+            follow(name, f"DELTA (path = '{FOLDER}/features/{name}')")
+        server.expect("SELECT id, s->>'x', p FROM mapped_rows ORDER BY 1", [(0, "7", None), (1, "7", "eu"), (3, "7", "eu")])
+        sink = f"CREATE SINK s AS SELECT id::int AS id FROM more INTO DELTA (path = '{FOLDER}/features/{{}}')".format
+        server.run(f"CREATE SOURCE more (id int);\n{sink('plain')};\nINSERT INTO more VALUES (2)")
+        server.expect("SELECT * FROM plain_rows ORDER BY 1", [(1,), (2,)])
+        equal(served("delta", "features", "plain"), [(1,), (2,)])
+        server.execute("DROP SINK s")
+        server.refuses(sink("mapped"), "column mapping")
+        server.execute("DROP SOURCE mapped, plain, more CASCADE")
+
+    @checked
+    def iceberg_features():
+        """a source starts from deletes of all kinds, also through a kill, and reads tables of rare writers"""
+        write = writers("rare_writers")
+        write["table"]("deleted", ids(*range(3000)))
+        write["delete_positions"]("deleted", [1, 2999])
+        write["delete_equal"]("deleted", ids(5, 6))
+        write["load"]("deleted").append(ids(6))
+        write["delete_by_vector"]("deleted", [1, 7, 2999])
+        parts = [ids(1, n=1), ids(2, n=2)]
+        write["early_version_1"]("early", parts)
+        write["relative_table"]("relative", parts)
+        (rounded := write["table"]("rounded", parts[0])).append(parts[1])
+        write["round_snapshot_ids"](rounded)
+        connector = f"ICEBERG (path = '{FOLDER}/rare_writers/ns/{{}}')".format
+        for name in "early", "relative", "rounded":
+            follow(name, connector(name))
+            server.expect(f"SELECT * FROM {name}_rows ORDER BY 1", [(1, 1), (2, 2)])
+        server.refuses(f"CREATE SINK s FROM early INTO {connector('rounded')}", "real numbers")
+        follow("deleted", connector("deleted"), ", batch_rows = 10")
+        eventually(lambda: server.rows("SELECT count(*) > 0 FROM deleted_rows"), [(True,)], pause=0.001)
+        server.restart()
+        server.expect("SELECT * FROM deleted_rows ORDER BY 1", [(n,) for n in range(2999) if n not in (1, 5, 7)])
+        server.execute("DROP SOURCE early, relative, rounded, deleted CASCADE")
 
     @checked
     def object_store():

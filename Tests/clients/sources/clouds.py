@@ -196,6 +196,34 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
 
         @checked
         def _():
+            """sinks and sources sign in as catalogs do, and use vended keys at the tenant's hosts alone"""
+            direct = {"s3.endpoint": weed.PROPERTIES["s3.endpoint"]}
+            polaris = cloud.RESTGateway(None, scope="PRINCIPAL_ROLE:ALL", config=VENDED | direct)
+            glue = cloud.RESTGateway(None, signing=("glue", "us-east-1"))
+            oauth = {"uri": polaris.uri, "table": "shop.oauth", "client_id": "a", "client_secret": "b"}
+            signed = {"uri": glue.uri, "table": "shop.signed", "sigv4_service": "glue", **keys()}
+            real = RestCatalog("weed", uri=f"http://127.0.0.1:{weed.REST}", **weed.PROPERTIES)
+            server.execute("CREATE SOURCE fed (id int)")
+            for name, options in ("oauth", oauth), ("signed", signed | {"endpoint": direct["s3.endpoint"]}):
+                server.execute(f"CREATE SINK to_{name} FROM fed INTO ICEBERG {option_list(**options)}")
+                server.execute(f"CREATE SOURCE {name} FROM ICEBERG {option_list(**options, wait_for_readers='1')}")
+                server.execute(f"CREATE MATERIALIZED VIEW {name}_rows AS SELECT * FROM {name}")
+            for number, polaris.token in enumerate(["token", "next"]):
+                server.execute(f"INSERT INTO fed VALUES ({number})")
+                server.execute("CHECKPOINT")
+            for name in "oauth", "signed":
+                equal(real.load_table(f"shop.{name}").scan().to_arrow().num_rows, 2)
+                cloud.until(lambda: count(server, f"{name}_rows") == 2, seconds=30)
+            server.execute("DROP SOURCE fed, oauth, signed CASCADE")
+            refused(server, f"CREATE SOURCE x FROM ICEBERG {option_list(**oauth, oauth2_scope='x')}", "invalid_scope")
+            refused(server, f"CREATE SOURCE x FROM ICEBERG {option_list(**oauth, sigv4_service='glue')}", "region")
+            polaris.config["s3.endpoint"] = elsewhere.uri
+            tenant = server.tenant("streaming", f"buckets = ['s3://warehouse'], hosts = ['{polaris.address}']")
+            refused(tenant, f"CREATE SOURCE x FROM ICEBERG {option_list(**oauth)}", "42501", elsewhere.address)
+            equal(elsewhere.requests, [])
+
+        @checked
+        def _():
             """Google Cloud Storage by HMAC keys"""
             for table, wanted in ("t", 15), ("c", 1), ("own", 2), ("changes", 4):
                 found = size(server, table, type="files", uri="gs://lake/mine", **keys())
@@ -218,12 +246,22 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
     pathlib.Path(folder, "config").write_text("[profile team]\nregion=us-east-1\n")
     pathlib.Path(folder, "credentials").write_text(
         "[team]\naws_access_key_id=second\naws_secret_access_key=second-secret\n")
+    secure = cloud.RESTCatalog(tables, tls=tls)
+    os.environ["HTTPS_PROXY"] = f"http://me:p%40ss@{(proxy := cloud.Tunnel(secure)).address}"
     with Up(program, f"{folder}/up", "s3://lake/wh", "--with", f"endpoint={store.uri}", "--refresh", "1h") as server:
         @checked
         def _():
             """leibrix up on an Iceberg warehouse in S3, with the keys of its environment"""
             cloud.until(lambda: "1 of 1 datasets" in server.output())
             equal(rows(server, "SELECT * FROM ns.t ORDER BY 1"), [(i,) for i in range(7)])
+
+        @checked
+        def _():
+            """a REST catalog is reached through the proxy, and its tables are listed page by page"""
+            name = catalog(server, type="iceberg", uri=secure.uri, **keys())
+            equal(len(rows(server, f"SHOW TABLES FROM {name}")), 2)
+            equal(count(server, load(server, f"{name}.ns.t")), 7)
+            equal(set(proxy.requests), {(secure.address, "Basic bWU6cEBzcw==")})
 
         @checked
         def _():

@@ -172,6 +172,39 @@ def equality_deletes_by_a_field_and_beside_a_vector():
     sums("rare_ice.ns.upserts", left - set(DELETED))
 
 
+@case
+def iceberg_version_1_without_a_manifest_list():
+    table = files["early_version_1"]("early", [rows(30), rows(20, 30)])
+    lake.compare("rare_ice.ns.early", rows(), BY_WEEK)
+    equal(lake.read(lake.server, lake.load("rare_ice.ns.early", {"snapshot": str(table.snapshots()[0].snapshot_id)})),
+          lake.written(rows(30)))
+
+
+@case
+def iceberg_with_relative_paths():
+    for name, rounded in ("relative", False), ("relative_rounded", True):
+        files["relative_table"](name, [rows(30), rows(20, 30)], rounded)
+        lake.compare(f"rare_ice.ns.{name}", rows(), BY_WEEK)
+
+
+@case
+def iceberg_snapshot_ids_as_real_numbers():
+    (table := files["table"]("rounded", rows(30))).append(rows(20, 30))
+    first, last = (str(snapshot.snapshot_id) for snapshot in table.snapshots())
+    files["round_snapshot_ids"](table)
+    name = lake.load("rare_ice.ns.rounded", {})
+    equal(lake.read(lake.server, name), lake.written(rows()))
+    equal(lake.server.execute(f"SELECT snapshot_id FROM leibrix.datasets WHERE dataset = '{name}'").fetchone(), (last,))
+    equal(lake.read(lake.server, lake.load("rare_ice.ns.rounded", {"snapshot": first})), lake.written(rows(30)))
+
+    def beyond_64_bits(metadata):
+        metadata["current-snapshot-id"] = metadata["snapshots"][-1]["snapshot-id"] = 2**64 + 1
+        del metadata["refs"], metadata["snapshot-log"]
+
+    files["edit_metadata"](table, beyond_64_bits)
+    lake.compare("rare_ice.ns.rounded", rows())
+
+
 def appended(source, place, append):
     """The pages of files that were loaded are wiped: a refresh that read them again would fail."""
     def run():

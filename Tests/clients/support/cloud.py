@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import re
+import select
 import socket
 import ssl
 import subprocess
@@ -166,8 +167,8 @@ class Recorder(Service):
 class RESTCatalog(Service):
     """The reading half of Iceberg's REST specification over a pyiceberg catalog, with OAuth or SigV4 if asked."""
 
-    def __init__(self, catalog, scope=None, signing=None, config=None, credentials=(), prefix="p"):
-        super().__init__()
+    def __init__(self, catalog, scope=None, signing=None, config=None, credentials=(), prefix="p", tls=None):
+        super().__init__(tls)
         self.catalog, self.scope, self.signing, self.prefix = catalog, scope, signing, prefix
         self.config, self.credentials, self.token = config or {}, credentials, "token"
 
@@ -186,6 +187,9 @@ class RESTCatalog(Service):
             return 401, "NotAuthorizedException"
         if self.signing and not request.is_signed_for(*self.signing):
             return 403, "InvalidSignatureException"
+        return self.serve(request)
+
+    def serve(self, request):
         if request.path == "/v1/config":
             return 200, {"defaults": {}, "overrides": {"prefix": self.prefix}}
         match urllib.parse.unquote(request.path).removeprefix(f"/v1/{urllib.parse.unquote(self.prefix)}/").split("/"):
@@ -196,13 +200,49 @@ class RESTCatalog(Service):
                 return 200, {"namespace": space.split("\x1f")}
             case ["namespaces", space, "tables"]:
                 names = self.catalog.list_tables(tuple(space.split("\x1f")))
-                return 200, {"identifiers": [{"namespace": name[:-1], "name": name[-1]} for name in names]}
+                page = int(request.query.get("pageToken", 0))
+                return 200, {"identifiers": [{"namespace": name[:-1], "name": name[-1]} for name in names[page:][:1]],
+                             "next-page-token": str(page + 1) if page + 1 < len(names) else None}
             case ["namespaces", space, "tables", name] if self.catalog.table_exists((*space.split("\x1f"), name)):
                 table = self.catalog.load_table((*space.split("\x1f"), name))
                 return 200, {"metadata-location": table.metadata_location, "config": self.config,
                              "metadata": json.loads(table.metadata.model_dump_json()),
                              "storage-credentials": self.credentials}
         return 404, "NoSuchTableException"
+
+
+class RESTGateway(RESTCatalog):
+    """SeaweedFS's catalog, which also commits, behind the same sign-in and with vended credentials."""
+
+    def serve(self, request):
+        catalog = http.client.HTTPConnection("127.0.0.1", Seaweed.REST)
+        catalog.request(request.method, request.target, request.body, {"Content-Type": "application/json"})
+        reply = catalog.getresponse()
+        body = json.loads(reply.read())
+        if "metadata" in body and request.headers.get("X-Iceberg-Access-Delegation") == "vended-credentials":
+            body["config"] = self.config
+        return reply.status, body
+
+
+class Tunnel:
+    """An HTTP proxy that opens tunnels to one service of the test, and records the requests for them."""
+
+    def __init__(self, service):
+        requests = self.requests = []
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_CONNECT(self):
+                requests.append((self.path, self.headers["Proxy-Authorization"]))
+                self.send_response_only(200)
+                self.end_headers()
+                with socket.create_connection(service.address.split(":")) as far:
+                    other = {far: self.connection, self.connection: far}
+                    while data := (ready := select.select(other, [], [])[0][0]).recv(65536):
+                        other[ready].sendall(data)
+
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.address = f"127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
 class AzureBlobs(Service):

@@ -4,6 +4,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 
 struct DeltaAdapter: SourceAdapter {
@@ -76,47 +77,53 @@ struct DeltaAdapter: SourceAdapter {
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
         error.namingFile(connection) { () throws(LeibrixError) in
             let poll = try poll(table, pinned: nil, connection)
-            var log = DeltaLog(folder: poll.location + "/_delta_log")
-            try log.replay(to: Int64(poll.snapshotID ?? "0") ?? 0, connection)
-            return log.files.map { $0.location(in: poll.location) }
+            return try Self.state(poll, connection).files.map { $0.location(in: poll.location) }
         }
     }
 
+    private static func state(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> DeltaState {
+        try DeltaLog(table: poll.location, LoaderFiles(connection))
+            .state(at: Int64(poll.snapshotID ?? "0") ?? 0, keeping: [.add, .metaData, .protocol])
+    }
+
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        let version = Int64(poll.snapshotID ?? "0") ?? 0
-        var log = DeltaLog(folder: poll.location + "/_delta_log")
-        try log.replay(to: version, connection)
-        let scan = "delta_scan(\(sqlString(poll.location)), version := \(version)"
-        let reader = DeltaReader(folder: poll.location, log, connection)
+        let state = try Self.state(poll, connection)
+        let schema = try DeltaSchema(state)
+        let scan = "delta_scan(\(sqlString(poll.location)), version := \(state.version)"
+        let reader = DeltaReader(folder: poll.location, state, schema, connection)
         // At Azure delta_scan ignores the catalog's endpoint.
         let isAzure = ObjectStore.Kind(uri: root) == .azure
-        guard !isAzure || reader != nil && !log.schema.isMappedByID else {
+        guard !isAzure || reader != nil && !schema.isMappedByID else {
             throw LeibrixError(
                 .notSupported, "the Delta table \(poll.location) has features that are not read at Azure",
                 hint: "Among them are variant columns and column mapping by id.")
         }
-        let hasLongTail = log.tailLength > Self.scannedTailMax && reader != nil && !log.schema.isMappedByID
-        let avoidsScan = isAzure || hasLongTail || log.schema.type?.hasVoid == true
+        let hasLongTail =
+            state.version - state.checkpointVersion > Self.scannedTailMax && reader != nil && !schema.isMappedByID
+        let avoidsScan = isAzure || hasLongTail || schema.type?.hasVoid == true
         let relation = (avoidsScan ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
-            columns: try SourceAdapters.columns(of: relation, connection), rowsTotalOrigin: "the table's log", origins: log.schema.origins)
-        let live = log.files.map { ($0, $0.readStatistics()) }
-        table.files = live.map { file, statistics in Self.sourceFile(file, statistics, use.timeColumn.map(log.schema.stored)) }
+            columns: try SourceAdapters.columns(of: relation, connection), rowsTotalOrigin: "the table's log",
+            origins: schema.origins)
+        let live = state.files.map { ($0, $0.readStatistics()) }
+        table.files = live.map { file, statistics in
+            Self.sourceFile(file, statistics, use.timeColumn.map(schema.stored))
+        }
         if catalog.tenant != TenantRecord.defaultName { try Self.requireOwn(table.files, below: poll.location) }
         table.rowsTotal = table.files.reduce(Int64?.some(0)) { sum, file in sum.flatMap { sum in file.rows.map { sum + $0 } } }
         table.hasDeletions = live.contains { $0.0.vector != nil }
-        table.partitionColumns = Set(log.schema.partitionColumns.map(ColumnDefinition.folded))
-        table.ranges = DeltaRanges(columns: table.columns, schema: log.schema).ranges(live)
-        let partitions = DeltaPartitions(folder: poll.location, columns: table.columns, schema: log.schema, files: live)
+        table.partitionColumns = Set(schema.partitionColumns.map(ColumnDefinition.folded))
+        table.ranges = DeltaRanges(columns: table.columns, schema: schema).ranges(live)
+        let partitions = DeltaPartitions(folder: poll.location, columns: table.columns, schema: schema, files: live)
         if !partitions.isEmpty {
             table.partitions = try partitions.counted(connection)
             // delta_scan looks partition values up by names that the log does not have them under.
-            if log.schema.isMapped, !avoidsScan { table.relation = partitions.relation(scan) }
+            if schema.isMapped, !avoidsScan { table.relation = partitions.relation(scan) }
         }
         guard let reader else { return table }
         let files = Dictionary(zip(table.files.map(\.mark), live.map(\.0)), uniquingKeysWith: { first, _ in first })
-        let (whole, isByID) = (avoidsScan ? nil : table.relation, log.schema.isMappedByID)
+        let (whole, isByID) = (avoidsScan ? nil : table.relation, schema.isMappedByID)
         table.isReadByParts = true
         table.hasExactParts = !isByID
         table.part = { part throws(LeibrixError) in

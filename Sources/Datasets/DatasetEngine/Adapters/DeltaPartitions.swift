@@ -3,6 +3,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 
 struct DeltaPartitions {
     private static let path = "__lbx_path"

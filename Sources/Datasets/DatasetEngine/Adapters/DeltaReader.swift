@@ -6,25 +6,21 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 
 struct DeltaReader: Sendable {
-    /// What a table may ask of its readers and still be read here.
-    private static let features: Set = [
-        "columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck", "variantType",
-    ]
-
     private let folder: String
     private let schema: DeltaSchema
     private let fields: [DeltaType.Field]
     private let connection: Connection
 
     /// nil for a table with a feature or a type that is not known here.
-    init?(folder: String, _ log: DeltaLog, _ connection: Connection) {
-        guard log.readerVersion <= 3, Self.features.isSuperset(of: log.readerFeatures), case .structure(let fields)? = log.schema.type else { return nil }
+    init?(folder: String, _ state: DeltaState, _ schema: DeltaSchema, _ connection: Connection) {
+        guard state.unknownReaderFeature == nil, case .structure(let fields)? = schema.type else { return nil }
         self.folder = folder
         self.fields = fields
         self.connection = connection
-        schema = log.schema
+        self.schema = schema
     }
 
     /// The table's columns without a row.
@@ -55,35 +51,5 @@ struct DeltaReader: Sendable {
             \(log.count > 1 ? "JOIN (SELECT \(log.joined(separator: ", "))) l ON l.__lbx_path = f.__lbx_path" : "")
             \(try DeletionVector.filter(vectors, file: "f.__lbx_path", row: "f.file_row_number", connection)))
             """
-    }
-}
-
-extension DeltaFile {
-    /// In the log itself, at a path, or in the table's folder under a prefix and a UUID.
-    fileprivate func vectorPlace(in folder: String) throws(LeibrixError) -> DeletionVector.Place? {
-        guard let vector, let text = vector["pathOrInlineDv"]?.string else { return nil }
-        let offset = Int(vector["offset"]?.integer ?? 1)
-        switch vector["storageType"]?.string {
-        case "i": return .inline(try z85(text[...]))
-        case "p": return .file(SourceAdapters.path(Place.unescaped(text)), offset: offset)
-        default:
-            let digits = try z85(text.suffix(20)).enumerated().map { ([4, 6, 8, 10].contains($0) ? "-" : "") + String(Int($1) + 256, radix: 16).dropFirst() }
-            let prefix = text.count > 20 ? "\(text.dropLast(20))/" : ""
-            return .file("\(folder)/\(prefix)deletion_vector_\(digits.joined()).bin", offset: offset)
-        }
-    }
-
-    /// Four bytes as five digits to the base 85.
-    private func z85(_ text: Substring) throws(LeibrixError) -> [UInt8] {
-        let alphabet = Array("0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#".utf8)
-        var cursor = ByteCursor(ArraySlice(text.utf8), name: "the deletion vector of \(path)")
-        var bytes: [UInt8] = []
-        while !cursor.rest.isEmpty {
-            let digits = try cursor.bytes(5).compactMap(alphabet.firstIndex)
-            guard digits.count == 5 else { throw cursor.damaged }
-            let word = digits.reduce(0) { $0 * 85 + $1 }
-            for shift in [24, 16, 8, 0] { bytes.append(UInt8(truncatingIfNeeded: word >> shift)) }
-        }
-        return bytes
     }
 }

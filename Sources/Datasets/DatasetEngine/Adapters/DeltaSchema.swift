@@ -2,6 +2,7 @@
 // statistics and partition values know it by.
 internal import Base
 internal import Catalog
+internal import LakeFormats
 
 struct DeltaSchema: Sendable {
     /// By the column's folded name: the name that data files have.
@@ -16,19 +17,18 @@ struct DeltaSchema: Sendable {
     /// Of a row; nil where some column's is not known here.
     private(set) var type: DeltaType?
 
-    init() { isMapped = false }
-
-    init(_ text: String, _ metadata: JSON) throws(LeibrixError) {
-        isMapped = ["name", "id"].contains(metadata["configuration"]?["delta.columnMapping.mode"]?.string)
-        partitionColumns = (metadata["partitionColumns"]?.array ?? []).compactMap(\.string)
-        isMappedByID = metadata["configuration"]?["delta.columnMapping.mode"]?.string == "id"
+    init(_ state: DeltaState) throws(LeibrixError) {
+        isMapped = state.columnMapping != nil
+        partitionColumns = (state.metadata["partitionColumns"]?.array ?? []).compactMap(\.string)
+        isMappedByID = state.columnMapping == .id
+        guard let text = state.metadata["schemaString"]?.string else { return }
         let document = try JSON.parse(text)
         type = DeltaType.make(document, isMapped: isMapped)
         for field in document["fields"]?.array ?? [] {
             guard let name = field["name"]?.string else { continue }
             let folded = ColumnDefinition.folded(name)
             stored[folded] = name
-            guard let id = Self.physicalName(field) else { continue }
+            guard let id = DeltaType.physicalName(field) else { continue }
             if isMapped { stored[folded] = id }
             origins[folded] = ColumnOrigin(id: id + Self.inner(field["type"]))
         }
@@ -39,12 +39,12 @@ struct DeltaSchema: Sendable {
 
     func isPartition(_ name: String) -> Bool { partitionColumns.contains { ColumnDefinition.folded($0) == ColumnDefinition.folded(name) } }
 
-    static func physicalName(_ field: JSON) -> String? { field["metadata"]?["delta.columnMapping.physicalName"]?.string }
-
     private static func inner(_ type: JSON?) -> String {
         guard let type, type.string == nil else { return "" }
         if let fields = type["fields"]?.array {
-            return "{" + fields.map { "\($0["name"]?.string ?? ""):\(physicalName($0) ?? "")\(inner($0["type"]))" }.joined(separator: ",") + "}"
+            return "{"
+                + fields.map { "\($0["name"]?.string ?? ""):\(DeltaType.physicalName($0) ?? "")\(inner($0["type"]))" }
+                .joined(separator: ",") + "}"
         }
         return ["elementType", "keyType", "valueType"].map { type[$0].map { "[\(inner($0))]" } ?? "" }.joined()
     }

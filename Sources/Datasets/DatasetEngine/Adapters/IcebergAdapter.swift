@@ -5,6 +5,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 
 struct IcebergAdapter: SourceAdapter {
@@ -47,9 +48,31 @@ struct IcebergAdapter: SourceAdapter {
         return path
     }
 
+    /// The path of a copy that the extension can read, where it cannot read the table's own metadata.
+    private static func readable(
+        _ document: IcebergMetadata, _ snapshot: JSON, _ list: IcebergManifestList?, _ connection: Connection
+    ) throws(LeibrixError) -> String? {
+        var changes: JSON = [:]
+        if let list, list.path == nil {
+            let path = try list.write(where: "true", connection)
+            let listed = snapshot.merging(["manifest-list": .string(path)])
+            changes = ["snapshots": [listed], "snapshot-log": [], "refs": [:]]
+            changes = changes.merging(["current-snapshot-id": snapshot["snapshot-id"] ?? .null])
+        } else if document.snapshots.contains(where: { $0["manifest-list"] == .none }) {
+            changes = ["snapshots": .array(document.snapshots.filter { $0["manifest-list"] != .none })]
+        }
+        // The extension reads a list by the table's version, and an upgraded table still has lists of version 1.
+        if let list, !list.hasAllFields || list.path == nil, snapshot["sequence-number"]?.integer ?? 0 == 0,
+            document.json["format-version"]?.integer != 1
+        {
+            changes = changes.merging(["format-version": 1])
+        }
+        return document.isRepaired || changes != [:] ? try copy(document.json.merging(changes), connection) : nil
+    }
+
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        let metadata = try JSON.parse(SourceFiles.read(poll.location, connection))
-        let snapshots = metadata["snapshots"]?.array ?? []
+        let document = try IcebergMetadata(JSON.parse(SourceFiles.read(poll.location, connection)), path: poll.location)
+        let (metadata, snapshots) = (document.json, document.snapshots)
         let current = metadata["current-snapshot-id"]?.integer.flatMap { $0 < 0 ? nil : String($0) }
         let snapshot = poll.snapshotID ?? current
         if let pinned = poll.snapshotID, !snapshots.contains(where: { $0["snapshot-id"]?.integer.map(String.init) == pinned }) {
@@ -57,19 +80,14 @@ struct IcebergAdapter: SourceAdapter {
                 .undefinedSourceTable, "the table has no snapshot \(pinned)", hint: "Its current snapshot is \(current ?? "none").")
         }
         let entry = snapshots.first { $0["snapshot-id"]?.integer.map(String.init) == snapshot } ?? .null
-        let list = try IcebergManifestList(of: entry, connection)
-        try IcebergManifestGuard.check(entry, list, connection)
+        let list = try IcebergManifestList(of: entry, in: document, LoaderFiles(connection))
+        if let list { try IcebergManifestGuard.check(list, in: document, connection) }
         let isPinned = poll.snapshotID != nil
-        var location = poll.location
-        // The extension reads a list by the table's version, and an upgraded table still has lists of version 1.
-        if list?.hasAllFields == false, entry["sequence-number"]?.integer ?? 0 == 0,
-            metadata["format-version"]?.integer != 1
-        {
-            let members = (metadata.members ?? []).filter { $0.name != "format-version" }
-            location = try Self.copy(.object(members + [JSON.Member("format-version", .integer(1))]), connection)
-        }
-        var manifests = IcebergManifests(location: location, snapshot: snapshot, isPinned: isPinned)
-        let extract = IcebergExtract(metadata, snapshot: entry, list, isPinned: isPinned, connection)
+        let location = try Self.readable(document, entry, list, connection) ?? poll.location
+        var manifests = IcebergManifests(metadata: document, location: location, snapshot: snapshot, isPinned: isPinned)
+        // An extract is a metadata file elsewhere, by which relative paths would lead nowhere.
+        let whole = document.movedFolder == nil ? list : nil
+        let extract = IcebergExtract(metadata, snapshot: entry, whole, isPinned: isPinned, connection)
         if let extract { manifests.footprints = try IcebergFootprints(extract, schema: IcebergSchema.number(metadata, snapshot: poll.snapshotID), connection) }
         var table = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)
         table.origins = IcebergSchema.origins(metadata, snapshot: poll.snapshotID)
@@ -84,6 +102,7 @@ struct IcebergAdapter: SourceAdapter {
 
 /// What the manifests of one snapshot say.
 struct IcebergManifests {
+    let metadata: IcebergMetadata
     /// A metadata.json.
     let location: String
     let snapshot: String?
@@ -95,7 +114,15 @@ struct IcebergManifests {
     private var statistics: String { footprints?.statistics ?? "iceberg_column_stats(\(arguments))" }
 
     private var arguments: String {
-        sqlString(location) + (isPinned ? ", snapshot_from_id = \(snapshot ?? "0")" : "")
+        let pinned = isPinned ? ", snapshot_from_id = \(snapshot ?? "0")" : ""
+        guard let folder = metadata.movedFolder else { return sqlString(location) + pinned }
+        // The extension finds moved files only by the table's folder, and takes the metadata's path from there.
+        let own = folder + "/metadata/"
+        let root = String(repeating: "../", count: (Files.resolved(own) ?? own).split(separator: "/").count)
+        let version = location.hasPrefix(own) ? location.fileName : root + location.dropFirst()
+        return
+            "\(sqlString(folder)), version = \(sqlString(version)), version_name_format = '%s%s', allow_moved_paths = true"
+            + pinned
     }
 
     func table(mark: String, timeColumn: String?, _ connection: Connection) throws(LeibrixError) -> SourceTable {
@@ -182,7 +209,7 @@ struct IcebergManifests {
     /// with what the manifests say of them.
     private func checkFooters(_ data: [SourceFile], _ recorded: Int64, _ connection: Connection) throws(LeibrixError) {
         guard data.allSatisfy({ $0.format == "parquet" }) else { return }
-        let counted = try ParquetFooters.rows(data.map { SourceAdapters.path($0.uri) }, connection)
+        let counted = try ParquetFooters.rows(data.map { SourceAdapters.path(metadata.location($0.uri)) }, connection)
         guard counted == recorded else {
             throw LeibrixError(
                 .validationFailed, "the manifests count \(recorded) rows in the data files, the files' footers \(counted)",

@@ -7,6 +7,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 
 struct IcebergEqualityDeletes {

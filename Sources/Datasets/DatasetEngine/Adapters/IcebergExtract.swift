@@ -3,6 +3,7 @@
 internal import Base
 internal import Catalog
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 
 struct IcebergExtract: Sendable {
@@ -14,7 +15,9 @@ struct IcebergExtract: Sendable {
 
     /// nil for a snapshot without a list of manifests. If `isPinned`, the snapshot is read with its own schema, not with the table's newest.
     init?(_ metadata: JSON, snapshot: JSON, _ list: IcebergManifestList?, isPinned: Bool, _ connection: Connection) {
-        guard let version = metadata["format-version"]?.integer, version >= 2, let list, list.hasAllFields else {
+        guard let version = metadata["format-version"]?.integer, version >= 2, let list, list.hasAllFields,
+            list.path != nil
+        else {
             return nil
         }
         self.metadata = metadata
@@ -38,20 +41,27 @@ struct IcebergExtract: Sendable {
 
     /// Returns the metadata file's path.
     private func write(where condition: String) throws(LeibrixError) -> String {
-        let folder = try LoaderDatabase.notes(of: connection)
-        let path = "\(folder)/\(MarkHash.of([manifests.path, condition]))"
-        let fields = IcebergManifestList.fields
-        try connection.execute(
-            """
-            COPY (SELECT \(fields.map { $0.key }.joined(separator: ", ")) FROM \(list) WHERE \(condition)) TO \(sqlString(path + ".avro"))
-            (FORMAT avro, FIELD_IDS {\(fields.map { "\($0.key): \($0.value)" }.joined(separator: ", "))})
-            """)
+        let path = try manifests.write(where: condition, connection)
         let history = ["snapshots", "snapshot-log", "metadata-log", "refs", "statistics", "partition-statistics", "current-snapshot-id"]
         var members = (metadata.members ?? []).filter { !history.contains($0.name) }
-        let own = (snapshot.members ?? []).map { $0.name == "manifest-list" ? JSON.Member($0.name, .string(path + ".avro")) : $0 }
+        let own = (snapshot.members ?? []).map { $0.name == "manifest-list" ? JSON.Member($0.name, .string(path)) : $0 }
         members += [JSON.Member("current-snapshot-id", snapshot["snapshot-id"] ?? .null), JSON.Member("snapshots", .array([.object(own)]))]
         try SourceFiles.write(Array(JSON.object(members).text().utf8), to: path + ".metadata.json")
         return path + ".metadata.json"
+    }
+}
+
+extension IcebergManifestList {
+    /// Writes a list of the manifests of which `condition` holds, for this request. Returns its path.
+    func write(where condition: String, _ connection: Connection) throws(LeibrixError) -> String {
+        let path = "\(try LoaderDatabase.notes(of: connection))/\(MarkHash.of([relation, condition])).avro"
+        let (names, ids) = (Self.fields.map { $0.key }, Self.fields.map { "\($0.key): \($0.value)" })
+        try connection.execute(
+            """
+            COPY (SELECT \(names.joined(separator: ", ")) FROM \(relation) WHERE \(condition)) TO \(sqlString(path))
+            (FORMAT avro, FIELD_IDS {\(ids.joined(separator: ", "))})
+            """)
+        return path
     }
 }
 

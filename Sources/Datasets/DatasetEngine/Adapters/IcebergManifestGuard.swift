@@ -4,24 +4,24 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 internal import Synchronization
 
 enum IcebergManifestGuard {
-    private static let headerBytes = 1 << 20
     private static let seenMax = 200_000
     /// Manifests never change under their names.
     private static let sound = Lock<Set<String>>([])
 
     /// Looks at the manifests of a snapshot that were not looked at before. Throws `notSupported`.
-    static func check(_ snapshot: JSON, _ list: IcebergManifestList?, _ connection: Connection) throws(LeibrixError) {
-        var paths = (snapshot["manifests"]?.array ?? []).compactMap(\.string)
-        if let list {
-            paths = try connection.rows("SELECT manifest_path FROM \(list.relation)").compactMap { $0[0].text }
-        }
+    static func check(_ list: IcebergManifestList, in metadata: IcebergMetadata, _ connection: Connection)
+        throws(LeibrixError)
+    {
+        let paths = try connection.rows("SELECT manifest_path FROM \(list.relation)")
+            .compactMap { $0[0].text.map(metadata.location) }
         let new = sound.withLock { sound in paths.filter { !sound.contains($0) } }
         for path in new {
-            guard let schema = try header(SourceAdapters.path(path), connection).flatMap(AvroHeader.schema) else { continue }
+            guard let schema = try AvroHeader(of: path, LoaderFiles(connection))["avro.schema"] else { continue }
             guard lacksIDs(schema) else { continue }
             throw LeibrixError(
                 .notSupported, "the manifest \(path) has maps without field ids, which the format asks for",
@@ -31,13 +31,6 @@ enum IcebergManifestGuard {
             if sound.count + new.count > seenMax { sound = [] }
             sound.formUnion(new.prefix(seenMax))
         }
-    }
-
-    static func header(_ path: String, _ connection: Connection) throws(LeibrixError) -> [UInt8]? {
-        // By DuckDB, which may be held to a tenant's places: the path is the source's word.
-        let rows = try connection.rows("SELECT content[1:\(headerBytes)] FROM read_blob(\(SQLText.files([path])))")
-        guard case .blob(let bytes)? = rows.first?.first else { return nil }
-        return bytes
     }
 
     /// Whether some array of records that stands for a map has a field without an id.

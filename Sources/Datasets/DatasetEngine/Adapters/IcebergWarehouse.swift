@@ -1,8 +1,8 @@
 internal import Base
 internal import Catalog
 internal import Columnar
-internal import ControlStore
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 
 /// Finds tables and their current metadata file in a warehouse.
@@ -12,12 +12,8 @@ struct IcebergWarehouse {
     /// The folder that tables lie in; of a catalog given by its database file, that file's folder.
     private var root: String {
         let path = SourceAdapters.path(catalog["warehouse"] ?? catalog["uri"] ?? "")
-        guard catalog["warehouse"] == nil, Self.isDatabaseName(path) else { return path }
+        guard catalog["warehouse"] == nil, IcebergSQLCatalog.isDatabaseFile(path) else { return path }
         return path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
-    }
-
-    private static func isDatabaseName(_ path: String) -> Bool {
-        [".db", ".sqlite", ".sqlite3"].contains(where: path.hasSuffix) && Files.status(path)?.isDirectory == false
     }
 
     func metadataLocation(_ table: [String], _ connection: Connection) throws(LeibrixError) -> String {
@@ -36,12 +32,8 @@ struct IcebergWarehouse {
     /// The tables of the warehouse's SQL catalogs.
     func registeredTables() throws(LeibrixError) -> Set<[String]> {
         var names: Set<[String]> = []
-        for path in try databases() {
-            let sql = "SELECT table_namespace, table_name FROM iceberg_tables WHERE ?1 IS NULL OR catalog_name = ?1"
-            for row in try SQLiteDatabase(path, .readOnly).run(sql, [chosen]) {
-                guard let namespace = row[0].text, let name = row[1].text else { continue }
-                names.insert(namespace.split(separator: ".").map(String.init) + [name])
-            }
+        for database in try databases() {
+            names.formUnion(try database.entries(catalog: catalog["catalog_name"]).map(\.table))
         }
         return names
     }
@@ -80,40 +72,34 @@ struct IcebergWarehouse {
         return found
     }
 
-    /// The one catalog of a database that is meant, where it holds several.
-    private var chosen: SQLiteDatabase.Cell { catalog["catalog_name"].map { .text($0) } ?? .null }
-
-    /// SQLite files that hold a table of Iceberg tables.
-    private func databases() throws(LeibrixError) -> [String] {
+    private func databases() throws(LeibrixError) -> [IcebergSQLCatalog] {
         let path = SourceAdapters.path(catalog["uri"] ?? "")
-        if SourceAdapters.isLocal(path), Self.isDatabaseName(path) { return [path] }
+        if SourceAdapters.isLocal(path), IcebergSQLCatalog.isDatabaseFile(path) { return [IcebergSQLCatalog(path)] }
         guard SourceAdapters.isLocal(root), Files.status(root)?.isDirectory == true else { return [] }
-        var found: [String] = []
+        var found: [IcebergSQLCatalog] = []
         for entry in try Files.list(root) where !entry.isDirectory {
-            let path = root + "/" + entry.name
-            guard Self.isDatabaseName(path), let head = try? File(path, .read).read(15, at: 0), head.elementsEqual("SQLite format 3".utf8)
-            else { continue }
-            let tables = try SQLiteDatabase(path, .readOnly).run("SELECT 1 FROM sqlite_master WHERE name = 'iceberg_tables'")
-            if !tables.isEmpty { found.append(path) }
+            let database = IcebergSQLCatalog(root + "/" + entry.name)
+            if try database.exists() { found.append(database) }
         }
         return found
     }
 
     private func locationByDatabase(_ table: [String]) throws(LeibrixError) -> String? {
-        for path in try databases() {
-            let rows = try SQLiteDatabase(path, .readOnly).run(
-                """
-                SELECT metadata_location, catalog_name FROM iceberg_tables
-                WHERE table_namespace = ?1 AND table_name = ?2 AND (?3 IS NULL OR catalog_name = ?3) ORDER BY catalog_name
-                """,
-                [.text(table.dropLast().joined(separator: ".")), .text(table[table.count - 1]), chosen])
-            guard rows.count < 2 else {
-                let names = rows.compactMap { $0[1].text }.joined(separator: ", ")
+        for database in try databases() {
+            let entries = try database.entries(catalog: catalog["catalog_name"], table: table)
+            guard entries.count < 2 else {
+                let names = entries.map(\.catalog).joined(separator: ", ")
                 throw LeibrixError(
-                    .undefinedSourceTable, "\(path) has table \"\(table.joined(separator: "."))\" in several catalogs: \(names)",
-                    hint: "Name one in CREATE CATALOG: catalog_name = '\(rows[0][1].text ?? "")'.")
+                    .undefinedSourceTable,
+                    "\(database.path) has table \"\(table.joined(separator: "."))\" in several catalogs: \(names)",
+                    hint: "Name one in CREATE CATALOG: catalog_name = '\(entries[0].catalog)'.")
             }
-            if let location = rows.first?.first?.text { return location }
+            guard let location = entries.first?.metadataLocation else { continue }
+            guard IcebergMetadata.isRelative(location) else { return location }
+            // It was relative to the writer's working directory: the longest ending that is in the warehouse counts.
+            let parts = location.parts(between: "/").filter { $0 != ".." }
+            return parts.indices.lazy.map { ([root] + parts[$0...]).joined(separator: "/") }.first(where: Files.exists)
+                ?? location
         }
         return nil
     }
@@ -172,8 +158,5 @@ struct IcebergWarehouse {
         return names.first { name in endings.contains { name == "v\(version)\($0)" || name == "\(version)\($0)" } }
     }
 
-    /// "00005-uuid.metadata.json" and "v5.metadata.json" are version 5.
-    private static func version(_ name: String) -> Int {
-        Int(name.drop { $0 == "v" }.prefix { $0.isASCII && $0.isNumber }) ?? -1
-    }
+    private static func version(_ name: String) -> Int { IcebergMetadata.version(ofFile: name) ?? -1 }
 }

@@ -1,6 +1,7 @@
 internal import Base
 internal import Catalog
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 
 /// Replaces temporary credentials while a load runs, which may take longer than they last. DuckDB looks a secret up
@@ -46,10 +47,7 @@ final class CredentialRenewal: Sendable {
 
     /// After half of the time that the credentials in a catalog's answer have left.
     private static func due(_ response: JSON?, nowMS: Int64) -> Int64 {
-        let settings = [response?["config"]] + (response?["credentials"]?.array ?? []).map { $0["config"] }
-        let expiries = settings.flatMap { $0?.members ?? [] }.filter { $0.name.contains("expires-at") }
-        let first = expiries.compactMap { $0.value.string.flatMap { Int64($0) } }.filter { $0 > 0 }.min()
-        return nowMS + (first.map { max(($0 - nowMS) / 2, 0) } ?? periodMS)
+        nowMS + (VendedCredentials(response).expiryMS.map { max(($0 - nowMS) / 2, 0) } ?? periodMS)
     }
 
     /// No secret is installed after this returns: the instance goes on to other requests.

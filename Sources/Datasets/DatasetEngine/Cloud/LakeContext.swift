@@ -1,13 +1,15 @@
-// What a loader keeps between requests to reach lakes: sessions with REST catalogs, and the server's AWS credentials.
+// What a loader keeps between requests to reach lakes: clients of REST catalogs, and the server's AWS credentials.
 //
-// Both live in DuckDB instances of their own, which read no table and run no client's statement. So the instance that
+// Those are found in a DuckDB instance of its own, which reads no table and runs no client's statement. So the one that
 // does can be held to a tenant's buckets, and never finds credentials by itself.
 internal import Base
 internal import Catalog
 internal import Columnar
 internal import Confinement
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
+internal import ProcessLink
 internal import Synchronization
 
 final class LakeContext: Sendable {
@@ -17,7 +19,7 @@ final class LakeContext: Sendable {
     /// Whether the instance for files has secrets of object stores.
     let hasSecrets = Atomic(false)
     let configuration: DatasetEngineConfiguration
-    private let sessions = Lock<[CatalogSpec: Database]>([:])
+    private let clients = Lock<[CatalogSpec: (settings: [String: String], client: IcebergRESTClient)]>([:])
     /// By profile.
     private let credentials = Lock<[String?: (settings: [String: String], untilNanos: UInt64)]>([:])
 
@@ -54,12 +56,13 @@ final class LakeContext: Sendable {
         return database
     }
 
-    /// A connection to the catalog's own instance, whose attachment keeps its OAuth token until that expires.
-    func session(_ catalog: CatalogSpec) throws(LeibrixError) -> Connection {
-        if let known = sessions.withLock({ $0[catalog] }) { return try known.connect() }
-        let database = try makeInstance(["avro", "httpfs", "iceberg"])
-        sessions.withLock { $0[catalog] = database }
-        return try database.connect()
+    /// The catalog's client, which keeps its OAuth token. It is replaced when the server's credentials change.
+    func client(_ catalog: CatalogSpec) throws(LeibrixError) -> IcebergRESTClient {
+        let settings = try ObjectStore(catalog, self).settings
+        if let known = clients.withLock({ $0[catalog] }), known.settings == settings { return known.client }
+        let client = try IcebergRESTClient(settings, environment: ChildProcess.environment, clock: configuration.clock)
+        clients.withLock { $0[catalog] = (settings, client) }
+        return client
     }
 
     /// What the AWS SDK's default chain finds, by the names of a catalog's options.

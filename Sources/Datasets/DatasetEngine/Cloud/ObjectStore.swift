@@ -2,6 +2,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 internal import Synchronization
 
 /// The address and the credentials of S3, Google Cloud Storage or Azure, as secrets of a loader's instance.
@@ -32,7 +33,7 @@ struct ObjectStore {
     private let catalog: CatalogSpec
     private let context: LakeContext
     /// By the names of a catalog's options.
-    private var settings: [String: String]
+    private(set) var settings: [String: String]
 
     init(_ catalog: CatalogSpec, _ context: LakeContext) throws(LeibrixError) {
         (self.catalog, self.context) = (catalog, context)
@@ -41,28 +42,11 @@ struct ObjectStore {
     }
 
     /// With what a REST catalog says of a table's storage. Its keys win over the catalog's, its address never does.
-    func applying(_ vended: JSON?) -> ObjectStore {
+    func applying(_ vended: VendedCredentials, at place: String) -> ObjectStore {
         var store = self
-        func value(_ name: String) -> String? { vended?[name]?.string }
-        if let key = value("s3.access-key-id") {
-            store.settings["key"] = key
-            store.settings["secret"] = value("s3.secret-access-key")
-            store.settings["session_token"] = value("s3.session-token")
-        }
-        var address = [
-            "region": value("s3.region") ?? value("client.region") ?? value("region"),
-            "url_style": value("s3.path-style-access").map { $0 == "true" ? "path" : "vhost" },
-        ]
         // The server's own credentials go only to a host that the catalog names, and its tenant may use.
-        if !catalog.usesCredentialChain { address["endpoint"] = value("s3.endpoint") }
-        for case (let name, let text?) in address where catalog[name] == nil {
-            if name != "region" || CatalogSpec.isHostLabel(text) { store.settings[name] = text }
-        }
-        if let token = value("gcs.oauth2.token") { store.settings["bearer_token"] = token }
-        if let token = vended?.members?.first(where: { $0.name.hasPrefix("adls.sas-token.") }) {
-            store.settings["account"] = token.name.split(separator: ".").dropFirst(2).first.map(String.init)
-            (store.settings["sas_token"], store.settings["account_key"]) = (token.value.string, nil)
-        }
+        let fixed = Set(catalog.options.keys).union(catalog.usesCredentialChain ? ["endpoint"] : [])
+        store.settings = vended.settings(at: place, over: settings, fixed: fixed)
         return store
     }
 
@@ -127,7 +111,7 @@ struct ObjectStore {
     }
 
     /// Of CREATE SECRET.
-    func parameters(_ kind: Kind) throws(LeibrixError) -> String {
+    private func parameters(_ kind: Kind) throws(LeibrixError) -> String {
         if kind == .azure { return "TYPE azure, CONNECTION_STRING \(sqlString(try azureConnection()))" }
         var values = ["REGION": settings["region"], "URL_STYLE": settings["url_style"]]
         // DuckDB takes from the environment whatever a secret leaves out: the server's session token, for one.

@@ -3,6 +3,7 @@
 internal import Base
 internal import Columnar
 internal import DuckDBKit
+internal import LakeFormats
 
 struct ParquetCodecs {
     private typealias Layout = ParquetLayout

@@ -5,6 +5,7 @@
 //   a map without values                       the list of its keys, as Arrow reads it
 internal import Base
 internal import DuckDBKit
+internal import LakeFormats
 internal import Platform
 
 struct ParquetRewrite {

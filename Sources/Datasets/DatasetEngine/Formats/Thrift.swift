@@ -5,6 +5,7 @@
 //   list        count << 4 | kind, then the items; a count of 15: the count follows
 //   kinds       1 true, 2 false, 3 a byte, 4 to 6 integers (zigzag), 7 a double, 8 bytes behind their count, 9 a list, 12 a structure
 internal import Base
+internal import LakeFormats
 
 enum Thrift: Equatable {
     /// Truths, single bytes and doubles.

@@ -18,7 +18,7 @@ extension CatalogSpec {
         return try Self.make(tenant: tenant, name: name, options: kept.map { SpecOption($0, .string($1)) } + given)
     }
 
-    func checkCloudOptions() throws(LeibrixError) {
+    package func checkCloudOptions() throws(LeibrixError) {
         let choices = [
             "credential_chain": ["true", "false"], "nested_namespaces": ["true", "false"],
             "sigv4_service": ["glue", "s3tables"], "access_delegation": ["vended_credentials", "none"],

@@ -6,14 +6,20 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import IcebergWriter
+internal import LakeFormats
 
 extension DeltaTable {
+    /// In a sink's `remove`: the version that removed the file, which a checkpoint would otherwise forget.
+    static let removalTag = "leibrix.removedAt"
     private static let tombstoneMS: Int64 = 7 * 86_400_000
 
     private func currentState() throws(LeibrixError) -> DeltaState {
-        try replay(
-            to: version, kinds: "add|remove|metaData|protocol|txn|domainMetadata", from: replayed.take(),
-            actionsMax: LakeLimits.checkpointActionsMax)
+        guard var state = replayed.take() else {
+            return try log.state(
+                at: version, keeping: Set(DeltaState.Kind.allCases), actionsMax: LakeLimits.checkpointActionsMax)
+        }
+        try log.advance(&state, to: version)
+        return state
     }
 
     func ownFiles(of writer: LakeWriter) throws(LeibrixError) -> OwnFiles {
@@ -21,7 +27,8 @@ extension DeltaTable {
         let state = try currentState()
         replayed = state
         var own = OwnFiles()
-        for (path, add) in state.live where Self.owns(path, writer) && add["deletionVector"]?.members == nil {
+        for add in state.live.values where add["deletionVector"]?.members == nil {
+            guard let path = add["path"]?.string, Self.owns(path, writer) else { continue }
             guard let rows = (try? JSON.parse(add["stats"]?.string ?? ""))?["numRecords"]?.integer else { continue }
             let day = writer.spec.field.flatMap { add["partitionValues"]?[$0.name]?.string }
             let partition = day.flatMap { Instant.parseMicros($0) }.map { Int($0 / 86_400_000_000) }
@@ -56,19 +63,22 @@ extension DeltaTable {
                 "SELECT unnest(from_json(action, \(structure))) FROM \(relation)", to: checkpointPath(version))
         }
         let pointer: JSON = ["version": .integer(version), "size": .integer(Int64(rows.count))]
-        try storage.write(log + "/_last_checkpoint", Array(pointer.text().utf8), replacing: true)
+        try storage.write(log.folder + "/_last_checkpoint", Array(pointer.text().utf8), replacing: true)
         // A checkpoint of many files is worth its cost less often.
         checkpointDue = version + max(checkpointInterval, Int64(state.live.count / 500))
     }
 
-    private func checkpointPath(_ version: Int64) -> String { "\(log)/\(padded(Int(version), 20)).checkpoint.parquet" }
+    private func checkpointPath(_ version: Int64) -> String {
+        "\(log.folder)/\(padded(Int(version), 20)).checkpoint.parquet"
+    }
 
     private func versions(endingIn suffix: String) throws(LeibrixError) -> [Int64] {
-        try storage.names(in: log, matching: "*" + suffix).compactMap { Int64($0.dropLast(suffix.count)) }.sorted()
+        try storage.names(in: log.folder, containing: suffix).filter { $0.hasSuffix(suffix) }
+            .compactMap { Int64($0.dropLast(suffix.count)) }.sorted()
     }
 
     private func isOwn(_ version: Int64, _ writer: LakeWriter) throws(LeibrixError) -> Bool {
-        try (actions(of: version) ?? []).contains {
+        try (log.actions(of: version) ?? []).contains {
             ($0["commitInfo"]?["leibrixSink"] ?? $0["txn"]?["appId"])?.string == writer.identity
         }
     }
@@ -79,7 +89,8 @@ extension DeltaTable {
         var oldestKept: Int64 = 0
         for checkpoint in checkpoints where checkpoint <= version {
             if version - checkpoint < retention.versionsMax {
-                let timeMS = try actions(of: checkpoint)?.compactMap { $0["commitInfo"]?["timestamp"]?.integer }.first
+                let timeMS = try log.actions(of: checkpoint)?.compactMap { $0["commitInfo"]?["timestamp"]?.integer }
+                    .first
                 guard timeMS ?? .max < oldestMS else { break }
             }
             oldestKept = checkpoint
@@ -90,11 +101,12 @@ extension DeltaTable {
         }
         for number in try versions(endingIn: ".json") {
             guard number < oldestKept, try isOwn(number, writer) else { break }
-            try storage.remove(path(of: number))
+            try storage.remove(log.path(of: number))
         }
+        let live = Set(state.live.values.map { $0["path"]?.string })
         for (key, remove) in state.tombstones {
-            guard let path = remove["path"]?.string, Self.owns(path, writer), state.live[path] == .none,
-                let removedAt = remove["tags"]?[DeltaState.removalTag]?.string.flatMap({ Int64($0) }),
+            guard let path = remove["path"]?.string, Self.owns(path, writer), !live.contains(path),
+                let removedAt = remove["tags"]?[Self.removalTag]?.string.flatMap({ Int64($0) }),
                 removedAt <= oldestKept
             else { continue }
             try storage.remove(location + "/" + path)

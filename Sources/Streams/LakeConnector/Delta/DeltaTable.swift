@@ -4,6 +4,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import IcebergWriter
+internal import LakeFormats
 internal import Platform
 
 final class DeltaTable: LakeTable {
@@ -12,29 +13,30 @@ final class DeltaTable: LakeTable {
         "double": .double,
         "string": .varchar, "binary": .blob, "date": .date, "timestamp": .timestampTZ, "timestamp_ntz": .timestamp,
     ]
-    /// Features that ask nothing of a reader or writer of appends, or whose use is checked for separately.
+    /// Features that ask nothing of a writer of appends, or whose use is checked for separately.
     private static let harmless: Set<JSON> = [
         "appendOnly", "invariants", "checkConstraints", "generatedColumns", "changeDataFeed", "columnMapping",
-        "timestampNtz", "deletionVectors", "vacuumProtocolCheck", "domainMetadata",
+        "timestampNtz", "deletionVectors", "vacuumProtocolCheck", "domainMetadata", "v2Checkpoint",
     ]
 
     let storage: LakeStorage
     let location: String
-    private(set) var version: Int64 = -1
-    private(set) var metadata = JSON.null
-    private var features = JSON.null
+    let log: DeltaLog
     let readNotice: String? = nil
     /// The version at which the next checkpoint is due.
     var checkpointDue: Int64 = 0
     /// Kept from a compaction to the checkpoint that follows it.
     var replayed: DeltaState?
-    private var epochs: [String: Int64] = [:]
+    /// The newest version, without its files.
+    private var head = DeltaState(keeping: [.metaData, .protocol, .txn])
     private var newest: [JSON]?
 
-    init(_ location: String, _ storage: LakeStorage) { (self.location, self.storage) = (location, storage) }
+    init(_ location: String, _ storage: LakeStorage) {
+        (self.location, self.storage, log) = (location, storage, DeltaLog(table: location, storage))
+    }
 
-    var log: String { location + "/_delta_log" }
-    func path(of version: Int64) -> String { "\(log)/\(padded(Int(version), 20)).json" }
+    var version: Int64 { head.version }
+    var metadata: JSON { head.metadata }
     private var fields: [JSON] { (try? JSON.parse(metadata["schemaString"]?.string ?? ""))?["fields"]?.array ?? [] }
 
     var identity: String { metadata["id"]?.string ?? "" }
@@ -42,17 +44,25 @@ final class DeltaTable: LakeTable {
     var isMaintained: Bool { metadata["configuration"]?[Self.maintenanceProperty] == "true" }
 
     var columns: [LakeColumn] {
-        fields.map {
-            LakeColumn(
-                name: $0["name"]?.string ?? "", type: LakeColumn.type($0["type"], names: Self.types),
-                isRequired: $0["nullable"]?.bool == false)
+        fields.map { field in
+            var column = LakeColumn(
+                name: field["name"]?.string ?? "", type: LakeColumn.type(field["type"], names: Self.types),
+                isRequired: field["nullable"]?.bool == false)
+            guard let mapping = head.columnMapping else { return column }
+            column.mappedNames = [DeltaType.physicalName(field) ?? column.name]
+            if mapping == .id { column.fieldID = field["metadata"]?["delta.columnMapping.id"]?.integer.map(Int.init) }
+            if column.type == nil { column.mappedType = field["type"] }
+            return column
         }
     }
 
     var writeObstacle: String? {
+        if head.columnMapping != nil { return "it uses column mapping" }
         let constraints = metadata["configuration"]?.members?.filter { $0.name.hasPrefix("delta.constraints.") } ?? []
         let rules = fields.flatMap { $0["metadata"]?.members ?? [] }.filter { $0.name.hasPrefix("delta.") }
-        return (constraints + rules).first.map { "it uses \($0.name)" } ?? obstacle("writerFeatures")
+        let feature = head.requirements["writerFeatures"]?.array?.first { !Self.harmless.contains($0) }
+        return (constraints + rules).first.map { "it uses \($0.name)" }
+            ?? feature.map { "it uses the feature \($0.text())" }
     }
 
     var checkpointInterval: Int64 {
@@ -69,118 +79,47 @@ final class DeltaTable: LakeTable {
         return PartitionSpec(PartitionSpec.Field(.identity, of: source))
     }
 
-    private func obstacle(_ list: String) -> String? {
-        if metadata["configuration"]?["delta.columnMapping.mode"]?.string ?? "none" != "none" {
-            return "it uses column mapping"
-        }
-        return features[list]?.array?.first { !Self.harmless.contains($0) }.map { "it uses the feature \($0.text())" }
-    }
-
     func refresh() throws(LeibrixError) -> Bool {
         // The log may have been cleaned up or replaced since the last look.
-        if try actions(of: max(version, 0)) != newest || newest == nil {
-            (epochs, newest, replayed) = ([:], nil, nil)
-            version = try readCheckpoint(atMost: .max, kinds: "metaData|protocol|txn", apply)
+        if try log.actions(of: max(version, 0)) != newest || newest == nil {
+            (newest, replayed) = (nil, nil)
+            head = try log.checkpointState(atMost: .max, keeping: head.kinds)
             checkpointDue = max(version, 0) + checkpointInterval
-            if version >= 0 { newest = try actions(of: version) }
+            if version >= 0 { newest = try log.actions(of: version) }
         }
-        while let actions = try actions(of: version + 1) {
-            for action in actions { apply(action) }
-            (version, newest) = (version + 1, actions)
+        while let actions = try log.actions(of: version + 1) {
+            head.advance(by: actions)
+            newest = actions
         }
         return version >= 0
     }
 
-    private func apply(_ action: JSON) {
-        if let new = action["metaData"], !new.isNull { metadata = new }
-        if let new = action["protocol"], !new.isNull { features = new }
-        if let writer = action["txn"]?["appId"]?.string { epochs[writer] = action["txn"]?["version"]?.integer }
-    }
-
-    func actions(of version: Int64) throws(LeibrixError) -> [JSON]? {
-        try storage.read(path(of: version))?.split(separator: 10).map { (line) throws(LeibrixError) in
-            try JSON.parse(utf8: Array(line))
-        }
-    }
-
-    private func requiredActions(of version: Int64) throws(LeibrixError) -> [JSON] {
-        guard let actions = try actions(of: version) else {
-            throw unreadable("version \(version) is no longer in its log")
-        }
-        return actions
-    }
-
-    /// Reads the newest complete checkpoint, N.checkpoint[.PART.PARTS].parquet, and returns N; -1 without one.
-    private func readCheckpoint(atMost limit: Int64, kinds: String, actionsMax: Int? = nil, _ apply: (JSON) -> Void)
-        throws(LeibrixError)
-        -> Int64
-    {
-        let names = try storage.names(in: log, matching: "*.checkpoint*.parquet").map { $0.parts(between: ".") }.filter
-        { $0.count != 4 }
-        let groups = Dictionary(grouping: names) {
-            [Int64(UInt32($0[0]) ?? .max), $0.count == 5 ? Int64($0[3]) ?? 0 : 1]
-        }
-        guard
-            let (key, parts) = groups.filter({ $0.key[0] <= limit && $0.key[1] == $0.value.count }).max(by: {
-                $0.key[0] < $1.key[0]
-            })
-        else { return -1 }
-        for part in parts {
-            let (file, wanted) = (
-                sqlString(try storage.resolve(log + "/" + part.joined(separator: "."))), "COLUMNS('^(\(kinds))$')"
-            )
-            let query = "SELECT \(wanted) FROM read_parquet(\(file)) WHERE concat(*\(wanted)) <> ''"
-            if let actionsMax,
-                let count = try storage.objects("SELECT count(*) AS n FROM read_parquet(\(file))").first?["n"]?.integer,
-                count * key[1] > actionsMax
-            {
-                throw LeibrixError(
-                    .limitExceeded, "its checkpoint has over \(actionsMax) actions",
-                    hint: "Maintain it with your lake's tools.")
-            }
-            for action in try storage.objects(query) { apply(action) }
-        }
-        return key[0]
-    }
-
     func files(at version: Int64) throws(LeibrixError) -> [LakeFile] {
-        try replay(to: version, kinds: "add").live.values.map(file)
-    }
-
-    /// Goes on from `start`, or from the actions of these kinds in the newest checkpoint.
-    func replay(to version: Int64, kinds: String, from start: DeltaState? = nil, actionsMax: Int? = nil)
-        throws(LeibrixError) -> DeltaState
-    {
-        var state = start ?? DeltaState()
-        if start == nil {
-            var actions: [JSON] = []
-            let number = try readCheckpoint(atMost: version, kinds: kinds, actionsMax: actionsMax) {
-                actions.append($0)
-            }
-            state.apply(actions, of: number)
-        }
-        while state.version < version { state.apply(try requiredActions(of: state.version + 1), of: state.version + 1) }
-        return state
+        try readable(try log.state(at: version, keeping: [.add]).files)
     }
 
     func commit(after version: Int64) throws(LeibrixError) -> (version: Int64, files: [LakeFile]?) {
-        let actions = try requiredActions(of: version + 1)
+        let actions = try log.requiredActions(of: version + 1)
         if actions.contains(where: { $0["remove"]?["dataChange"]?.bool == true }) { return (version + 1, nil) }
-        return (version + 1, try actions.compactMap { $0["add"] }.filter { $0["dataChange"]?.bool == true }.map(file))
+        let adds = actions.compactMap { $0["add"] }.filter { $0["dataChange"]?.bool == true }
+        return (version + 1, try readable(adds.compactMap(DeltaFile.init)))
     }
 
-    private func file(_ add: JSON) throws(LeibrixError) -> LakeFile {
-        if let reason = add["deletionVector"]?.members == nil ? obstacle("readerFeatures") : "it has deletion vectors" {
-            throw unreadable(reason)
+    private func readable(_ files: [DeltaFile]) throws(LeibrixError) -> [LakeFile] {
+        if let feature = head.unknownReaderFeature { throw unreadable("it uses the feature \"\(feature)\"") }
+        let names = columns.map { (own: $0.name, stored: $0.mappedNames?.first ?? $0.name) }
+        return try files.map { (file) throws(LeibrixError) in
+            let constants = names.filter { file.partitionValues?[$0.stored] != .none }
+                .map { JSON.Member($0.own, file.partitionValue($0.stored)) }
+            return LakeFile(
+                path: file.location(in: location), constants: .object(constants),
+                deletes: try file.vectorPlace(in: location).map { [.vector($0)] } ?? [])
         }
-        let path = Place.unescaped(add["path"]?.string ?? "")
-        return LakeFile(
-            path: Place.isWhole(path) ? path : location + "/" + path, constants: add["partitionValues"] ?? [:])
     }
 
     func create(for writer: LakeWriter) throws(LeibrixError) {
         let columns = writer.schema.fields
-        guard try storage.names(in: log, matching: "*.json").isEmpty else { return }
+        guard try storage.names(in: log.folder, containing: ".json").allSatisfy({ $0.hasPrefix(".") }) else { return }
         let fields: [JSON] = columns.map { column in
             let type = Self.types.first { $0.value == column.type }?.key ?? "\(column.type)".lowercased()
             return ["name": .string(column.name), "type": .string(type), "nullable": true, "metadata": [:]]
@@ -199,14 +138,14 @@ final class DeltaTable: LakeTable {
             "partitionColumns": .array(writer.spec.field.map { [.string($0.name)] } ?? []),
             "configuration": [Self.maintenanceProperty: "true"],
         ]
-        try storage.createFolder(log)
+        try storage.createFolder(log.folder)
         _ = try write("CREATE TABLE", [["protocol": needs], ["metaData": metadata]], by: writer)
     }
 
-    func epoch(of writer: String) -> Int64? { epochs[writer] }
+    func epoch(of writer: String) -> Int64? { head.transactionVersion(of: writer) }
 
     func hasLost(epoch: Int64, of writer: String) -> Bool {
-        epochs[writer].map { $0 < epoch }
+        self.epoch(of: writer).map { $0 < epoch }
             ?? (metadata["configuration"]?["delta.setTransactionRetentionDuration"] == .none)
     }
 
@@ -223,7 +162,7 @@ final class DeltaTable: LakeTable {
         }
         let removal: JSON = [
             "deletionTimestamp": .nowMS, "extendedFileMetadata": true,
-            "tags": [DeltaState.removalTag: .string("\(version + 1)")],
+            "tags": [Self.removalTag: .string("\(version + 1)")],
         ]
         var actions: [JSON] = replaced.map { ["remove": action($0).merging(removal)] }
         for file in files {
@@ -245,7 +184,8 @@ final class DeltaTable: LakeTable {
                 "engineInfo": "Leibrix", "leibrixSink": .string(writer.identity),
             ]
         ]
-        return try storage.write(path(of: version + 1), ([information] + actions).flatMap { ($0.text() + "\n").utf8 })
+        return try storage.write(
+            log.path(of: version + 1), ([information] + actions).flatMap { ($0.text() + "\n").utf8 })
     }
 }
 

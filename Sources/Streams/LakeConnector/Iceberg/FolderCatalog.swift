@@ -1,5 +1,6 @@
 internal import Base
 internal import IcebergWriter
+internal import LakeFormats
 
 /// A table without a catalog: version N is metadata/vN.metadata.json, which only one writer can create. Files with
 /// other names, N-UUID.metadata.json, are a catalog's.
@@ -10,7 +11,7 @@ final class FolderCatalog: IcebergCatalog {
     private let location: String
     private let storage: LakeStorage
     private var owner: ManagingCatalog
-    private var current: (name: String, bytes: [UInt8], metadata: JSON)?
+    private var current: (name: String, bytes: [UInt8], metadata: IcebergMetadata)?
     private var isManaged = false
     /// Metadata files that this sink has written since it started, and that are still in the log.
     private var written: Set<String> = []
@@ -31,21 +32,25 @@ final class FolderCatalog: IcebergCatalog {
         isManaged && !owner.isKnown ? "the table's catalog is not asked, so a commit that failed may be read" : nil
     }
 
-    private static func number(_ name: String) -> Int {
-        Int(UInt32(name.drop { $0 == "v" }.prefix(while: \.isNumber)) ?? 0)
-    }
+    private static func number(_ name: String) -> Int { IcebergMetadata.version(ofFile: name) ?? 0 }
 
-    func load() throws(LeibrixError) -> JSON? {
+    func load() throws(LeibrixError) -> IcebergMetadata? {
         guard let name = try currentName(), let bytes = try storage.read(folder + "/" + name) else {
             current = nil
-            return .none
+            return nil
         }
-        if bytes != current?.bytes || name != current?.name { current = (name, bytes, try JSON.parse(utf8: bytes)) }
+        if bytes != current?.bytes || name != current?.name {
+            current = (name, bytes, try IcebergMetadata(try JSON.parse(utf8: bytes), path: folder + "/" + name))
+        }
         return current?.metadata
     }
 
+    private func metadataNames() throws(LeibrixError) -> [String] {
+        try storage.names(in: folder, containing: ".metadata.json").filter { $0.hasSuffix(".metadata.json") }
+    }
+
     private func currentName() throws(LeibrixError) -> String? {
-        let names = try storage.names(in: folder, matching: "*.metadata.json")
+        let names = try metadataNames()
         isManaged = names.contains { !$0.hasPrefix("v") }
         if isManaged {
             let committed = try owner.currentName(in: folder, storage)
@@ -111,7 +116,7 @@ final class FolderCatalog: IcebergCatalog {
         guard let oldest = metadata["metadata-log"]?.array?.first?["metadata-file"]?.string else { return }
         let end = min(
             Self.number(String(oldest.fileName)), Self.number(current?.name ?? "") - LakeLimits.metadataFilesKept)
-        let versions = try storage.names(in: folder, matching: "v*.metadata.json").map(Self.number)
+        let versions = try metadataNames().filter { $0.hasPrefix("v") }.map(Self.number)
         for version in versions.filter({ $0 > sweptVersion && $0 < end }).sorted().prefix(
             LakeLimits.sweptMetadataFilesMax)
         {
@@ -151,7 +156,7 @@ final class FolderCatalog: IcebergCatalog {
         let next = Self.number(current?.name ?? "") + 1
         let (name, bytes) = ("v\(next).metadata.json", Array(metadata.text().utf8))
         guard try storage.write("\(folder)/\(name)", bytes) else { return false }
-        current = (name, bytes, metadata)
+        current = (name, bytes, try IcebergMetadata(metadata))
         written.insert("\(folder)/\(name)")
         try storage.write(folder + "/version-hint.text", Array("\(next)".utf8), replacing: true)
         return true

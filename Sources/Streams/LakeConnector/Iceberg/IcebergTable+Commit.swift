@@ -2,6 +2,7 @@
 // manifests, or replaces files, it merges those of its own that are still open into the new one.
 internal import Base
 internal import IcebergWriter
+internal import LakeFormats
 internal import Platform
 
 extension IcebergTable {

@@ -2,12 +2,13 @@
 internal import Base
 internal import Columnar
 internal import IcebergWriter
+internal import LakeFormats
 
 /// Where a table's current metadata is, and how it is replaced atomically.
 protocol IcebergCatalog: AnyObject {
     var writeObstacle: String? { get }
     var readNotice: String? { get }
-    func load() throws(LeibrixError) -> JSON?
+    func load() throws(LeibrixError) -> IcebergMetadata?
     func create(for writer: LakeWriter, properties: JSON) throws(LeibrixError)
     /// Makes the snapshot current; false where its parent no longer is.
     func commit(_ snapshot: JSON, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool
@@ -26,7 +27,7 @@ final class IcebergTable: LakeTable {
     let storage: LakeStorage
     let catalog: any IcebergCatalog
     let manifests: ManifestCache
-    private(set) var metadata = JSON.null
+    private var document: IcebergMetadata?
     /// The current snapshot and its ancestors, newest first.
     private(set) var history: [JSON] = []
 
@@ -34,6 +35,7 @@ final class IcebergTable: LakeTable {
         (self.catalog, self.storage, manifests) = (catalog, storage, ManifestCache(storage))
     }
 
+    var metadata: JSON { document?.json ?? .null }
     var location: String { metadata["location"]?.string ?? "" }
     var identity: String { metadata["table-uuid"]?.string ?? "" }
     var version: Int64 { metadata["current-snapshot-id"]?.integer ?? Self.noSnapshot }
@@ -62,10 +64,12 @@ final class IcebergTable: LakeTable {
     }
 
     var writeObstacle: String? {
-        metadata["format-version"]?.integer == 2 ? catalog.writeObstacle : "it is not in format version 2"
+        guard metadata["format-version"]?.integer == 2 else { return "it is not in format version 2" }
+        if IcebergMetadata.isRelative(location) { return "its paths are relative" }
+        return document?.isRepaired == true ? "its snapshot ids are written as real numbers" : catalog.writeObstacle
     }
 
-    private func partitionFields(ofSpec id: JSON?) -> [JSON] {
+    func partitionFields(ofSpec id: JSON?) -> [JSON] {
         let spec = metadata["partition-specs"]?.array?.first { $0["spec-id"] == id }
         return (spec?["fields"] ?? metadata["partition-spec"])?.array ?? []
     }
@@ -87,8 +91,8 @@ final class IcebergTable: LakeTable {
 
     func refresh() throws(LeibrixError) -> Bool {
         guard let loaded = try catalog.load() else { return false }
-        (metadata, history) = (loaded, [])
-        var snapshots = Dictionary((loaded["snapshots"]?.array ?? []).map { ($0["snapshot-id"]?.integer, $0) }) { $1 }
+        (document, history) = (loaded, [])
+        var snapshots = Dictionary(loaded.snapshots.map { ($0["snapshot-id"]?.integer, $0) }) { $1 }
         while let next = snapshots.removeValue(forKey: history.last.map(Self.parent) ?? version) {
             history.append(next)
         }
@@ -107,34 +111,9 @@ final class IcebergTable: LakeTable {
         try catalog.create(for: writer, properties: [Self.maintenanceProperty: "true"])
     }
 
-    private func avro(_ path: JSON?, _ list: String) throws(LeibrixError) -> [JSON] {
-        try storage.objects("SELECT \(list) FROM read_avro(\(sqlString(try storage.resolve(path?.string ?? ""))))")
-    }
-
-    /// An entry's status is 0 for existing, 1 for added and 2 for deleted.
     private func files(of snapshot: JSON, addedOnly: Bool) throws(LeibrixError) -> [LakeFile] {
-        var files: [LakeFile] = []
-        let columns = columns
-        for manifest in try avro(snapshot["manifest-list"], "* EXCLUDE (partitions)")
-        where !addedOnly || manifest["added_snapshot_id"] == snapshot["snapshot-id"] {
-            // By their place in the partition structure, since Avro may spell their names otherwise.
-            let identities = partitionFields(ofSpec: manifest["partition_spec_id"]).map { field in
-                columns.first {
-                    field["transform"] == "identity" && $0.fieldID.map(Int64.init) == field["source-id"]?.integer
-                }?.name
-            }
-            let list =
-                "status, data_file.file_path" + (identities.contains { $0 != nil } ? ", data_file.partition" : "")
-            for entry in try avro(manifest["manifest_path"], list)
-            where addedOnly ? entry["status"] == 1 : entry["status"] != 2 {
-                guard manifest["content"]?.integer ?? 0 == 0 else { throw unreadable("it has delete files") }
-                let constants = zip(identities, entry["partition"]?.members ?? []).compactMap { name, member in
-                    name.map { JSON.Member($0, member.value) }
-                }
-                files.append(LakeFile(path: entry["file_path"]?.string ?? "", constants: .object(constants)))
-            }
-        }
-        return files
+        guard let document else { return [] }
+        return try SnapshotFiles(self, document).files(of: snapshot, addedOnly: addedOnly)
     }
 
     func files(at version: Int64) throws(LeibrixError) -> [LakeFile] {
@@ -176,12 +155,5 @@ final class IcebergTable: LakeTable {
     func hasLost(epoch: Int64, of writer: String) -> Bool {
         if let found = Self.epoch(of: history.first { Self.writer(of: $0) == writer }) { return found < epoch }
         return history.last.map { Self.parent($0) == Self.noSnapshot } ?? true
-    }
-}
-
-extension JSON {
-    /// This object with the members of another.
-    func merging(_ other: JSON) -> JSON {
-        .object((members ?? []).filter { other[$0.name] == .none } + (other.members ?? []))
     }
 }

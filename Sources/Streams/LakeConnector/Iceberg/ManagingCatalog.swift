@@ -1,6 +1,6 @@
 internal import Base
 internal import Catalog
-internal import ControlStore
+internal import LakeFormats
 internal import Platform
 
 /// The catalog of a table that is read by its path. A catalog's writer stores a metadata file first and commits it
@@ -37,8 +37,8 @@ struct ManagingCatalog {
             parts.removeLast()
             guard let ancestor = try? storage.resolve("/" + parts.joined(separator: "/")) else { break }
             for entry in (try? Files.list(ancestor)) ?? []
-            where [".db", ".sqlite", ".sqlite3"].contains(where: entry.name.hasSuffix) {
-                guard !entry.isDirectory, let path = try? storage.resolve(ancestor + "/" + entry.name),
+            where IcebergSQLCatalog.isDatabaseFile(ancestor + "/" + entry.name) {
+                guard let path = try? storage.resolve(ancestor + "/" + entry.name),
                     let name = try? Self.name(in: folder, by: path)
                 else { continue }
                 database = path
@@ -49,20 +49,22 @@ struct ManagingCatalog {
     }
 
     private static func name(in folder: String, by database: String) throws(LeibrixError) -> String? {
-        let rows: [[SQLiteDatabase.Cell]]
+        let entries: [IcebergSQLCatalog.Entry]
         do throws(LeibrixError) {
-            rows = try SQLiteDatabase(database, .readOnly).run("SELECT metadata_location FROM iceberg_tables")
+            entries = try IcebergSQLCatalog(database).entries()
         } catch {
             throw LeibrixError(
                 .sourceUnavailable, "the catalog \(database) cannot be read: \(error.message)",
                 hint: "It has to be the SQLite file of an Iceberg SQL catalog.")
         }
         let names = Set(
-            rows.compactMap { row -> String? in
-                guard case .file(let path) = Place(row[0].text ?? ""), let slash = path.lastIndex(of: "/") else {
-                    return nil
-                }
-                return path[..<slash] == folder ? String(path[slash...].dropFirst()) : nil
+            entries.compactMap(\.metadataLocation).compactMap { location -> String? in
+                guard case .file(let path) = Place(location), let slash = path.lastIndex(of: "/") else { return nil }
+                // A relative path was relative to the writer's working directory.
+                let ending =
+                    "/" + path[..<slash].split(separator: "/").drop { $0 == "." || $0 == ".." }.joined(separator: "/")
+                let isOwn = IcebergMetadata.isRelative(location) ? folder.hasSuffix(ending) : path[..<slash] == folder
+                return isOwn ? String(path.fileName) : nil
             })
         guard names.count <= 1 else {
             throw LeibrixError(

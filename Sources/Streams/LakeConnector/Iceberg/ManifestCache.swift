@@ -1,5 +1,6 @@
 internal import Base
 internal import IcebergWriter
+internal import LakeFormats
 
 /// What a sink has read or written of manifest lists and manifests, which never change.
 final class ManifestCache {

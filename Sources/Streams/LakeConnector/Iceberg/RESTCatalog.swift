@@ -1,52 +1,58 @@
 internal import Base
 internal import Catalog
 internal import Connectors
-internal import HTTPClient
 internal import IcebergWriter
+internal import LakeFormats
+internal import Platform
 
 /// A table of an Iceberg REST catalog.
 final class RESTCatalog: IcebergCatalog {
-    static let options = ["uri", "table", "warehouse", "token"]
+    static let options = ["table"] + IcebergRESTClient.options
 
     let writeObstacle: String? = nil
     let readNotice: String? = nil
-    private let service: HTTPService
-    private let namespace: [String]
-    private let name: String
-    private let warehouse: String?
-    private var fields = ["Content-Type: application/json"]
-    private var root: String?
+    private let client: IcebergRESTClient
+    private let table: [String]
+    private let storage: LakeStorage
+    private let usesVendedCredentials: Bool
 
-    init(_ options: inout OptionReader) throws(LeibrixError) {
-        service = try HTTPService(try options.text("uri") ?? "")
-        let parts = try options.required("table", of: "a REST catalog", example: "sales.orders").parts(between: ".")
-        guard parts.count > 1 else {
+    /// `s3` has the object store's options, whose keys also sign requests to AWS's catalogs.
+    init(_ options: inout OptionReader, s3: [String: String], _ storage: LakeStorage, _ clock: Clock)
+        throws(LeibrixError)
+    {
+        table = try options.required("table", of: "a REST catalog", example: "sales.orders").parts(between: ".")
+        guard table.count > 1 else {
             throw LeibrixError(.streamConnector, "option \"table\" needs a namespace", hint: "Write 'namespace.table'.")
         }
-        (namespace, name) = (parts.dropLast(), parts[parts.count - 1])
-        warehouse = try options.text("warehouse")
-        if let token = try options.text("token") { fields.append("Authorization: Bearer " + token) }
-    }
-
-    private func tablesPath() throws(LeibrixError) -> String {
-        if root == nil {
-            let settings = try request("/v1/config" + (warehouse.map { "?warehouse=" + HTTPService.escaped($0) } ?? ""))
-            let prefix = (settings?["overrides"]?["prefix"] ?? settings?["defaults"]?["prefix"])?.string ?? ""
-            root = prefix.isEmpty ? "/v1" : "/v1/" + HTTPService.escaped(prefix, keeping: "/%")
+        var settings = try options.texts(IcebergRESTClient.options).merging(s3) { own, _ in own }
+        guard (settings["client_id"] == nil) == (settings["client_secret"] == nil),
+            settings["oauth2_server_uri"] == nil || settings["client_id"] != nil
+        else {
+            throw LeibrixError(
+                .streamConfiguration, "OAuth needs both client_id and client_secret", hint: "Give both, or a token.")
         }
-        return "\(root ?? "")/namespaces/\(HTTPService.escaped(namespace.joined(separator: "\u{1F}")))/tables"
+        try CatalogSpec(tenant: "", name: "", type: .iceberg, options: settings).checkCloudOptions()
+        // A sink's own keys may be allowed to write where vended ones are not.
+        if settings["access_delegation"] == nil, s3["key"] != nil { settings["access_delegation"] = "none" }
+        client = try IcebergRESTClient(settings, environment: [], clock: clock)
+        (self.storage, usesVendedCredentials) = (storage, settings["access_delegation"] != "none")
     }
 
-    private func tablePath() throws(LeibrixError) -> String { try tablesPath() + "/" + HTTPService.escaped(name) }
-
-    func load() throws(LeibrixError) -> JSON? { try request(try tablePath(), expected: 404)?["metadata"] }
+    /// Every load renews the vended credentials.
+    func load() throws(LeibrixError) -> IcebergMetadata? {
+        guard let response = try client.load(table), let metadata = response["metadata"] else { return nil }
+        if usesVendedCredentials {
+            try storage.use(VendedCredentials(response), at: metadata["location"]?.string ?? "")
+        }
+        return try IcebergMetadata(metadata)
+    }
 
     func create(for writer: LakeWriter, properties: JSON) throws(LeibrixError) {
-        let table: JSON = [
-            "name": .string(name), "schema": writer.schema.json, "partition-spec": writer.spec.json,
+        let definition: JSON = [
+            "schema": writer.schema.json, "partition-spec": writer.spec.json,
             "properties": properties.merging(["format-version": "2"]),
         ]
-        _ = try request(try tablesPath(), post: table, expected: 409)
+        try client.create(table, definition)
     }
 
     func commit(_ snapshot: JSON, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool {
@@ -71,19 +77,6 @@ final class RESTCatalog: IcebergCatalog {
             ["type": "assert-table-uuid", "uuid": metadata["table-uuid"] ?? .null],
             ["type": "assert-ref-snapshot-id", "ref": "main", "snapshot-id": .optional(current)],
         ]
-        return try request(try tablePath(), post: ["requirements": requirements, "updates": updates], expected: 409)
-            != .none
-    }
-
-    /// nil for the `expected` status.
-    private func request(_ path: String, post body: JSON = .null, expected: Int? = nil) throws(LeibrixError) -> JSON? {
-        let response = try service.request(
-            body.isNull ? "GET" : "POST", path, fields: fields, body: body.isNull ? [] : Array(body.text().utf8))
-        if response.status == expected { return .none }
-        if response.status == 200 { return try JSON.parse(utf8: response.body) }
-        let reason = (try? JSON.parse(utf8: response.body))?["error"]?["message"]?.string ?? ""
-        throw LeibrixError(
-            .sourceUnavailable, "the Iceberg catalog answered \(response.status) \(reason)",
-            hint: "Check the address, the token, and that the namespace exists.")
+        return try client.commit(table, requirements: requirements, updates: updates)
     }
 }

@@ -4,21 +4,56 @@ internal import Columnar
 internal import Connectors
 internal import DuckDBKit
 internal import Glibc
+internal import LakeFormats
 internal import ObjectStore
 internal import Platform
 
 /// A table's files, on a local disk or in S3, and a small DuckDB of the connector's own for Parquet and Avro.
-final class LakeStorage {
+final class LakeStorage: LakeFiles {
     static let memoryBytes = (64 << 20)...(256 << 20)
 
     private let memory: ConnectorMemory.Reservation
-    private let s3: S3Client?
+    private let ownSettings: [String: String]
+    /// With vended ones.
+    private var settings: [String: String]
+    private var s3: S3Client?
     private let extensions: String
     private let checkPlace: PlaceCheck?
     private var engine: (connection: Connection, relations: RelationCatalog)?
 
-    init(s3: S3Client?, extensions: String, checkPlace: PlaceCheck?, memory: ConnectorMemory.Reservation) {
-        (self.s3, self.extensions, self.checkPlace, self.memory) = (s3, extensions, checkPlace, memory)
+    /// `s3` has the options of `S3Client` that the user gave.
+    init(
+        s3 settings: [String: String], extensions: String, checkPlace: PlaceCheck?, memory: ConnectorMemory.Reservation
+    )
+        throws(LeibrixError)
+    {
+        (self.extensions, self.checkPlace, self.memory) = (extensions, checkPlace, memory)
+        (ownSettings, self.settings, s3) = (settings, settings, try Self.client(settings))
+    }
+
+    private static func client(_ settings: [String: String]) throws(LeibrixError) -> S3Client? {
+        var options = try OptionReader(
+            settings.map { SpecOption($0, .string($1)) }, subject: "lake connector", code: .streamConfiguration)
+        return try S3Client(&options)
+    }
+
+    /// Signs further requests with what a REST catalog vends for the table's folder.
+    func use(_ vended: VendedCredentials, at location: String) throws(LeibrixError) {
+        let new = vended.settings(at: location, over: ownSettings, fixed: Set(ownSettings.keys))
+        if let endpoint = new["endpoint"], ownSettings["endpoint"] == nil {
+            try checkPlace?(Place.isURL(endpoint) ? Place(endpoint) : .server(endpoint))
+        }
+        guard new != settings else { return }
+        s3 = try Self.client(new)
+        if let engine { try configureS3(engine.connection) }
+        settings = new
+    }
+
+    private func configureS3(_ connection: Connection) throws(LeibrixError) {
+        guard let s3 else { return }
+        try connection.loadExtension("\(extensions)/httpfs.duckdb_extension")
+        // The uploader sizes its buffers by the largest file that it has to allow for.
+        try connection.execute(s3.createSecretSQL + "; SET s3_uploader_max_filesize = '50GB'")
     }
 
     /// An absolute path or an s3:// address that the tenant may use. Metadata can name anything, so every path comes
@@ -124,17 +159,23 @@ final class LakeStorage {
         try Files.syncDirectory(of: path)
     }
 
-    func names(in folder: String, matching pattern: String) throws(LeibrixError) -> [String] {
-        try objects("FROM glob(\(sqlString(try resolve(folder) + "/" + pattern)))").compactMap {
+    func names(in folder: String, containing text: String) throws(LeibrixError) -> [String] {
+        let path = try resolve(folder)
+        guard client(for: path) != nil else {
+            guard Files.status(path)?.isDirectory == true else { return [] }
+            return try Files.list(path).filter { !$0.isDirectory && $0.name.contains(text) }.map(\.name)
+        }
+        return try objects("FROM glob(\(sqlString("\(path)/*\(text)*")))").compactMap {
             $0["file"]?.string?.parts(between: "/").last
         }
     }
 
-    /// Each row of a query as an object.
-    func objects(_ query: String) throws(LeibrixError) -> [JSON] {
-        try connection().rows("SELECT to_json(q)::VARCHAR FROM (\(query)) q").map { (row) throws(LeibrixError) in
-            try JSON.parse(row[0].shownText)
-        }
+    func scanPath(_ location: String) throws(LeibrixError) -> String { try resolve(location) }
+
+    func missing(_ location: String) -> LeibrixError {
+        LeibrixError(
+            .streamSourceFailed, "the table no longer has \(location)",
+            hint: "Create the source again with start = 'latest', or use a dataset.")
     }
 
     func connection() throws(LeibrixError) -> Connection {
@@ -145,11 +186,8 @@ final class LakeStorage {
             DatabaseConfiguration(threads: 1, memoryLimit: memory.bytes, settings: settings)
         ).connect()
         try connection.execute("SET TimeZone = 'UTC'; SET temp_directory = ''")
-        for name in s3 == nil ? ["avro"] : ["avro", "httpfs"] {
-            try connection.loadExtension("\(extensions)/\(name).duckdb_extension")
-        }
-        // The uploader sizes its buffers by the largest file that it has to allow for.
-        if let s3 { try connection.execute(s3.createSecretSQL + "; SET s3_uploader_max_filesize = '50GB'") }
+        try connection.loadExtension("\(extensions)/avro.duckdb_extension")
+        try configureS3(connection)
         engine = (connection, try RelationCatalog(attachingTo: connection, name: "stream"))
         return connection
     }

@@ -235,3 +235,76 @@ def strip_field_ids(t):
         entries[b"avro.schema"] = json.dumps(schema).encode()
         head = b"".join(spelled(len(text)) + text for pair in entries.items() for text in pair)
         open(path, "wb").write(b"Obj\x01" + spelled(len(entries)) + head + spelled(0) + data.read())
+
+
+def edit_metadata(t, edit):
+    """Rewrites the table's current metadata file: `edit` changes the document, and may return its text."""
+    import json
+    path = t.metadata_location.removeprefix("file://")
+    metadata = json.load(open(path))
+    text = edit(metadata) or json.dumps(metadata)
+    open(path, "w").write(text)
+
+
+def early_version_1(name, parts):
+    """As the first writers left a table: snapshots name their manifests, and there is one schema and one spec."""
+    t = iceberg().create_table("ns." + name, schema=parts[0].schema, properties={"format-version": "1"})
+    t.update_spec().add_identity("n").commit()
+    for data in parts:
+        t.append(data)
+
+    def edit(metadata):
+        for written, snapshot in zip(metadata["snapshots"], t.snapshots()):
+            written["manifests"] = [manifest.manifest_path for manifest in snapshot.manifests(t.io)]
+            for key in "manifest-list", "schema-id", "summary":
+                del written[key]
+        metadata["partition-spec"] = [{"name": "n", "transform": "identity", "source-id": t.spec().fields[0].source_id}]
+        del metadata["schema"]["schema-id"]
+        kept = "format-version location last-updated-ms last-column-id schema partition-spec snapshots current-snapshot-id"
+        for key in set(metadata) - set(kept.split()):
+            del metadata[key]
+
+    edit_metadata(t, edit)
+    return t
+
+
+def round_snapshot_ids(t):
+    """As a tool that reads JSON numbers as doubles writes them back."""
+    import json, re
+    edit_metadata(t, lambda metadata: re.sub(
+        r'(snapshot-id": )(\d+)', lambda found: found[1] + "%.17e" % int(found[2]), json.dumps(metadata)))
+
+
+def relative_table(name, parts, rounded=False):
+    """Written with the warehouse file://WAREHOUSE, from the folder above it. Returns the table's folder."""
+    import contextlib
+    with contextlib.chdir(os.path.dirname(root)):
+        t = iceberg().create_table("ns." + name, parts[0].schema, location="file://%s/ns/%s" % (os.path.basename(root), name))
+        for data in parts:
+            t.append(data)
+        if rounded:
+            round_snapshot_ids(t)
+    return root + "/ns/" + name
+
+
+def checkpoint_version_2(name):
+    """Replaces a Delta table's log by a checkpoint whose files are in a sidecar, and an empty commit."""
+    import json, pyarrow.parquet as pq
+    log, (version, adds) = root + "/" + name + "/_delta_log", delta_add(name)
+    actions = [json.loads(line) for commit in sorted(os.listdir(log)) for line in open(log + "/" + commit)]
+    newest = {kind: action[kind] for action in actions for kind in ("protocol", "metaData") if kind in action}
+    for features in "readerFeatures", "writerFeatures":
+        newest["protocol"][features] = newest["protocol"].get(features, []) + ["v2Checkpoint"]
+    newest["protocol"].update(minReaderVersion=3, minWriterVersion=7)
+    for commit in os.listdir(log):
+        os.remove(log + "/" + commit)
+    os.makedirs(log + "/_sidecars")
+    vector = pa.struct({"storageType": pa.string(), "pathOrInlineDv": pa.string(), "sizeInBytes": pa.int32(), "cardinality": pa.int64()})
+    add = pa.struct({"path": pa.string(), "partitionValues": pa.map_(pa.string(), pa.string()), "size": pa.int64(),
+        "modificationTime": pa.int64(), "dataChange": pa.bool_(), "stats": pa.string(), "deletionVector": vector})
+    pq.write_table(pa.table({"add": pa.array(adds, add)}), log + "/_sidecars/a.parquet")
+    sidecar = {"path": "a.parquet", "sizeInBytes": os.path.getsize(log + "/_sidecars/a.parquet"), "modificationTime": 1}
+    lines = [{"checkpointMetadata": {"version": version}}, {"sidecar": sidecar}, *({k: v} for k, v in newest.items())]
+    with open("%s/%020d.checkpoint.80a083e8-7026-4e79-81be-64bd76c43a11.json" % (log, version), "w") as file:
+        file.write("".join(json.dumps(line) + "\n" for line in lines))
+    delta_commit(name, version, [{"commitInfo": {}}])

@@ -4,11 +4,10 @@
 //   vector      u32 magic, u64 count of bitmaps, then of each the u32 that its rows begin with and the bitmap
 //   bitmap      a cookie with the count of containers, which of them are runs, u16 key and u16 (rows - 1) of each, their offsets, the containers
 //   container   u16 rows; or 65,536 bits when there are more than 4,096; or a u16 count of runs, and u16 first and u16 (length - 1) of each
-internal import Base
-internal import DuckDBKit
+package import Base
 
-struct DeletionVector {
-    enum Place: Sendable {
+package struct DeletionVector {
+    package enum Place: Sendable {
         case inline([UInt8])
         case file(String, offset: Int)
     }
@@ -18,11 +17,27 @@ struct DeletionVector {
     private static let listedRowsMax = 4_096
 
     /// A bit a row, up to the last that is deleted; the first row is the highest bit, as in DuckDB's BIT.
-    private(set) var mask: [UInt8] = [0]
-    private var cursor: ByteCursor
+    package private(set) var mask: [UInt8] = [0]
+    private var cursor = ByteCursor([], name: "")
 
-    init(_ bytes: ByteCursor) throws(LeibrixError) {
-        cursor = bytes
+    /// Without a deleted row.
+    package init() {}
+
+    /// Adds a stored vector of the data file `data`. `read` gives a whole file.
+    package mutating func add(_ place: Place, of data: String, read: (String) throws(LeibrixError) -> [UInt8])
+        throws(LeibrixError)
+    {
+        switch place {
+        case .inline(let bytes): cursor = ByteCursor(bytes[...], name: "the deletion vector of \(data)")
+        case .file(let path, let offset):
+            cursor = ByteCursor(try read(path)[...], name: path)
+            try cursor.bytes(offset)
+            cursor = ByteCursor(try cursor.bytes(cursor.bigEndian(4)), name: path)
+        }
+        try readVector()
+    }
+
+    private mutating func readVector() throws(LeibrixError) {
         guard try cursor.littleEndian(4) == Self.magic else { throw cursor.damaged }
         let bitmaps = try cursor.littleEndian(8)
         guard bitmaps != 0 else { return }
@@ -56,36 +71,13 @@ struct DeletionVector {
         }
     }
 
-    private mutating func delete(_ row: Int) {
+    package mutating func delete(_ row: Int) {
         if row / 8 >= mask.count { mask += repeatElement(0, count: row / 8 + 1 - mask.count) }
         mask[row / 8] |= 0x80 >> UInt8(row % 8)
     }
 
-    /// The end of a FROM clause that leaves deleted rows out. `vectors` are by data file; `file` and `row` are expressions of a row's file and number in it.
-    static func filter(_ vectors: [(data: String, place: Place)], file: String, row: String, _ connection: Connection) throws(LeibrixError) -> String {
-        guard !vectors.isEmpty else { return "" }
-        let notes = try LoaderDatabase.notes(of: connection)
-        // One file holds the vectors of a whole commit.
-        var stored: [String: [UInt8]] = [:]
-        var masks: [String] = []
-        for (data, place) in vectors {
-            var cursor: ByteCursor
-            switch place {
-            case .inline(let bytes): cursor = ByteCursor(bytes[...], name: "the deletion vector of \(data)")
-            case .file(let path, let offset):
-                if stored[path] == nil { stored[path] = try SourceFiles.bytes(path, connection) }
-                cursor = ByteCursor(stored[path, default: []][...], name: path)
-                try cursor.bytes(offset)
-                cursor = ByteCursor(try cursor.bytes(cursor.bigEndian(4)), name: path)
-            }
-            let path = "\(notes)/\(MarkHash.of([data, "\(place)"])).mask"
-            try SourceFiles.write(DeletionVector(cursor).mask, to: path)
-            masks.append(path)
-        }
-        return """
-            LEFT JOIN (SELECT data, content::BIT AS mask FROM read_blob(\(SQLText.files(masks)))
-              JOIN (SELECT \(SQLText.unnested(vectors.map(\.data), "data")), \(SQLText.unnested(masks, "filename"))) USING (filename)) v ON v.data = \(file)
-            WHERE CASE WHEN \(row) < bit_length(v.mask) THEN get_bit(v.mask, \(row)::INTEGER) = 0 ELSE true END
-            """
+    /// An SQL condition that holds for the rows that are not deleted. `mask` is a BIT, and `row` a row's number in its file.
+    package static func keeps(row: String, mask: String) -> String {
+        "CASE WHEN \(row) < bit_length(\(mask)) THEN get_bit(\(mask), \(row)::INTEGER) = 0 ELSE true END"
     }
 }

@@ -1,12 +1,12 @@
-internal import Base
+package import Base
 
 /// A type of a Delta table's schema, and its SQL.
-indirect enum DeltaType: Sendable {
-    struct Field: Sendable {
-        var name: String
+package indirect enum DeltaType: Sendable {
+    package struct Field: Sendable {
+        package var name: String
         /// What the data files call it.
-        var stored: String
-        var type: DeltaType
+        package var stored: String
+        package var type: DeltaType
     }
 
     /// Of Spark's `NULL AS x`: no file has such a column.
@@ -22,7 +22,7 @@ indirect enum DeltaType: Sendable {
     ]
 
     /// nil where a type is not known.
-    static func make(_ json: JSON?, isMapped: Bool) -> DeltaType? {
+    package static func make(_ json: JSON?, isMapped: Bool) -> DeltaType? {
         if let name = json?.string {
             guard name.hasPrefix("decimal(") else { return name == "void" ? .void : names[name].map { .plain(sql: $0) } }
             let sizes = name.split { !$0.isNumber }.compactMap { UInt8($0) }
@@ -33,22 +33,28 @@ indirect enum DeltaType: Sendable {
         case "array": return inner("elementType").map { .list($0) }
         case "map": return inner("keyType").flatMap { key in inner("valueType").map { .map(key, $0) } }
         default:
-            let fields = json?["fields"]?.all { field -> Field? in
+            guard let written = json?["fields"]?.array else { return nil }
+            let fields = written.compactMap { field -> Field? in
                 guard let name = field["name"]?.string, let type = make(field["type"], isMapped: isMapped) else { return nil }
-                return Field(name: name, stored: isMapped ? DeltaSchema.physicalName(field) ?? name : name, type: type)
+                return Field(name: name, stored: isMapped ? physicalName(field) ?? name : name, type: type)
             }
-            return fields.map { .structure($0) }
+            return fields.count == written.count ? .structure(fields) : nil
         }
     }
 
-    var isNested: Bool {
+    /// With column mapping: what data files, statistics and partition values call a field.
+    package static func physicalName(_ field: JSON) -> String? {
+        field["metadata"]?["delta.columnMapping.physicalName"]?.string
+    }
+
+    package var isNested: Bool {
         switch self {
         case .void, .plain: false
         case .list, .map, .structure: true
         }
     }
 
-    var hasVoid: Bool {
+    package var hasVoid: Bool {
         switch self {
         case .void: true
         case .plain: false
@@ -58,7 +64,7 @@ indirect enum DeltaType: Sendable {
         }
     }
 
-    func sql(by name: (Field) -> String) -> String {
+    package func sql(by name: (Field) -> String) -> String {
         switch self {
         case .void: "INTEGER"
         case .plain(let sql): sql
@@ -69,7 +75,7 @@ indirect enum DeltaType: Sendable {
     }
 
     /// An expression whose fields have the files' names, with the table's. No cast does that: it matches fields by name.
-    func renamed(_ value: String, depth: Int = 0) -> String {
+    package func renamed(_ value: String, depth: Int = 0) -> String {
         guard sql(by: \.name) != sql(by: \.stored) else { return value }
         let item = "__lbx_item\(depth)"
         switch self {
@@ -79,7 +85,9 @@ indirect enum DeltaType: Sendable {
             let entry = DeltaType.structure([Field(name: "key", stored: "key", type: key), Field(name: "value", stored: "value", type: mapped)])
             return "map_from_entries(\(DeltaType.list(entry).renamed("map_entries(\(value))", depth: depth)))"
         case .structure(let fields):
-            let members = fields.map { "\(sqlIdentifier($0.name)) := \($0.type.renamed(SQLText.field([$0.stored], of: value), depth: depth))" }
+            let members = fields.map {
+                "\(sqlIdentifier($0.name)) := \($0.type.renamed("struct_extract(\(value), \(sqlString($0.stored)))", depth: depth))"
+            }
             return "CASE WHEN \(value) IS NOT NULL THEN struct_pack(\(members.joined(separator: ", "))) END"
         }
     }

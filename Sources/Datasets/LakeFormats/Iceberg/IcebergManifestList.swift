@@ -1,0 +1,57 @@
+package import Base
+
+/// A snapshot's list of manifests, read by field id: writers have given its fields different names over the years.
+package struct IcebergManifestList: Sendable {
+    /// Names and ids of version 2 of the specification.
+    package static let fields: KeyValuePairs<String, Int64> = [
+        "manifest_path": 500, "manifest_length": 501, "partition_spec_id": 502, "content": 517, "sequence_number": 515,
+        "min_sequence_number": 516, "added_snapshot_id": 503, "added_files_count": 504, "existing_files_count": 505,
+        "deleted_files_count": 506, "added_rows_count": 512, "existing_rows_count": 513, "deleted_rows_count": 514,
+    ]
+
+    /// nil for a snapshot of version 1 that names its manifests itself.
+    package let path: String?
+    /// A FROM item with those of `fields` that the list has.
+    package let relation: String
+    /// False for a list of version 1, which an upgraded table keeps until its next commit.
+    package let hasAllFields: Bool
+
+    /// nil for a snapshot without manifests.
+    package init?(of snapshot: JSON, in metadata: IcebergMetadata, _ files: any LakeFiles) throws(LeibrixError) {
+        path = snapshot["manifest-list"]?.string.map(metadata.location)
+        guard let path else {
+            guard let manifests = snapshot["manifests"]?.array?.compactMap(\.string) else { return nil }
+            (relation, hasAllFields) = (try Self.relation(listing: manifests, in: metadata, files), true)
+            return
+        }
+        let written = try AvroHeader(of: path, files)["avro.schema"]?["fields"]?.array ?? []
+        let cells = Self.fields.compactMap { name, id in
+            let field = written.first { $0["field-id"]?.integer == id } ?? written.first { $0["name"]?.string == name }
+            return field?["name"]?.string.map { "\(sqlIdentifier($0)) AS \(name)" }
+        }
+        let list = cells.isEmpty ? "*" : cells.joined(separator: ", ")
+        relation = "(SELECT \(list) FROM read_avro(\(try files.scanList([path]))))"
+        hasAllFields = cells.count == Self.fields.count
+    }
+
+    /// What a list would say of these manifests. Their counts, and the snapshots that added them, are not known.
+    private static func relation(listing manifests: [String], in metadata: IcebergMetadata, _ files: any LakeFiles)
+        throws(LeibrixError) -> String
+    {
+        let rows = try manifests.map { (path) throws(LeibrixError) -> JSON in
+            let header = try AvroHeader(of: metadata.location(path), files)
+            return [
+                "manifest_path": .string(path), "manifest_length": .integer(header.fileBytes),
+                "partition_spec_id": header["partition-spec-id"] ?? 0, "content": 0, "sequence_number": 0,
+                "min_sequence_number": 0,
+            ]
+        }
+        let types = fields.map { name, _ in
+            let isInt = ["partition_spec_id", "content"].contains(name) || name.hasSuffix("_files_count")
+            return JSON.Member(name, name == "manifest_path" ? "VARCHAR" : isInt ? "INTEGER" : "BIGINT")
+        }
+        let structure = JSON.array([.object(types)]).text()
+        return
+            "(SELECT unnest(from_json(\(sqlString(JSON.array(rows).text())), \(sqlString(structure))), recursive := true))"
+    }
+}

@@ -1,0 +1,48 @@
+internal import Base
+internal import Columnar
+internal import HTTPClient
+internal import Platform
+internal import Reactor
+
+/// Signs requests with AWS Signature Version 4.
+package struct AWSSigner: Sendable {
+    package let key: String
+    package let secret: String
+    package let sessionToken: String?
+    package let region: String
+    private let service: String
+
+    package init(service: String, region: String, key: String, secret: String, sessionToken: String?) {
+        (self.service, self.region, self.key, self.secret, self.sessionToken) = (
+            service, region, key, secret, sessionToken
+        )
+    }
+
+    /// The header fields to add. `path` and `query` are escaped as they are sent, and the query is sorted by name.
+    package func fields(_ method: String, host: String, path: String, query: String, body: [UInt8]) -> [String] {
+        let digits = MomentText.timestamp(Clock.system.wallMicros(), .signed).filter(\.isNumber)
+        let time = "\(digits.prefix(8))T\(digits.dropFirst(8).prefix(6))Z"
+        let hash = Value.hexadecimal(Digest.sha256(body))
+        var signed = [("host", host), ("x-amz-content-sha256", hash), ("x-amz-date", time)]
+        if let sessionToken { signed.append(("x-amz-security-token", sessionToken)) }
+        let (names, lines) = (signed.map(\.0).joined(separator: ";"), signed.map { "\($0):\($1)" })
+        // Every service but S3 escapes the path a second time.
+        let signedPath = service == "s3" ? path : HTTPService.escaped(path, keeping: "/")
+        let canonical = ([method, signedPath, query] + lines + ["", names, hash]).joined(separator: "\n")
+        let scope = [String(digits.prefix(8)), region, service, "aws4_request"]
+        let text = [
+            "AWS4-HMAC-SHA256", time, scope.joined(separator: "/"),
+            Value.hexadecimal(Digest.sha256(Array(canonical.utf8))),
+        ]
+        let mac = (scope + [text.joined(separator: "\n")]).reduce(Array("AWS4\(secret)".utf8)) {
+            Digest.hmacSHA256(key: $0, Array($1.utf8))
+        }
+        let proof = "Credential=\(key)/\(text[2]), SignedHeaders=\(names), Signature=\(Value.hexadecimal(mac))"
+        return lines.dropFirst() + ["Authorization: \(text[0]) \(proof)"]
+    }
+
+    /// A query in the order and spelling that signatures need.
+    package static func query(_ parameters: [String: String]) -> String {
+        parameters.sorted { $0.key < $1.key }.map { "\($0)=\(HTTPService.escaped($1))" }.joined(separator: "&")
+    }
+}
