@@ -28,6 +28,7 @@ struct LiveRows {
 	// Throw what the callbacks say.
 	shared_ptr<Snapshot> Facts() const;
 	shared_ptr<Snapshot> Scan(uint64_t token) const;
+	void *Context() const { return context; }
 
 private:
 	const lbx_live_facts facts;

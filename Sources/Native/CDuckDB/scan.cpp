@@ -1,5 +1,6 @@
 #include "scan.hpp"
 #include "acceleration/index_lookup.hpp"
+#include "lbx_facts.h"
 #include "named.hpp"
 #include "replay.hpp"
 #include "scanning_session.hpp"
@@ -59,6 +60,18 @@ shared_ptr<Snapshot> ScanBindData::Known() const {
 	return facts ? facts : is_virtual ? nullptr : Hold();
 }
 
+bool ScanBindData::IsAccelerated() const {
+	auto known = facts ? facts : snapshot.lock();
+	return known && !known->dataset.id.empty() && (!facts || facts->RowCount() >= LBX_ACCELERATED_TABLE_ROWS_MIN);
+}
+
+bool ScanBindData::IsTimeColumn(column_t column) const {
+	if (!IsAccelerated()) {
+		return false;
+	}
+	return facts ? column < facts->ColumnCount() && facts->types[column].IsTemporal() : Hold()->dataset.time_column == column;
+}
+
 static shared_ptr<Snapshot> Materialize(const ScanBindData &bind) {
 	auto rows = bind.rows.lock();
 	if (!rows) {
@@ -105,9 +118,8 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	state->budget = bind.is_virtual ? nullptr : ScanBudget::Of(context);
 	state->columns = input.column_ids;
 	state->filters = input.filters;
-	auto time = state->snapshot->dataset.time_column;
-	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING && time.IsValid() &&
-	                         time.GetIndex() == bind.order->column_idx.GetPrimaryIndex();
+	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING &&
+	                         bind.IsTimeColumn(bind.order->column_idx.GetPrimaryIndex());
 	if (input.projection_ids.empty()) {
 		for (idx_t i = 0; i < input.column_ids.size(); i++) {
 			state->outputs.push_back(i);
@@ -121,7 +133,7 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 		}
 	}
 	if (state->filters) {
-		state->found_rows = FindRowsByIndex(context, state->snapshot, state->columns, *state->filters, state->groups);
+		state->found_rows = FindRowsByIndex(context, bind, state->snapshot, state->columns, *state->filters, state->groups);
 	}
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();
@@ -174,6 +186,9 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 			local.found_bits.assign((local.rows + 63) / 64, 0);
 			for (auto row : found->second) {
 				local.found_bits[row / 64] |= uint64_t(1) << row % 64;
+			}
+			for (idx_t word = 0; local.visible && word < local.found_bits.size(); word++) {
+				local.found_bits[word] &= local.visible[word];
 			}
 			local.visible = local.found_bits.data();
 		} else if (shared.budget) {

@@ -135,6 +135,29 @@ shared_ptr<Snapshot> Snapshot::Make(const lbx_relation &relation) {
 	return result;
 }
 
+shared_ptr<Snapshot> Snapshot::WithFacts(shared_ptr<Snapshot> rows, shared_ptr<Snapshot> facts) {
+	auto view = make_shared_ptr<Snapshot>();
+	std::tie(view->dataset, view->names, view->types) = std::tie(rows->dataset, rows->names, rows->types);
+	std::tie(view->groups, view->starts) = std::tie(rows->groups, rows->starts);
+	view->statistics_version = rows->statistics_version;
+	view->dataset.epochs.resize(view->groups.size(), {0, 1});
+	view->viewed_rows = std::move(rows);
+	view->viewed_facts = std::move(facts);
+	return view;
+}
+
+shared_ptr<Snapshot> Snapshot::Estimated(vector<LogicalType> types, const vector<idx_t> &distinct, idx_t rows) {
+	auto result = make_shared_ptr<Snapshot>();
+	for (idx_t i = 0; i < types.size(); i++) {
+		result->names.push_back("c" + std::to_string(i));
+		result->statistics.push_back(BaseStatistics::CreateUnknown(types[i]).ToUnique());
+		result->statistics.back()->SetDistinctCount(distinct[i]);
+	}
+	result->types = std::move(types);
+	result->facts_rows = rows;
+	return result;
+}
+
 Snapshot::~Snapshot() {
 	dictionaries.reset();
 	if (release) {
@@ -206,10 +229,16 @@ BaseStatistics Snapshot::GroupStatistics(idx_t group, column_t column) const {
 }
 
 unique_ptr<BaseStatistics> Snapshot::ColumnStatistics(column_t column) const {
+	if (viewed_facts) {
+		return viewed_facts->ColumnStatistics(column);
+	}
 	return column < statistics.size() ? statistics[column]->ToUnique() : nullptr;
 }
 
 const buffer_ptr<VectorChildBuffer> &Snapshot::Dictionary(idx_t group, idx_t column) const {
+	if (viewed_rows) {
+		return viewed_rows->Dictionary(group, column);
+	}
 	auto &slot = dictionaries[group * types.size() + column];
 	std::call_once(slot.once, [&]() {
 		auto &source = groups[group]->columns[column];

@@ -18,7 +18,7 @@ struct Sharding {
 	string version;
 };
 
-// See lbx_dataset. Empty for other relations.
+// See lbx_dataset. Empty for relations that are not accelerated.
 struct DatasetInfo {
 	string id, source_snapshot;
 	int64_t loaded_micros = 0;
@@ -30,6 +30,10 @@ class Snapshot {
 public:
 	// Null when the shapes do not fit the types.
 	static shared_ptr<Snapshot> Make(const lbx_relation &relation);
+	// The rows of a table with the statistics of its facts, as acceleration reads them: each row group is an epoch.
+	static shared_ptr<Snapshot> WithFacts(shared_ptr<Snapshot> rows, shared_ptr<Snapshot> facts);
+	// No rows, and of the columns only about how many values they have.
+	static shared_ptr<Snapshot> Estimated(vector<LogicalType> types, const vector<idx_t> &distinct, idx_t rows);
 	// Runs `release`. May happen on any thread: the last to let go of the snapshot.
 	~Snapshot();
 	Snapshot() = default;
@@ -53,6 +57,11 @@ public:
 	// Whether some group is absent.
 	bool is_partial = false;
 	bool IsAbsent(idx_t group) const { return !types.empty() && groups[group]->columns[0].encoding == LBX_ABSENT; }
+	bool IsOfTable() const { return statistics_version != 0; }
+	// Whether the group's statistics are those of exactly the rows that the snapshot sees.
+	bool HasExactStatistics(idx_t group) const {
+		return !groups[group]->visible && (!IsOfTable() || (group < dataset.epochs.size() && dataset.epochs[group].first));
+	}
 	const lbx_row_group &Group(idx_t group) const {
 		return *groups[group];
 	}
@@ -109,6 +118,7 @@ private:
 	vector<unique_ptr<BaseStatistics>> statistics;  // one a column; none for a live relation's scan
 	idx_t facts_rows = 0;
 	std::unique_ptr<DictionarySlot[]> dictionaries; // group * ColumnCount() + column
+	shared_ptr<Snapshot> viewed_rows, viewed_facts; // see WithFacts
 	void *owner = nullptr;
 	void (*release)(void *) = nullptr;
 };

@@ -14,6 +14,12 @@ package struct DatasetStatus: Sendable {
     package var spareBytes = Int.max / 4
     /// Stored definitions by name.
     package var declared: [String: String] = [:]
+    /// Columns by the name of their index.
+    package var declaredIndexes: [String: String] = [:]
+    /// Of a table: the epochs that have not changed for a while. Only they are worth a part of a rollup.
+    var settledEpochs: Set<UInt64>?
+    /// Most row groups of a table keep changing, so their partials would not be used again.
+    var isChurning: Bool = false
 
     package init(id: String, tenant: String, name: String) { (self.id, self.tenant, self.name) = (id, tenant, name) }
 }
@@ -81,12 +87,14 @@ final class AcceleratedDataset: Sendable {
         let (isReplaced, kernelBytes) = (old.snapshot !== new, kernels.bytes)
         let (isDue, kernelBudget) = state.withLock { state in
             state.hasChanged = state.hasChanged || isReplaced || old.declared != status.declared
+                || old.settledEpochs != status.settledEpochs
             state.status = status
             let budget = new == nil ? 0 : state.partialBudget(kernelBytes: kernelBytes)
             state.partials.share(budget, withRollupBytes: state.rollupBytes(declared: false))
             let hasChecks = !state.checks.isEmpty || state.partialCheck != nil
             return (state.hasChanged || hasChecks || state.needsAdvice(at: now), state.kernelBudget)
         }
+        kernels.declareIndexes(on: Set(status.declaredIndexes.values))
         kernels.limit(to: new == nil ? 0 : kernelBudget)
         return new != nil && (isDue || kernels.indexSignatures != state.withLock { $0.savedIndexes })
     }

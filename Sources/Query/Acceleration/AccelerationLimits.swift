@@ -46,6 +46,11 @@ enum AccelerationLimits {
     /// Reading this many rows takes about as long as planning a query, so a still smaller rollup gains nothing.
     static let freeRows = 100_000
 
+    /// A table's row group is settled once two snapshots so far apart agree on it.
+    static let tableSnapshotSeconds: Double = 2
+    /// What was derived from a table is dropped when no aggregate has read it for so long.
+    static let tableIdleSeconds: Double = 86_400
+
     static let epochGroupsMax = 2_000_000
     static let sampleRowsMax = 4_000_000
     /// Files of a rollup, beyond which they are merged.

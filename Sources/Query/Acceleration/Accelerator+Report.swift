@@ -29,7 +29,7 @@ extension Accelerator {
     /// Those of leibrix.dataset_indexes.
     package static let indexColumns: [DataType.Field] = [
         .init("tenant", .varchar), .init("dataset", .varchar), .init("column_name", .varchar), .init("epochs", .bigInt),
-        .init("bytes", .bigInt), .init("hits", .bigInt),
+        .init("bytes", .bigInt), .init("hits", .bigInt), .init("name", .varchar), .init("origin", .varchar),
     ]
 
     /// Of one tenant or of all.
@@ -37,9 +37,14 @@ extension Accelerator {
         let all = datasets.withLock { Array($0.values) }.map { own in (own.dataset.state.withLock { $0.status }, own) }
         let shown = all.filter { tenant == nil || $0.0.tenant == tenant }
         return shown.sorted { ($0.0.tenant, $0.0.name) < ($1.0.tenant, $1.0.name) }.flatMap { status, own in
-            own.dataset.kernels.indexes.map { index in
-                [status.tenant, status.name, index.column].map(Value.string)
-                    + [index.epochs, index.bytes, index.hits].map { Value.integer(Int64($0)) }
+            let built = own.dataset.kernels.indexes
+            let declared = status.declaredIndexes.sorted { $0.key < $1.key }.map { (String?($0.key), $0.value) }
+            let automatic = built.filter { !status.declaredIndexes.values.contains($0.column) }
+            return (declared + automatic.map { (nil, $0.column) }).map { name, column -> [Value] in
+                let index = built.first { $0.column == column }
+                let counts = [index?.epochs, index?.bytes, index?.hits].map { Value.integer(Int64($0 ?? 0)) }
+                return [status.tenant, status.name, column].map(Value.string) + counts
+                    + [name.map(Value.string) ?? .null, .string(name == nil ? "automatic" : "declared")]
             }
         }
     }
@@ -49,7 +54,7 @@ extension Accelerator {
         let shown = states.filter { tenant == nil || $0.status.tenant == tenant }
         return shown.sorted { ($0.status.tenant, $0.status.name) < ($1.status.tenant, $1.status.name) }.flatMap {
             state in
-            let epochs = state.status.snapshot?.epochIDs ?? []
+            let epochs = state.status.settledEpochs.map(Array.init) ?? state.status.snapshot?.epochIDs ?? []
             return state.rollups.map { Self.row($0, of: state.status, epochs) }
         }
     }

@@ -1,4 +1,4 @@
-// Partial aggregates and rollups of all datasets in this process. Each dataset has its own lock and its own budget, so
+// Partial aggregates and rollups of all datasets and large tables in this process. Each has its own lock and its own budget, so
 // tenants share only the one thread that builds rollups.
 package import Base
 package import DuckDBKit
@@ -10,6 +10,9 @@ public final class Accelerator: Sendable {
     /// Whether rollups are chosen automatically.
     let learns: Bool
     let datasets = Lock<[String: RollupMaintenance]>([:])
+    private let tables: Lock<[String: FollowedTable]> = Lock([:])
+    /// What `update` was last told. Its lock orders the changes of `datasets`.
+    private let told: Lock<(datasets: [DatasetStatus], spareBytes: Int?)> = Lock(([], nil))
     private let directory: String
     private let clock: Clock
     private let pool = BlockingPool(name: "rollups", threads: 1, priority: .rollups)
@@ -47,6 +50,22 @@ public final class Accelerator: Sendable {
         }
     }
 
+    /// Before `plan`: the first aggregate over a table gives it caches and a budget.
+    package func follow(_ aggregate: EpochAggregate, tenant: String) {
+        guard let table = aggregate.table, table.accelerationID == aggregate.dataset else { return }
+        let now = now
+        let isNew = tables.withLock { tables in
+            guard tables[aggregate.dataset] == nil else {
+                tables[aggregate.dataset]?.usedAt = now
+                return false
+            }
+            let name = String(aggregate.relation.trimmingPrefix("public.").trimmingPrefix("main."))
+            tables[aggregate.dataset] = FollowedTable(table, tenant: tenant, name: name, now: now)
+            return true
+        }
+        if isNew { told.withLock { apply($0.datasets, spareBytes: $0.spareBytes) } }
+    }
+
     /// Who would provide each epoch now. Changes nothing.
     package func plan(_ aggregate: EpochAggregate) -> AggregatePlan {
         let shape = PartialCache.shape(of: aggregate)
@@ -59,8 +78,11 @@ public final class Accelerator: Sendable {
 
     /// Before the query runs. `finish` must follow, however it ends.
     package func start(_ plan: AggregatePlan) {
-        let room = dataset(plan.aggregate.dataset)?.state.withLock { $0.partials.bytesMax } ?? 0
-        plan.aggregate.assign(plan.steps, merging: plan.mergedSteps, retaining: room / 2, wantsSteps: plan.wantsSteps)
+        let known = dataset(plan.aggregate.dataset)?.state.withLock { ($0.partials.bytesMax, $0.status.isChurning) }
+        let (room, isChurning) = known ?? (0, false)
+        plan.aggregate.assign(
+            plan.steps, merging: plan.mergedSteps, retaining: isChurning ? 0 : room / 2,
+            wantsSteps: plan.wantsSteps && !isChurning)
     }
 
     /// Caches the steps that were computed to their end, and learns from the query.
@@ -75,9 +97,36 @@ public final class Accelerator: Sendable {
         if learns { dataset.noteDemand(plan) }
     }
 
-    /// Tells all datasets that there are, after each change and several times a second. Calls must not overlap.
-    package func update(_ statuses: [DatasetStatus]) {
+    /// Tells all datasets that there are, after each change and several times a second. `spareBytes` is the memory that
+    /// no epoch needs, which datasets and tables share by their sizes; nil if there is no limit.
+    package func update(_ statuses: [DatasetStatus], spareBytes: Int? = nil) {
+        told.withLock { told in
+            told = (statuses, spareBytes)
+            apply(statuses, spareBytes: spareBytes)
+        }
+    }
+
+    private func refreshTables(at now: Double) -> [DatasetStatus] {
+        let before = tables.withLock { $0 }
+        // Outside the lock, which queries take: a snapshot waits for the table's writers.
+        let refreshed = before.mapValues { $0.refreshed(at: now) }
+        tables.withLock { tables in
+            for (id, var table) in refreshed {
+                table?.usedAt = tables[id]?.usedAt ?? now
+                tables[id] = table
+            }
+        }
+        return withExtendedLifetime(before) { refreshed.values.compactMap { $0?.status } }
+    }
+
+    private func apply(_ given: [DatasetStatus], spareBytes: Int?) {
         let (now, before) = (now, datasets.withLock { $0 })
+        var statuses = given + refreshTables(at: now)
+        let allBytes = statuses.reduce(1.0) { $0 + Double($1.bytes) }
+        for index in statuses.indices {
+            guard let spareBytes else { break }
+            statuses[index].spareBytes = Int(Double(spareBytes) * Double(statuses[index].bytes) / allBytes)
+        }
         var current: [String: RollupMaintenance] = [:]
         var due: [RollupMaintenance] = []
         for status in statuses {

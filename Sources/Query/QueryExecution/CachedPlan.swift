@@ -1,10 +1,12 @@
 package import Base
+internal import Caching
 package import Columnar
 package import DuckDBKit
 
 /// A prepared query in a cache, with the numbers of its parameters.
-package final class CachedPlan {
+package final class CachedPlan: QueryPlan {
     private let query: PreparedQuery
+    private let part: PlanPart
     /// Numbers n of $n, in the order in which the query wants them bound.
     private let numbers: [Int]
     /// Whether one plan may serve all values of the parameters, and of which version it is.
@@ -12,30 +14,76 @@ package final class CachedPlan {
     private var openVersion: UInt64 = 0
     /// It has functions whose statements the session runs. With parameters that may show only when it is executed.
     package var callsSession = false
-    /// What it was found to read, whenever it was bound.
     package var named = AskedNames()
-    /// Of its last bind; nil on an instance that collects none.
     package var facts: QueryFacts?
+    /// The parameters that the plan holds as constants.
+    private var boundValues: (values: ExactValues, types: [DataType])?
+    /// Planning it in two parts was tried.
+    var isUnsplittable: Bool = false
 
-    package init(_ query: consuming PreparedQuery) {
+    package init(_ query: consuming PreparedQuery, part: PlanPart = .whole) {
+        self.part = part
         numbers = query.parameterNames.map { Int($0) ?? 0 }
         isOpen = (1...ExecutionLimits.openPlanParametersMax).contains(numbers.count) && query.kind == .select
+            && part == .whole
         self.query = query
     }
 
     package var columns: [DataType.Field]? { query.columns }
     package var kind: StatementKind { query.kind }
-    /// Type by number.
+    package var prepared: CachedPlan { self }
     package var parameterTypes: [Int: DataType?] {
         Dictionary(zip(numbers, query.parameterTypes)) { first, _ in first }
     }
 
     package func settle(isOver: Bool) -> Bool { query.settle(isOver: isOver) }
 
-    /// Sets the parameters. A query over datasets is also bound now, unless its plan still holds; returns its facts.
-    package func bind(_ parameters: [Int: (value: Value, type: DataType)], on connection: Connection)
-        throws(LeibrixError) -> QueryFacts?
+    private var readsClock: Bool { facts?.volatility == .perMinute || facts?.volatility == .perTransaction }
+
+    /// Whether other parameters, or the time, make DuckDB bind it again.
+    var holdsValues: Bool { readsClock || !(isOpen || numbers.isEmpty) }
+
+    package func bind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)
+        -> QueryFacts?
     {
+        guard let bound = try rebind(parameters, tableRows: tableRows, on: connection) else { return nil }
+        guard bound.hasTemplates else { return bound }
+        guard let own = try connection.instantiate(bound, filter: nil, isDescription: false) else { throw .stalePlan }
+        connection.activate(own)
+        return own
+    }
+
+    /// As `bind`, but the facts are the plan's own.
+    func rebind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)
+        -> QueryFacts?
+    {
+        let given = try set(parameters)
+        let (known, readsClock) = (facts, readsClock)
+        let isRouted = known?.readsDatasets == true || tableRows > 0 || part != .whole
+        let isSame = boundValues.map { $0 == given } ?? numbers.isEmpty
+        // What is worth accelerating depends on a table's size, which no other change of the catalog need follow.
+        let plannedRows = known?.relations.reduce(0) { $1.isDataset ? $0 : max($0, $1.rows) } ?? 0
+        let hasGrown =
+            tableRows > 2 * plannedRows || tableRows >= QueryFacts.tableRowsMin && plannedRows < QueryFacts.tableRowsMin
+        var fresh: QueryFacts?
+        let isBound = try connection.noteFacts(in: &fresh) { () throws(LeibrixError) in
+            // An open plan would keep the time of its first run.
+            isOpen = isOpen && !readsClock && !hasGrown && query.planOpen(rowsMax: ExecutionLimits.openPlanRowsMax, &openVersion)
+            // Unless it is replaced below, a plan that holds values must not run with others.
+            if readsClock || hasGrown || !isOpen && !isSame && (isRouted || boundValues != nil) { query.expire() }
+            guard let known, isRouted else { return false }
+            // An open plan must not be replaced by one for these values.
+            let kept = known.readsOnlyDatasets ? known.dependencies : nil
+            return try connection.binding(part) { query.rebind(keeping: kept, mayReplace: !isOpen) }
+        }
+        if isBound, !isOpen { boundValues = given }
+        // After a bind that failed, the plan is still the old one.
+        if isBound || isOpen { facts = fresh ?? known }
+        return isBound ? facts : nil
+    }
+
+    private func set(_ parameters: QueryParameters) throws(LeibrixError) -> (values: ExactValues, types: [DataType]) {
+        var (values, types) = ([Value](), [DataType]())
         for (index, number) in numbers.enumerated() {
             guard let (value, type) = parameters[number] else {
                 throw LeibrixError(
@@ -43,21 +91,10 @@ package final class CachedPlan {
                     hint: "Bind one value a parameter.")
             }
             try query.bind(index, value, as: type)
+            values.append(value)
+            types.append(type)
         }
-        let known = facts
-        let readsClock = known?.volatility == .perMinute || known?.volatility == .perTransaction
-        var fresh: QueryFacts?
-        let isBound = try connection.noteFacts(in: &fresh) {
-            // An open plan would keep the time of its first run.
-            isOpen = isOpen && !readsClock && query.planOpen(rowsMax: ExecutionLimits.openPlanRowsMax, &openVersion)
-            if readsClock || !(isOpen || numbers.isEmpty) && known?.readsDatasets == true { query.expire() }
-            guard let known, known.readsDatasets else { return false }
-            // An open plan must not be replaced by one for these values.
-            return query.rebind(keeping: known.readsOnlyDatasets ? known.dependencies : nil, mayReplace: !isOpen)
-        }
-        // After a bind that failed, the plan is still the old one.
-        if isBound || isOpen { facts = fresh ?? known }
-        return isBound ? facts : nil
+        return (ExactValues(wrappedValue: values), types)
     }
 
     package func execute() throws(LeibrixError) -> QueryResult { try query.execute(streaming: true) }

@@ -138,7 +138,11 @@ package final class Engine: Sendable {
         executor.connection.setMoment(request.momentMicros)
         executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
-        let (plan, isHit) = try executor.plan(request.text.sql, request.caution, isAnew: request.plansAnew)
+        let maySplit = request.routed != nil && request.profile.accelerates && !request.plansAnew
+        let (plan, isHit) = try executor.plan(
+            request.text.sql, request.caution, isAnew: request.plansAnew,
+            parameters: maySplit ? request.parameters : nil)
+        if request.plansAnew { plan.prepared.isUnsplittable = true }
         (isHit ? planHits : planMisses).add()
         var result = try run(plan, request, executor)
         // Made before a relation of that name was another one.
@@ -150,12 +154,12 @@ package final class Engine: Sendable {
             try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
         }
         if result != nil { executor.settleEarlier() }
-        if executor.connection.takeCalls() { plan.callsSession = true }
-        return EngineStream(result, isPlanHit: isHit, callsSession: plan.callsSession, on: executor, damageBefore: damageBefore, giveBack: giveBack)
+        if executor.connection.takeCalls() { plan.prepared.callsSession = true }
+        return EngineStream(result, isPlanHit: isHit, callsSession: plan.prepared.callsSession, on: executor, damageBefore: damageBefore, giveBack: giveBack)
     }
 
     /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.
-    private func run(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
+    private func run(_ plan: any QueryPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
         -> QueryResult?
     {
         guard let requireReadable = request.requireReadable else { return try route(plan, request, executor) }
@@ -167,6 +171,8 @@ package final class Engine: Sendable {
                 try route(plan, request, executor)
             }
             try requireReadable(names)
+            // A part that it shares may have been bound again by another statement.
+            if plan is SplitPlan { try requireReadable(plan.named) }
             return result
         } catch {
             try requireReadable(names)
@@ -175,11 +181,13 @@ package final class Engine: Sendable {
     }
 
     /// nil for a dry run, and if the router has a cached result.
-    private func route(_ plan: CachedPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
+    private func route(_ plan: any QueryPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
         -> QueryResult?
     {
-        let facts = try plan.bind(request.parameters, on: executor.connection)
-        guard let routed = request.routed else { return try plan.execute() }
+        let tableRows = request.routed?.inputs.tableRows ?? 0
+        let facts = try plan.bind(request.parameters, tableRows: tableRows, on: executor.connection)
+        defer { extendLifetime(facts) }
+        guard let routed = request.routed else { return try plan.prepared.execute() }
         if let facts { routed.bound(facts) }
         guard !routed.inputs.isDryRun else { return nil }
         switch routed.nextStep {
@@ -190,7 +198,7 @@ package final class Engine: Sendable {
         }
         var late: QueryFacts?
         defer { if facts == nil || late != nil { routed.boundLate(late) } }
-        return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.execute() }
+        return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.prepared.execute() }
     }
 
     package static func check(_ expected: [DataType.Field], _ columns: [DataType.Field]) throws(LeibrixError) {

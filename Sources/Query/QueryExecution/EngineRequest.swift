@@ -41,6 +41,16 @@ package struct ExecutionProfile: Hashable, Sendable {
             + (likeness.map { "\($0)" } ?? "")
     }
 
+    /// A template holds no condition of a row policy, so it serves all who have policies on the same relations.
+    var forTemplates: ExecutionProfile {
+        guard !rowPolicies.isEmpty else { return self }
+        var profile = ExecutionProfile(
+            searchPath: searchPath, timeZone: timeZone, dialect: dialect, dayOrder: dayOrder, likeness: likeness)
+        (profile.scanRowsMax, profile.drafts, profile.accelerates) = (scanRowsMax, drafts, accelerates)
+        profile.key += rowPolicies.map { "\u{1}\($0.schema)\u{0}\($0.name)" }.sorted().joined()
+        return profile
+    }
+
     package static func == (a: Self, b: Self) -> Bool {
         a._key == b._key && a.scanRowsMax == b.scanRowsMax && a.drafts === b.drafts && a.accelerates == b.accelerates
     }
@@ -91,8 +101,7 @@ package protocol SessionCalls: Sendable {
 package struct EngineRequest: Sendable {
     package var text: EngineText
     package var profile: ExecutionProfile
-    /// Value and planned type of $n, by number.
-    package var parameters: [Int: (value: Value, type: DataType)]
+    package var parameters: QueryParameters
     /// The columns that were described; an answer of other types is an error. nil where nothing was described.
     package var expected: [DataType.Field]?
     /// The snapshot of tables to read at: a TableTransaction's, or 0 where none are read.
@@ -110,7 +119,7 @@ package struct EngineRequest: Sendable {
     var plansAnew: Bool = false
     /// Throws where the user may not read what the plan turns out to; nil for an administrator.
     package var requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)?
-    /// Of a query that reads datasets.
+    /// Of a query that reads datasets, or aggregates a large table.
     package var routed: RoutedQuery?
 
     package init(

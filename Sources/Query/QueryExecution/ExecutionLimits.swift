@@ -8,6 +8,9 @@ package enum ExecutionLimits {
     static let memoryWorthGivingUp = 1 << 20
     /// Plans an executor keeps.
     static let plansPerExecutorMax = 128
+    /// Parts of statements that an executor keeps: one template for each tile, and one filter for each recent page.
+    static let templatesPerExecutorMax: Int = 256
+    static let filtersPerExecutorMax: Int = 64
     /// A plan with more bytes of large constants is not kept.
     static let planConstantBytesMax = 256 << 10
     /// Rows of relations read at most by a plan that serves all values of its parameters: reading more takes longer than planning anew.

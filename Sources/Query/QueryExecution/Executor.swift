@@ -9,7 +9,9 @@ package final class Executor: @unchecked Sendable {
     package let connection: Connection
     private let admission: AggregateAdmission?
     private var applied: ExecutionProfile?
-    private var plans = LRUCache<PlanKey, CachedPlan>(countMax: ExecutionLimits.plansPerExecutorMax)
+    private var plans = LRUCache<PlanKey, any QueryPlan>(countMax: ExecutionLimits.plansPerExecutorMax)
+    private var templates: LRUCache<PlanKey, Template> = LRUCache(countMax: ExecutionLimits.templatesPerExecutorMax)
+    private var filters: LRUCache<PlanKey, CachedPlan> = LRUCache(countMax: ExecutionLimits.filtersPerExecutorMax)
 
     private var macroVersion = 0
 
@@ -20,6 +22,16 @@ package final class Executor: @unchecked Sendable {
         @Bytewise var sql: String
         let profile: ExecutionProfile
         let caution: Caution
+
+        func ofTemplate(_ sql: String) -> PlanKey { PlanKey(sql: sql, profile: profile.forTemplates, caution: caution) }
+    }
+
+    private enum Template {
+        /// One statement had it.
+        case seen
+        case planned(CachedPlan)
+        /// For as long as these hold.
+        case unsuitable(Dependencies?)
     }
 
     package init(number: Int, connection: Connection, admission: AggregateAdmission? = nil) {
@@ -52,27 +64,65 @@ package final class Executor: @unchecked Sendable {
 
     /// The plan for a text under the profile that is applied, made if need be. `isHit` tells whether it was there. A plan that was
     /// there runs over relations as they are, but says of its columns what was so when it was made: who describes asks for it anew.
-    package func plan(_ sql: String, _ caution: Caution = Caution(), isAnew: Bool = false) throws(LeibrixError) -> (
-        plan: CachedPlan, isHit: Bool
-    ) {
+    /// With `parameters` it may be put together from parts that other statements have left.
+    package func plan(
+        _ sql: String, _ caution: Caution = Caution(), isAnew: Bool = false, parameters: QueryParameters? = nil
+    ) throws(LeibrixError) -> (plan: any QueryPlan, isHit: Bool) {
         if case let version = connection.macroVersion, version != macroVersion {
             forgetPlans()
             macroVersion = version
         }
         let key = PlanKey(sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
-        // A text is translated for the datasets that it reads, so their change needs more than another bind.
-        if !isAnew, let plan = plans.value(for: key),
-            plan.facts.map({ !$0.readsDatasets || $0.dependencies.hold }) ?? true
-        {
-            note(plan)
-            return (plan, true)
+        let known = isAnew ? nil : plans.value(for: key).flatMap { Self.holds($0) ? $0 : nil }
+        // A whole plan that would be bound again for each execution is worth replacing too.
+        let whole = known as? CachedPlan
+        if let parameters, caution == Caution(), known == nil || whole.map(Self.isWorthSplitting) == true {
+            whole?.isUnsplittable = true
+            if let plan = split(key, parameters, isKnown: whole != nil) {
+                plans.insert(plan, for: key)
+                note(plan.prepared)
+                return (plan, known != nil)
+            }
         }
+        if let known {
+            note(known.prepared)
+            return (known, true)
+        }
+        let (plan, isKept) = try prepare(sql, caution, as: .whole)
+        if isKept { plans.insert(plan, for: key) }
+        if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql),
+            case let shape = key.ofTemplate(parts.template), templates.value(for: shape) == nil
+        {
+            templates.insert(.seen, for: shape)
+        }
+        note(plan)
+        return (plan, false)
+    }
+
+    /// A text is translated for the datasets that it reads, so their change needs more than another bind.
+    private static func holds(_ plan: any QueryPlan) -> Bool {
+        plan.facts.map { !$0.readsDatasets && plan is CachedPlan || $0.dependencies.hold } ?? true
+    }
+
+    private static func hasOneAggregate(_ plan: CachedPlan) -> Bool {
+        plan.facts.map { $0.aggregates.count == 1 || $0.hasTemplates } ?? false
+    }
+
+    private static func isWorthSplitting(_ plan: CachedPlan) -> Bool {
+        !plan.isUnsplittable && plan.holdsValues && hasOneAggregate(plan)
+    }
+
+    private func prepare(_ sql: String, _ caution: Caution, as part: PlanPart) throws(LeibrixError) -> (
+        plan: CachedPlan, isKept: Bool
+    ) {
         _ = (connection.takePlanConstants(), connection.takeCalls())
         var names = AskedNames()
         var facts: QueryFacts?
         let plan = try connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
-                CachedPlan(try connection.prepare(sql, caution))
+                try connection.binding(part) { () throws(LeibrixError) in
+                    CachedPlan(try connection.prepare(sql, caution), part: part)
+                }
             }
         }
         (plan.named, plan.facts) = (names, facts)
@@ -81,9 +131,37 @@ package final class Executor: @unchecked Sendable {
         let isKept =
             connection.takePlanConstants() <= ExecutionLimits.planConstantBytesMax
             && sql.utf8.count <= ExecutionLimits.planTextBytesMax
-        if isKept { plans.insert(plan, for: key) }
-        note(plan)
-        return (plan, false)
+        return (plan, isKept)
+    }
+
+    /// A template is planned when a second statement has it, so that a query which comes once pays for one bind.
+    private func split(_ key: PlanKey, _ parameters: QueryParameters, isKnown: Bool) -> SplitPlan? {
+        guard isKnown || templates.count > 0, key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
+            let parts = StatementParts(key.sql), case let shape = key.ofTemplate(parts.template)
+        else { return nil }
+        let template: CachedPlan
+        switch templates.value(for: shape) {
+        case .planned(let plan) where plan.facts?.dependencies.hold == true: template = plan
+        case .unsuitable(let dependencies) where dependencies?.hold ?? true: return nil
+        case nil where !isKnown: return nil
+        default:
+            let made = try? prepare(parts.template, Caution(), as: .template)
+            guard let (plan, isKept) = made, isKept, !plan.callsSession, plan.facts?.isReusable == true else {
+                templates.insert(.unsuitable(made?.plan.facts?.dependencies), for: shape)
+                return nil
+            }
+            templates.insert(.planned(plan), for: shape)
+            template = plan
+        }
+        let filterKey = PlanKey(sql: parts.filter, profile: key.profile, caution: key.caution)
+        var filter = filters.value(for: filterKey)
+        if filter?.facts?.dependencies.hold != true {
+            guard let (plan, isKept) = try? prepare(parts.filter, Caution(), as: .filter), isKept, !plan.callsSession
+            else { return nil }
+            filters.insert(plan, for: filterKey)
+            filter = plan
+        }
+        return filter.flatMap { SplitPlan(template: template, filter: $0, parameters, on: connection) }
     }
 
     /// The facts of the query of CREATE ROLLUP.
@@ -95,7 +173,11 @@ package final class Executor: @unchecked Sendable {
         return facts
     }
 
-    package func forgetPlans() { plans.removeAll() }
+    package func forgetPlans() {
+        plans.removeAll()
+        templates.removeAll()
+        filters.removeAll()
+    }
 
     private func note(_ plan: CachedPlan) { if ran.last !== plan { ran.append(plan) } }
 
@@ -114,6 +196,6 @@ package final class Executor: @unchecked Sendable {
     package func forget() {
         try? connection.execute("SELECT 1")
         ran.removeAll()
-        plans.removeAll()
+        forgetPlans()
     }
 }

@@ -37,6 +37,9 @@ package final class RoutedQuery: @unchecked Sendable {
         package var accelerates: Bool = true
         package var readsRelations: Bool = true
         package var isSharded: Bool = false
+        package var tenant: String = ""
+        /// Of the largest table that it reads, now.
+        package var tableRows: Int = 0
         /// False for a cursor, whose first row must not wait for its last.
         package var waitsForWholeResult: Bool = true
         /// The tenant's max_scan_rows.
@@ -111,7 +114,7 @@ package final class RoutedQuery: @unchecked Sendable {
     /// Whether expressions may be computed for rows that the query as written would have dropped first.
     package var isRewritten: Bool {
         facts.accelerates
-            && query.map { $0.volatility != .volatile && ($0.isSharded || !$0.aggregates.isEmpty) } == true
+            && query.map { $0.volatility != .volatile && ($0.isSharded || $0.hasTemplates || !$0.aggregates.isEmpty) } == true
     }
 
     private func disableCache(_ reason: String) { (caching, facts.cache) = (nil, .unusable(reason)) }
@@ -134,6 +137,7 @@ package final class RoutedQuery: @unchecked Sendable {
         byPlan = planKey(query)
         if cached == nil, let byPlan { find(byPlan) }
         guard cached == nil else { return }
+        for aggregate in query.aggregates { accelerator?.follow(aggregate, tenant: inputs.tenant) }
         let plans = accelerator.map { query.aggregates.map($0.plan) } ?? []
         facts.providers = plans.isEmpty ? nil : plans.reduce(into: ProviderSummary()) { $0.add($1.summary) }
         estimatedRows = query.relations.reduce(facts.providers?.rows ?? 0) { $0 + $1.scanRows.upperBound }

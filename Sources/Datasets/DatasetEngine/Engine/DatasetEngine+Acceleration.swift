@@ -12,7 +12,10 @@ extension DatasetEngine {
     private static let rollupsPerDatasetMax = 256
 
     func updateAccelerator() {
-        acceleratorUpdates.withLock { _ in accelerator.update(state.withLock { $0.statuses }) }
+        acceleratorUpdates.withLock { _ in
+            let (statuses, spareBytes) = state.withLock { ($0.statuses, $0.spareBytes) }
+            accelerator.update(statuses, spareBytes: spareBytes)
+        }
     }
 
     func rollupsTable(_ tenant: String?) -> SystemTable {
@@ -66,18 +69,15 @@ extension DatasetEngine {
 }
 
 extension EngineState {
+    fileprivate var spareBytes: Int? { budgetBytes.map { Int(max($0 - residentBytes, 0)) } }
+
     fileprivate var statuses: [DatasetStatus] {
-        let resident = residentBytes
-        return datasets.values.map { dataset in
+        datasets.values.map { dataset in
             var status = DatasetStatus(
                 id: dataset.record.accelerationID, tenant: dataset.spec.tenant, name: "\(dataset.spec.qualifiedName)")
             status.snapshot = dataset.published
             status.bytes = dataset.epochs.values.reduce(0) { $0 + Int($1.bytes) }
             status.declared = dataset.spec.rollups.mapValues(\.definition)
-            if let budgetBytes {
-                status.spareBytes = Int(
-                    Double(max(budgetBytes - resident, 0)) * Double(status.bytes) / Double(resident + 1))
-            }
             return status
         }
     }

@@ -26,6 +26,11 @@ shared_ptr<StringIds> StringIds::Of(const string &dataset, const string &column)
 	return ids;
 }
 
+Term Term::Copy() const {
+	return {role,  expression->Copy(), signature, {},        is_bucket ? grain : 0,
+	        false, is_bucket,          ids,       statistic, second ? second->Copy() : nullptr};
+}
+
 LogicalType Term::Type() const {
 	switch (role) {
 	case LBX_COUNT:
@@ -142,6 +147,26 @@ bool EpochAggregate::IsPruned(const lbx_row_group &group) const {
 	                   [&](auto &bound) { return !ZoneOf(group, bound.first).Overlaps(bound.second); });
 }
 
+string EpochAggregate::Key() const {
+	std::set<string> filters;
+	for (auto &term : terms) {
+		if (term.role == LBX_FILTER) {
+			filters.insert(term.signature);
+		}
+	}
+	auto key = " of " + std::to_string(relation.size()) + ":" + relation + " in " + settings_text;
+	for (auto index : outputs) {
+		key += "," + terms[index].signature;
+	}
+	for (auto &filter : filters) {
+		key += " where " + filter;
+	}
+	if (range.is_set) {
+		key += " while " + terms[time_term].signature + std::to_string(range.low) + " " + std::to_string(range.high);
+	}
+	return key;
+}
+
 void EpochAggregate::Assign(shared_ptr<Assignment> next) {
 	std::lock_guard<std::mutex> guard(lock);
 	assignment.swap(next);
@@ -152,7 +177,11 @@ shared_ptr<Assignment> EpochAggregate::Assigned() {
 	return assignment;
 }
 
-bool IsInStatistics(const EpochAggregate &aggregate, const lbx_row_group &group) {
+bool IsInStatistics(const EpochAggregate &aggregate, const Snapshot &rows, idx_t index) {
+	if (!rows.HasExactStatistics(index)) {
+		return false;
+	}
+	auto &group = rows.Group(index);
 	return std::all_of(aggregate.terms.begin(), aggregate.terms.end(), [&](const Term &term) {
 		auto column = ColumnOf(*term.expression);
 		if (column && term.role != LBX_COLUMN &&
@@ -187,19 +216,21 @@ void EpochAggregate::Finish() {
 	for (auto [epoch, groups] : rows->dataset.epochs) {
 		for (idx_t i = 0; i < groups; i++, next++) {
 			if (i % SLICE_GROUPS == 0) {
-				slices.push_back({epoch, rows->GroupStart(next), 0, INT64_MAX, INT64_MIN, false, true, true, false});
+				slices.push_back({epoch, rows->GroupStart(next), 0, INT64_MAX, INT64_MIN, false, true, true, false,
+				                  rows->IsOfTable() && (epoch & LBX_HIDDEN_ROWS_MASK) == 0});
 			}
 			auto &slice = slices.back();
 			auto &group = rows->Group(next);
 			auto zone = time_column.IsValid() ? ZoneOf(group, time_column.GetIndex()) : Zone{0, 0, false};
-			group_keys.emplace_back(epoch, i);
+			// What the kernels keep of a row group does not depend on its hidden rows.
+			group_keys.emplace_back(rows->IsOfTable() ? epoch & ~uint64_t(LBX_HIDDEN_ROWS_MASK) : epoch, i);
 			slice.rows += group.rows;
 			slice.is_absent |= rows->IsAbsent(next);
 			slice.time_min = MinValue(slice.time_min, zone.min);
 			slice.time_max = MaxValue(slice.time_max, zone.max);
 			slice.has_null_times |= zone.has_nulls;
 			slice.is_pruned &= IsPruned(group);
-			slice.is_in_statistics &= key_count == 0 && IsInStatistics(*this, group);
+			slice.is_in_statistics &= key_count == 0 && IsInStatistics(*this, *rows, next);
 		}
 	}
 }

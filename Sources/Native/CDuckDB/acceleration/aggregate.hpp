@@ -30,6 +30,8 @@ struct Term {
 	// A statistic's second input: y, where `expression` is x.
 	Bound second;
 
+	// Without what was noted of its inputs.
+	Term Copy() const;
 	bool IsMeasure() const { return role != LBX_KEY && role != LBX_FILTER && role != LBX_COLUMN; }
 	// In a partial. Exact sums are 128-bit integers without their decimal point.
 	LogicalType Type() const;
@@ -87,6 +89,10 @@ struct EpochAggregate {
 	bool NeedsKernel() const;
 	// Whether zone maps show that no row passes the filters.
 	bool IsPruned(const lbx_row_group &group) const;
+	// Equal for aggregates with equal results over the same rows.
+	string Key() const;
+	// A template never runs itself: each execution has an instance (templates.cpp).
+	bool IsTemplate() const { return !origin && (lacks_filter || table_facts); }
 	void Assign(shared_ptr<Assignment> next);
 	shared_ptr<Assignment> Assigned();
 
@@ -103,7 +109,8 @@ struct EpochAggregate {
 	// `written_range` is what the conditions say of any time. `range` may also use the bounds of the dataset's times.
 	lbx_time_range range = ALL_TIMES, written_range = ALL_TIMES;
 	bool has_joins = false;
-	bool runs_at_shards = false;
+	// As an ordinary aggregate, by each shard or each branch of a UNION ALL.
+	bool is_computed_elsewhere = false;
 	// The query of CREATE ROLLUP, whose terms must also serve rows that are not loaded yet.
 	bool is_declaration = false;
 	vector<lbx_slice> slices;
@@ -114,6 +121,17 @@ struct EpochAggregate {
 	bool has_exact_keys = false;
 	TopGroups top;
 	unique_ptr<KernelPlan> kernel;
+
+	// Of a template, the conditions that its filters and range come from. With `lacks_filter` a statement's are added.
+	vector<Bound> conditions;
+	bool lacks_filter = false;
+	// Of a table.
+	weak_ptr<LiveRows> table;
+	shared_ptr<Snapshot> table_facts;
+	// Of an instance: its template, and what it keeps of a table.
+	shared_ptr<EpochAggregate> origin;
+	shared_ptr<Snapshot> held_rows;
+	shared_ptr<LiveRows> held_table;
 
 private:
 	Term MakeTerm(lbx_role role, Bound expression) const;
@@ -129,7 +147,13 @@ private:
 };
 
 // Whether a row group's zone maps give all measures of an aggregate without keys and filters.
-bool IsInStatistics(const EpochAggregate &aggregate, const lbx_row_group &group);
+bool IsInStatistics(const EpochAggregate &aggregate, const Snapshot &rows, idx_t group);
+
+// templates.cpp. The instance that the running statement has for a template, or that it needs now. Throws "lbx:replan".
+shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate);
+// Stands for the WHERE clause in the text of a template.
+constexpr const char *FILTER_MARKER = "lbx_statement_filter";
+duckdb::ScalarFunction FilterMarkerFunction();
 
 // source.cpp: the operator that gives the partials of aggregate number `index` of the connection's facts.
 unique_ptr<duckdb::LogicalOperator> MakePartialSource(ClientContext &context, idx_t index, idx_t table);

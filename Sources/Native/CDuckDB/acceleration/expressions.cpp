@@ -1,5 +1,6 @@
 #include "expressions.hpp"
 #include "../postgres/dialect.hpp"
+#include "lookups.hpp"
 
 #include "duckdb/common/type_visitor.hpp"
 
@@ -152,9 +153,10 @@ string Signature(const Expression &expression, const ExpressionSettings &setting
 	return writer.is_complete ? writer.text : "";
 }
 
-// The dialect wraps casts between text and time after binding, and these point to their connection.
+// The dialect wraps casts between text and time after binding, and these point to their connection. A lookup
+// points to its dimension.
 bool IsPortable(const Expression &expression) {
-	bool is_portable = true;
+	bool is_portable = !LookupOf(expression);
 	if (expression.GetExpressionClass() == ExpressionClass::BOUND_CAST) {
 		const LogicalType &from = expression.Cast<BoundCastExpression>().child->return_type,
 						  &to = expression.return_type;

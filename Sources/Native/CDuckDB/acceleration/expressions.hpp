@@ -61,6 +61,8 @@ struct Zone {
 	}
 };
 Zone ZoneOf(const lbx_row_group &group, column_t column);
+// Those of all rows in memory that any run of the plan may read, which for a table are not just today's.
+Zone PlannedZone(const Snapshot &dataset, column_t column);
 
 // 0 for a type that is no date or timestamp.
 int64_t TicksPerDay(const LogicalType &type);

@@ -14,12 +14,11 @@ struct CalendarCalls {
 
 	bool HasOrdinaryTimes(const BoundColumnRefExpression &column) const {
 		auto limit = 250 * 365 * TicksPerDay(column.return_type);
-		bool is_ordinary = limit > 0 && column.binding.table_index == table;
-		for (idx_t group = 0; is_ordinary && group < dataset.GroupCount(); group++) {
-			auto zone = ZoneOf(dataset.Group(group), column.binding.column_index);
-			is_ordinary = zone.min >= -limit && zone.max <= limit;
+		if (limit == 0 || column.binding.table_index != table) {
+			return false;
 		}
-		return is_ordinary;
+		auto zone = PlannedZone(dataset, column.binding.column_index);
+		return zone.min >= -limit && zone.max <= limit;
 	}
 
 	// Whether it is such a column, or its conversion or truncation. Removes the markers that say otherwise.

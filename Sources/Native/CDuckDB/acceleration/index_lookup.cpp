@@ -32,16 +32,16 @@ static void CollectConditions(const TableFilter &filter, const Expression &colum
 	}
 }
 
-FoundRows FindRowsByIndex(ClientContext &context, const shared_ptr<Snapshot> &dataset, const vector<column_t> &columns,
-                          const TableFilterSet &filters, const vector<idx_t> &groups) {
-	if (dataset->dataset.id.empty() || dataset->RowCount() < LOOKUP_ROWS_MIN ||
+FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
+                          const vector<column_t> &columns, const TableFilterSet &filters, const vector<idx_t> &groups) {
+	if (rows->dataset.id.empty() || rows->RowCount() < LOOKUP_ROWS_MIN ||
 	    !context.registered_state->Get<Kernels>(Kernels::KEY)) {
 		return {};
 	}
 	vector<Bound> conditions;
 	for (auto &[slot, filter] : filters.filters) {
-		if (auto column = columns[slot]; column < dataset->ColumnCount()) {
-			CollectConditions(*filter, BoundColumnRefExpression(dataset->types[column], {0, column}), conditions);
+		if (auto column = columns[slot]; column < rows->ColumnCount()) {
+			CollectConditions(*filter, BoundColumnRefExpression(rows->types[column], {0, column}), conditions);
 		}
 	}
 	auto picks_values = [](const Bound &condition) {
@@ -51,6 +51,7 @@ FoundRows FindRowsByIndex(ClientContext &context, const shared_ptr<Snapshot> &da
 	if (std::none_of(conditions.begin(), conditions.end(), picks_values)) {
 		return {};
 	}
+	auto dataset = scan.facts ? Snapshot::WithFacts(rows, scan.facts) : rows;
 	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
 	for (auto &condition : conditions) {
 		selection.Add(LBX_FILTER, std::move(condition));

@@ -6,10 +6,13 @@
 
 namespace lbx {
 
+struct ScanBindData;
+
 // By row group. No other row of such a group passes the filters.
 using FoundRows = std::unordered_map<idx_t, std::vector<uint32_t>>;
 
-FoundRows FindRowsByIndex(ClientContext &context, const shared_ptr<Snapshot> &dataset, const vector<column_t> &columns,
+FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
+                          const vector<column_t> &columns,
                           const duckdb::TableFilterSet &filters, const vector<idx_t> &groups);
 
 } // namespace lbx

@@ -5,6 +5,7 @@
 
 #include "duckdb/common/types/blob.hpp"
 #include "duckdb/parser/parsed_data/create_aggregate_function_info.hpp"
+#include "duckdb/parser/parsed_data/create_scalar_function_info.hpp"
 #include "duckdb/parser/parsed_data/create_table_function_info.hpp"
 
 using namespace lbx;
@@ -17,6 +18,9 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 		source.on_conflict = merge.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 		catalog.CreateTableFunction(context, source);
 		catalog.CreateFunction(context, merge);
+		CreateScalarFunctionInfo marker(FilterMarkerFunction());
+		marker.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
+		catalog.CreateFunction(context, marker);
 	});
 }
 
@@ -41,7 +45,8 @@ lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *handle) {
 	return {own.dataset.c_str(), own.relation.c_str(),  own.settings_text.c_str(),
 	        own.terms.size(),    own.time_term,         day,
 	        own.range,           own.slices.data(),     own.slices.size(),
-	        own.has_joins,       own.kernel != nullptr, own.slice_groups};
+	        own.has_joins,       own.kernel != nullptr, own.slice_groups,
+	        own.held_table ? own.held_table->Context() : nullptr};
 }
 
 lbx_term lbx_aggregate_term(const lbx_aggregate *handle, size_t index) {

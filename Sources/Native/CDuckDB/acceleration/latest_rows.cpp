@@ -7,21 +7,21 @@ namespace lbx {
 using namespace duckdb;
 
 // The scan whose time column this is, through projections and filters; or null.
-static LogicalGet *ScanOfTime(const Expression &expression, LogicalOperator &input) {
+static LogicalGet *ScanOfTime(const Expression &expression, LogicalOperator &input, column_t &time) {
 	auto column = ColumnOf(expression);
 	if (column && input.type == LogicalOperatorType::LOGICAL_FILTER) {
-		return ScanOfTime(expression, *input.children[0]);
+		return ScanOfTime(expression, *input.children[0], time);
 	}
 	if (!column || input.GetTableIndex() != vector<idx_t>{column->binding.table_index}) {
 		return nullptr;
 	}
 	auto index = column->binding.column_index;
 	if (input.type == LogicalOperatorType::LOGICAL_PROJECTION) {
-		return ScanOfTime(*input.expressions[index], *input.children[0]);
+		return ScanOfTime(*input.expressions[index], *input.children[0], time);
 	}
-	auto time = ScanOf(input) ? ScanOf(input)->entry->relation.columns->dataset.time_column : optional_idx();
-	auto get = time.IsValid() ? &input.Cast<LogicalGet>() : nullptr;
-	return get && get->GetColumnIds()[index].GetPrimaryIndex() == time.GetIndex() ? get : nullptr;
+	auto get = ScanOf(input) ? &input.Cast<LogicalGet>() : nullptr;
+	time = get ? get->GetColumnIds()[index].GetPrimaryIndex() : 0;
+	return get && ScanOf(input)->IsTimeColumn(time) ? get : nullptr;
 }
 
 void PlanLatestRows(LogicalOperator &plan) {
@@ -31,10 +31,10 @@ void PlanLatestRows(LogicalOperator &plan) {
 			continue;
 		}
 		auto &first = child->Cast<LogicalOrder>().orders[0];
-		if (auto get = ScanOfTime(*first.expression, *child->children[0])) {
-			auto snapshot = ScanOf(*get)->Hold();
+		column_t time;
+		if (auto get = ScanOfTime(*first.expression, *child->children[0], time)) {
 			get->function.late_materialization = false;
-			if (!snapshot->ColumnStatistics(snapshot->dataset.time_column.GetIndex())->CanHaveNull()) {
+			if (!ScanOf(*get)->Known()->ColumnStatistics(time)->CanHaveNull()) {
 				first.null_order = OrderByNullType::NULLS_LAST;
 			}
 		}

@@ -30,19 +30,32 @@ static bool PassesRows(LogicalOperator &op, idx_t side) {
 	return type == JoinType::INNER || type == JoinType::LEFT || type == JoinType::RIGHT || (side == 0 && tests_left);
 }
 
-shared_ptr<Snapshot> DatasetOf(const Path &path) {
-	return ScanOf(**path[0])->entry->relation.snapshot;
+bool IsUnionAll(const LogicalOperator &op) {
+	return op.type == LogicalOperatorType::LOGICAL_UNION && op.Cast<LogicalSetOperation>().setop_all;
+}
+
+idx_t RowsOf(const Path &path) {
+	if (path.empty() || !IsUnionAll(**path[0])) {
+		return path.empty() ? 0 : LargestDatasetRows(**path[0]);
+	}
+	idx_t rows = 0;
+	for (auto &branch : (*path[0])->children) {
+		rows = MaxValue(rows, RowsOf(FindPath(branch)));
+	}
+	return rows;
 }
 
 Path FindPath(unique_ptr<LogicalOperator> &plan) {
 	if (auto scan = ScanOf(*plan)) {
-		auto &snapshot = scan->entry->relation.snapshot;
-		return snapshot && !snapshot->dataset.id.empty() ? Path{&plan} : Path();
+		return scan->IsAccelerated() ? Path{&plan} : Path();
+	}
+	if (IsUnionAll(*plan)) {
+		return RowsOf({&plan}) > 0 ? Path{&plan} : Path();
 	}
 	Path best;
 	for (idx_t side = 0; side < plan->children.size(); side++) {
 		auto path = PassesRows(*plan, side) ? FindPath(plan->children[side]) : Path();
-		if (!path.empty() && (best.empty() || DatasetOf(path)->RowCount() > DatasetOf(best)->RowCount())) {
+		if (!path.empty() && (best.empty() || RowsOf(path) > RowsOf(best))) {
 			best = std::move(path);
 		}
 	}
@@ -90,8 +103,7 @@ bool RejectsNulls(const Expression &condition) {
 
 idx_t LargestDatasetRows(LogicalOperator &plan) {
 	if (auto scan = ScanOf(plan)) {
-		auto &snapshot = scan->entry->relation.snapshot;
-		return snapshot && !snapshot->dataset.id.empty() ? snapshot->RowCount() : 0;
+		return scan->IsAccelerated() ? scan->Known()->RowCount() : 0;
 	}
 	idx_t rows = 0;
 	for (idx_t i = 0; plan.type != LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY && i < plan.children.size();

@@ -7,9 +7,11 @@ namespace lbx {
 // Their places, from the scan upwards.
 using Path = vector<unique_ptr<duckdb::LogicalOperator> *>;
 
-// To the largest dataset whose rows pass, repeat or are dropped by their own values; empty if there is none.
+// To the largest dataset or table, or UNION ALL over one, whose rows pass, repeat or are dropped by their own values;
+// empty if there is none.
 Path FindPath(unique_ptr<duckdb::LogicalOperator> &plan);
-shared_ptr<Snapshot> DatasetOf(const Path &path);
+idx_t RowsOf(const Path &path);
+bool IsUnionAll(const duckdb::LogicalOperator &op);
 bool IsJoin(const duckdb::LogicalOperator &op);
 // The place in the path of the lowest outer join that fills the dataset's columns with NULLs, or the path's size.
 idx_t FirstFillingJoin(const Path &path);

@@ -26,6 +26,7 @@ struct SourceData final : TableFunctionData {
 struct SourceState final : GlobalTableFunctionState {
 	idx_t MaxThreads() const override { return 1 + rows / ROWS_PER_THREAD; }
 
+	shared_ptr<EpochAggregate> aggregate;
 	shared_ptr<Snapshot> dataset;
 	shared_ptr<Assignment> assignment;
 	idx_t rows = 0;
@@ -74,15 +75,17 @@ vector<KernelResult> RunKernelSteps(ClientContext &context, const EpochAggregate
 }
 
 unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &context, TableFunctionInitInput &input) {
-	auto &aggregate = *input.bind_data->Cast<SourceData>().aggregate;
 	auto state = make_uniq<SourceState>();
+	auto &planned = input.bind_data->Cast<SourceData>().aggregate;
+	state->aggregate = planned->IsTemplate() ? InstanceOf(context, planned) : planned;
+	auto &aggregate = *state->aggregate;
 	state->dataset = aggregate.Dataset();
 	state->assignment = aggregate.Assigned();
 	if (!state->assignment) {
 		state->assignment = make_shared_ptr<Assignment>();
 		for (auto &slice : aggregate.slices) {
 			state->assignment->steps.push_back({nullptr, nullptr, slice.first_row, slice.rows, aggregate.range});
-			state->assignment->steps.back().is_kernel = aggregate.NeedsKernel();
+			state->assignment->steps.back().is_kernel = aggregate.kernel != nullptr;
 		}
 	}
 	state->from_kernels = RunKernelSteps(context, aggregate, *state->assignment);
@@ -105,7 +108,7 @@ shared_ptr<Partial> RunStep(ClientContext &context, TableFunctionInput &input, A
 	auto &thread = input.local_state->Cast<SourceThread>();
 	auto &runner = step.rollup ? thread.over_rollup : thread.over_dataset;
 	if (!runner || (step.rollup && runner->source != step.rollup)) {
-		runner = make_uniq<StepRunner>(context, *input.bind_data->Cast<SourceData>().aggregate, step.rollup);
+		runner = make_uniq<StepRunner>(context, *input.global_state->Cast<SourceState>().aggregate, step.rollup);
 	}
 	auto partial = runner->Run(step);
 	if (!step.rollup) {
@@ -132,8 +135,8 @@ void RetainMerged(SourceState &state, const EpochAggregate &aggregate, Partial &
 
 // Null at the end. A thread's merged steps come last, as one partial.
 shared_ptr<Partial> NextPartial(ClientContext &context, TableFunctionInput &input) {
-	auto &aggregate = *input.bind_data->Cast<SourceData>().aggregate;
 	auto &state = input.global_state->Cast<SourceState>();
+	auto &aggregate = *state.aggregate;
 	auto &thread = input.local_state->Cast<SourceThread>();
 	if (auto index = state.next_from_kernels++; index < state.from_kernels.size()) {
 		return std::move(state.from_kernels[index].partial);

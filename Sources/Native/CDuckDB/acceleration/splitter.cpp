@@ -1,5 +1,6 @@
 #include "splitter.hpp"
 #include "../postgres/functions/numeric/open_type.hpp"
+#include "lookups.hpp"
 #include "measures.hpp"
 
 #include "duckdb/function/aggregate/distributive_function_utils.hpp"
@@ -74,8 +75,8 @@ void TermSplitter::ChooseTime(const vector<Bound> &conditions, const vector<Boun
 }
 
 void TermSplitter::AddFilters(vector<Bound> conditions, const vector<Bound> &others) {
-	// A shard gets the expressions whole, and splits them by its own statistics.
-	if (!aggregate.runs_at_shards) {
+	// A shard or branch gets the expressions whole, and splits them by its own statistics.
+	if (!aggregate.is_computed_elsewhere) {
 		ChooseTime(conditions, others);
 	}
 	if (aggregate.time_column.IsValid()) {
@@ -133,6 +134,9 @@ void TermSplitter::FindInputs(const Expression &expression, std::set<column_t> &
 }
 
 bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter) const {
+	if (HasLookup(expression)) {
+		return true;
+	}
 	auto kind = expression.GetExpressionType();
 	// A filter that picks values has other constants next time, so only its column is of use to a rollup.
 	bool picks_values = false;
@@ -269,12 +273,11 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 		return choice.case_checks.size() == 1 && otherwise && otherwise->IsNull() &&
 		       FitsBitmap(*choice.case_checks[0].then_expr);
 	}
-	if (!ColumnOf(argument) || dataset->sharding || !IsOpaque(argument, false)) {
+	if (!ColumnOf(argument) || dataset->sharding || aggregate.is_computed_elsewhere || !IsOpaque(argument, false)) {
 		return false;
 	}
 	auto column = ColumnOf(argument)->binding.column_index;
 	auto &type = argument.return_type;
-	int64_t min = INT64_MAX, max = INT64_MIN;
 	idx_t encoded_rows = 0, absent_rows = 0;
 	for (idx_t index = 0; index < dataset->GroupCount(); index++) {
 		auto &group = dataset->Group(index);
@@ -282,15 +285,14 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 			absent_rows += group.rows;
 			continue;
 		}
-		min = MinValue(min, ZoneOf(group, column).min);
-		max = MaxValue(max, ZoneOf(group, column).max);
 		encoded_rows += group.columns[column].encoding == LBX_STRINGS ? 0 : group.rows;
 	}
 	if (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias()) {
 		return encoded_rows * 2 > dataset->RowCount() - absent_rows &&
 		       dataset->ColumnStatistics(column)->GetDistinctCount() <= StringIds::COUNT_MAX;
 	}
-	return type.IsIntegral() && Measure::Supports(type) && __int128(max) - min <= UINT32_MAX;
+	auto zone = PlannedZone(*dataset, column);
+	return type.IsIntegral() && Measure::Supports(type) && __int128(zone.max) - zone.min <= UINT32_MAX;
 }
 
 void TermSplitter::SplitCall(Bound &expression) {
@@ -329,7 +331,9 @@ void TermSplitter::SplitCall(Bound &expression) {
 bool TermSplitter::NeedsSet(const Expression &expression) const {
 	auto &call = expression.Cast<BoundAggregateExpression>();
 	if (call.function.name == "count" && call.IsDistinct()) {
-		return call.children.size() == 1 && IsOfDataset(call) && IsOpaque(*call.children[0], false);
+		// A dimension's values have numbers already, so grouping by them is cheap.
+		return call.children.size() == 1 && IsOfDataset(call) && !LookupOf(*call.children[0]) &&
+		       IsOpaque(*call.children[0], false);
 	}
 	return IsOfDataset(call) && Statistic::Of(*dataset, call);
 }
@@ -369,6 +373,8 @@ double TermSplitter::AllGroups() const {
 		if (term.role == LBX_KEY && column) {
 			auto distinct = dataset->ColumnStatistics(column->binding.column_index)->GetDistinctCount();
 			product *= distinct ? distinct : dataset->RowCount();
+		} else if (term.role == LBX_KEY && HasLookup(*term.expression)) {
+			product *= EstimateValues(term);
 		} else if (term.role == LBX_KEY) {
 			product *= MaxValue(EstimateValues(term), 1.0) * dataset->dataset.epochs.size();
 		}
@@ -380,6 +386,9 @@ double TermSplitter::EstimateValues(const Term &key) const {
 	constexpr idx_t SAMPLE_ROWS = 128;
 	if (auto column = ColumnOf(*key.expression); column && !key.is_bucket) {
 		return Distinct(column->binding.column_index);
+	}
+	if (auto lookup = LookupOf(*key.expression)) {
+		return lookup->Load(context)->value_count + 1;
 	}
 	if (dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
 		return SAMPLE_ROWS;
@@ -432,16 +441,26 @@ double TermSplitter::Finish() {
 	if (!aggregate.is_declaration && std::count_if(terms.begin(), terms.end(), is_computed_sum) > ADDITION_SUMS_MAX) {
 		declined = "DuckDB computes its many sums of additions from a few";
 	}
+	NoteInputs();
 	double product = 1, largest = 1;
 	for (idx_t i = 0; i < terms.size() && declined.empty(); i++) {
-		if (terms[i].signature.empty()) {
-			declined = "an expression cannot be compared with those of other queries";
-		} else if (terms[i].role == LBX_KEY && terms[i].Type().IsNested()) {
+		if (terms[i].role == LBX_KEY && terms[i].Type().IsNested()) {
 			declined = "it groups by a nested value";
 		} else if (terms[i].role == LBX_KEY) {
 			auto values = MaxValue(EstimateValues(terms[i]), 1.0);
 			product *= values;
 			largest = MaxValue(largest, values);
+		}
+	}
+	// Keys are seldom independent.
+	return largest * std::pow(product / largest, 0.8);
+}
+
+void TermSplitter::NoteInputs() {
+	auto &terms = aggregate.terms;
+	for (idx_t i = 0; i < terms.size() && declined.empty(); i++) {
+		if (terms[i].signature.empty()) {
+			declined = "an expression cannot be compared with those of other queries";
 		}
 		if ((terms[i].role == LBX_KEY || terms[i].role == LBX_FILTER) && !terms[i].is_bucket) {
 			std::set<column_t> columns;
@@ -453,8 +472,6 @@ double TermSplitter::Finish() {
 			}
 		}
 	}
-	// Keys are seldom independent.
-	return largest * std::pow(product / largest, 0.8);
 }
 
 } // namespace lbx

@@ -26,6 +26,8 @@ public:
 	void Split(Bound &expression);
 	// Last. Returns the estimated number of groups in a slice.
 	double Finish();
+	// The part of Finish that an instance needs: from which columns its keys and filters can be computed.
+	void NoteInputs();
 
 	// The groups of all rows together, after Finish.
 	double AllGroups() const;

@@ -157,7 +157,7 @@ shared_ptr<Partial> StepRunner::Run(const Step &step, idx_t groups_max) {
 	auto first = source->GroupOf(step.first_row), last = source->GroupOf(step.first_row + step.rows - 1);
 	bool uses_statistics = !merges && !step.range.is_set;
 	for (auto group = first; group <= last; group++) {
-		uses_statistics = uses_statistics && IsInStatistics(aggregate, source->Group(group));
+		uses_statistics = uses_statistics && IsInStatistics(aggregate, *source, group);
 	}
 	Totals totals(aggregate, merges || uses_statistics);
 	for (auto group = first; group <= last; group++) {
@@ -188,11 +188,12 @@ void StepRunner::ScanGroup(idx_t group, idx_t begin, idx_t end, Totals &totals) 
 	// Rows that pass are gathered into full vectors.
 	sel_t selected[2 * STANDARD_VECTOR_SIZE];
 	idx_t pending = 0;
+	auto visible = source->Group(group).visible;
 	for (idx_t start = begin - begin % STANDARD_VECTOR_SIZE; start < end; start += STANDARD_VECTOR_SIZE) {
 		auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, end - start);
 		auto found = count;
-		if (!predicates->AlwaysTrue() || start < begin) {
-			found = predicates->Select(*source, group, start, count, nullptr, selected + pending);
+		if (!predicates->AlwaysTrue() || start < begin || visible) {
+			found = predicates->Select(*source, group, start, count, visible, selected + pending);
 		}
 		if (start < begin) {
 			found = std::remove_if(selected, selected + found, [&](sel_t row) { return row < begin; }) - selected;

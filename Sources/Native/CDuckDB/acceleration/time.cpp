@@ -1,6 +1,6 @@
 // Ranges and buckets of a time column, in its own integer unit. Buckets are counted from 1970 in UTC, so nothing here
 // reasons about other zones: a call that depends on one is an ordinary expression, and is grouped by as it is.
-#include "expressions.hpp"
+#include "kernels/kernel_plan.hpp"
 
 #include "duckdb/common/enums/date_part_specifier.hpp"
 
@@ -23,6 +23,22 @@ Zone ZoneOf(const lbx_row_group &group, column_t column) {
 		return {INT64_MIN, INT64_MAX, known.null_count != 0};
 	}
 	return {int64_t(known.min.low), int64_t(known.max.low), known.null_count != 0};
+}
+
+Zone PlannedZone(const Snapshot &dataset, column_t column) {
+	if (dataset.IsOfTable()) {
+		auto known = dataset.ColumnStatistics(column);
+		if (KindOf(dataset.types[column]) != LBX_VALUE_INTEGER || !NumericStats::HasMinMax(*known)) {
+			return {INT64_MIN, INT64_MAX, known->CanHaveNull()};
+		}
+		return {IntegerOf(NumericStats::Min(*known)), IntegerOf(NumericStats::Max(*known)), known->CanHaveNull()};
+	}
+	Zone all{INT64_MAX, INT64_MIN, false};
+	for (idx_t group = 0; group < dataset.GroupCount(); group++) {
+		auto zone = dataset.IsAbsent(group) ? all : ZoneOf(dataset.Group(group), column);
+		all = {MinValue(all.min, zone.min), MaxValue(all.max, zone.max), all.has_nulls || zone.has_nulls};
+	}
+	return all;
 }
 
 int64_t TicksPerDay(const LogicalType &type) {

@@ -81,6 +81,7 @@ static void AddRelations(LogicalOperator &plan, QueryFacts &facts) {
 	}
 	numbers.is_partial = relation.columns->is_partial;
 	numbers.version = relation.columns->serial;
+	numbers.rows = scan->is_virtual ? 0 : scan->Known()->RowCount();
 	numbers.loaded_micros = relation.columns->dataset.loaded_micros;
 	numbers.time_low = INT64_MAX;
 	numbers.time_high = INT64_MIN;
@@ -97,6 +98,25 @@ static void AddTimeRange(lbx_relation_facts &relation, const Snapshot &snapshot,
 	};
 	relation.time_low = MinValue(relation.time_low, micros(range.low, INT64_MIN));
 	relation.time_high = MaxValue(relation.time_high, micros(range.high, INT64_MAX));
+}
+
+bool QueryFacts::HasTemplates() const {
+	return std::any_of(aggregates.begin(), aggregates.end(), [](auto &aggregate) { return aggregate->IsTemplate(); });
+}
+
+void QueryFacts::NoteAggregates() {
+	if (HasTemplates()) {
+		return;
+	}
+	key = plan;
+	for (auto &aggregate : aggregates) {
+		key += plan.empty() ? "" : aggregate->Key();
+		auto snapshot = aggregate->Dataset();
+		if (auto relation = FindRelation(*this, *snapshot)) {
+			bool is_own = aggregate->time_column == snapshot->dataset.time_column;
+			AddTimeRange(*relation, *snapshot, is_own ? aggregate->written_range : ALL_TIMES);
+		}
+	}
 }
 
 // The values of an integer-like column that a pushed filter may let through. Clears `is_exact` if it says more.
@@ -168,6 +188,17 @@ static bool HasFoldedArguments(LogicalOperator &op) {
 	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasFoldedArguments(*child); });
 }
 
+static bool HasAggregate(LogicalOperator &op) {
+	return op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY ||
+	       op.type == LogicalOperatorType::LOGICAL_DISTINCT ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasAggregate(*child); });
+}
+
+static bool ReadsAccelerated(LogicalOperator &op) {
+	return (ScanOf(op) && ScanOf(op)->IsAccelerated()) ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return ReadsAccelerated(*child); });
+}
+
 static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement) {
 	auto state = FactsState::Of(input.context);
 	if (!state || !statement.plan) {
@@ -177,6 +208,9 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	state->facts = make_uniq<QueryFacts>();
 	auto &facts = *state->facts;
 	AddRelations(*statement.plan, facts);
+	auto is_live = [](auto &relation) { return relation.numbers.kind == LBX_LIVE; };
+	facts.aggregates_tables = !facts.relations.empty() && HasAggregate(*statement.plan) &&
+	                          std::all_of(facts.relations.begin(), facts.relations.end(), is_live);
 	facts.is_postgres = !facts.reads_datasets || DialectState::Of(input.context)->IsPostgres(input.context);
 	facts.volatility = VolatilityOf(*statement.plan);
 	if (input.binder.GetStatementProperties().always_require_rebind &&
@@ -193,31 +227,37 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 	auto &facts = *state->facts;
 	// The dialect's passes have turned 'today' into a call.
 	facts.volatility = MaxValue(facts.volatility, VolatilityOf(*plan));
-	if (!facts.reads_datasets) {
+	if (!facts.reads_datasets && !ReadsAccelerated(*plan)) {
 		return;
 	}
 	PlanLatestRows(*plan);
+	if (!facts.reads_datasets && !facts.aggregates_tables) {
+		return;
+	}
 	if (facts.volatility == LBX_VOLATILE) {
 		facts.declined = "the query is volatile";
 	} else if (state->admit) {
 		FoldDatasetBounds(input.context, *plan);
-		facts.plan = PlanKey(input.context, *plan);
+		FoldClock(input.context, *plan);
 		MatchAggregates(input.optimizer, plan, *state);
+		if (state->part == LBX_PLAN_FILTER) {
+			// Only its conditions are wanted, so the optimizer is left with nothing to do.
+			plan = make_uniq<LogicalEmptyResult>(std::move(plan));
+			facts.plan = "filter";
+		} else {
+			facts.plan = PlanKey(input.context, *plan);
+			facts.NoteAggregates();
+		}
 	}
 }
 
 static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 	auto state = FactsState::Of(input.context);
-	if (!state || !state->facts || !state->facts->reads_datasets) {
+	if (!state || !state->facts) {
 		return;
 	}
-	NoteScans(input.context, *plan, false);
-	for (auto &aggregate : state->facts->aggregates) {
-		auto snapshot = aggregate->Dataset();
-		if (auto relation = FindRelation(*state->facts, *snapshot)) {
-			bool is_own = aggregate->time_column == snapshot->dataset.time_column;
-			AddTimeRange(*relation, *snapshot, is_own ? aggregate->written_range : ALL_TIMES);
-		}
+	if (state->facts->reads_datasets) {
+		NoteScans(input.context, *plan, false);
 	}
 	// Stages are cut from DuckDB's own operators.
 	auto &relations = state->facts->relations;

@@ -32,12 +32,19 @@ struct RelationFacts {
 struct QueryFacts {
 	lbx_volatility volatility = LBX_IMMUTABLE;
 	bool is_postgres = false;
-	bool reads_datasets = false;
+	bool reads_datasets = false, aggregates_tables = false, is_reusable = false;
 	vector<RelationFacts> relations;
 	shared_ptr<Dependencies> dependencies;
+	// The plan around the aggregates, without their terms. Empty if it cannot be compared.
 	string plan;
 	vector<shared_ptr<EpochAggregate>> aggregates;
 	string declined;
+	// `plan` and the aggregates together, once these are no templates.
+	string key;
+
+	bool HasTemplates() const;
+	// Once the aggregates are there: sets the key, and adds their time ranges to the relations.
+	void NoteAggregates();
 };
 
 struct FactsState final : duckdb::ClientContextState {
@@ -52,6 +59,11 @@ struct FactsState final : duckdb::ClientContextState {
 	lbx_admit admit = nullptr;
 	void *admit_context = nullptr;
 	bool declares = false;
+	lbx_plan_part part = LBX_PLAN_WHOLE;
+	// Those of lbx_facts_activate.
+	vector<weak_ptr<EpochAggregate>> instances;
+
+	void QueryEnd() override { instances.clear(); }
 };
 
 void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
@@ -61,7 +73,9 @@ void NoteClockRead(ClientContext &context);
 // Of an optimized scan. `may_stop`: an operator above it may not need all its rows.
 void NoteScan(ClientContext &context, duckdb::LogicalGet &get, bool may_stop);
 
-// plan_key.cpp. Folds the time functions of the plan, and returns empty for a plan that cannot be compared.
+// plan_key.cpp. Replaces time functions by their values.
+void FoldClock(ClientContext &context, duckdb::LogicalOperator &plan);
+// Empty for a plan that cannot be compared.
 string PlanKey(ClientContext &context, duckdb::LogicalOperator &plan);
 // volatility.cpp
 lbx_volatility VolatilityOf(duckdb::LogicalOperator &plan);

@@ -43,6 +43,7 @@ lbx_facts *lbx_connection_take_facts(duckdb_connection connection) {
 		// A cast of 'now' looks like a constant in the plan.
 		state->facts->volatility = MaxValue(state->facts->volatility, LBX_PER_TRANSACTION);
 		state->facts->plan.clear();
+		state->facts->key.clear();
 	}
 	return new lbx_facts{std::move(state->facts)};
 }
@@ -70,10 +71,13 @@ lbx_facts_view lbx_facts_read(const lbx_facts *handle) {
 	auto &facts = *handle->facts;
 	return {facts.volatility,
 	        facts.is_postgres,
+	        facts.aggregates_tables,
+	        facts.HasTemplates(),
+	        facts.is_reusable,
 	        facts.relations.size(),
-	        facts.aggregates.size(),
-	        const_data_ptr_cast(facts.plan.data()),
-	        facts.plan.size(),
+	        facts.HasTemplates() ? 0 : facts.aggregates.size(),
+	        const_data_ptr_cast(facts.key.data()),
+	        facts.key.size(),
 	        facts.declined.c_str()};
 }
 

@@ -13,7 +13,6 @@ constexpr idx_t PLAN_KEY_BYTES_MAX = 128 << 10;
 // Hides positions and aliases for as long as it lives.
 class AnonymousPlan {
 public:
-	explicit AnonymousPlan(ClientContext &context) : context(context) {}
 	~AnonymousPlan() {
 		for (auto &label : labels) {
 			label.expression->alias = std::move(label.alias);
@@ -32,12 +31,6 @@ public:
 
 private:
 	void Visit(Bound &expression) {
-		if (!expression->IsConsistent() && expression->IsFoldable()) {
-			Value value;
-			if (ExpressionExecutor::TryEvaluateScalar(context, *expression, value)) {
-				expression = make_uniq<BoundConstantExpression>(std::move(value));
-			}
-		}
 		if (expression->GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
 			auto &function = expression->Cast<BoundFunctionExpression>().function;
 			is_complete &= ShowsArguments(function) &&
@@ -63,14 +56,30 @@ private:
 		string alias;
 		optional_idx position;
 	};
-	ClientContext &context;
 	vector<Label> labels;
 };
 
+void FoldClock(ClientContext &context, Bound &expression) {
+	if (expression->IsConsistent()) {
+		return;
+	}
+	if (Value value; expression->IsFoldable() && ExpressionExecutor::TryEvaluateScalar(context, *expression, value)) {
+		expression = make_uniq<BoundConstantExpression>(std::move(value));
+	}
+	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { FoldClock(context, child); });
+}
+
 } // namespace
 
+void FoldClock(ClientContext &context, LogicalOperator &plan) {
+	LogicalOperatorVisitor::EnumerateExpressions(plan, [&](Bound *expression) { FoldClock(context, *expression); });
+	for (auto &child : plan.children) {
+		FoldClock(context, *child);
+	}
+}
+
 string PlanKey(ClientContext &context, LogicalOperator &plan) {
-	AnonymousPlan anonymous(context);
+	AnonymousPlan anonymous;
 	anonymous.Visit(plan);
 	if (!anonymous.is_complete) {
 		return "";

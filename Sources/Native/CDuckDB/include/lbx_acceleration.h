@@ -70,6 +70,7 @@ typedef struct lbx_slice {
 	bool is_pruned;        // zone maps show that no row passes the other filters
 	bool is_in_statistics; // zone maps answer it, if the time range covers it
 	bool is_absent;        // its values are not in memory
+	bool is_transient;     // `epoch` does not identify its rows, so nothing of it is cached
 } lbx_slice;
 
 // Inclusive bounds of the time column. The least and greatest integer mean no bound, but exclude NULL.
@@ -90,6 +91,7 @@ typedef struct lbx_aggregate_view {
 	bool has_joins;
 	bool has_kernel; // the scan kernels can compute it; bitmaps only by counting over all rows at once
 	uint64_t slice_groups;
+	void *table; // the context of the live relation that it reads, or NULL
 } lbx_aggregate_view;
 
 typedef struct lbx_step {

@@ -14,6 +14,11 @@ typedef struct lbx_epoch {
 	uint32_t row_groups;
 } lbx_epoch;
 
+// A table is accelerated from so many rows on. Each of its row groups is an epoch. The id is 0 while the group takes
+// rows. Otherwise the bits of this mask tell its hidden rows, or are 0 if they cannot, and the others tell its cells.
+#define LBX_ACCELERATED_TABLE_ROWS_MIN 200000
+#define LBX_HIDDEN_ROWS_MASK 0xFFFFF
+
 typedef struct lbx_dataset {
 	const char *id;
 	const char *time_column; // empty: none
@@ -35,6 +40,7 @@ typedef struct lbx_relation_facts {
 	const char *schema, *name, *source_snapshot;
 	lbx_relation_kind kind;
 	uint64_t version; // of a dataset's rows; of another relation's columns
+	uint64_t rows;    // as the plan knows them
 	int64_t loaded_micros;
 	// The values of the time column that its scans may read, inclusive, in microseconds. Empty if low > high.
 	int64_t time_low, time_high;
@@ -47,6 +53,10 @@ typedef struct lbx_relation_facts {
 typedef struct lbx_facts_view {
 	lbx_volatility volatility;
 	bool is_postgres;
+	bool aggregates_tables; // it reads tables alone, and has an aggregate
+	// The plan has templates of aggregates, which are not counted: see lbx_facts_instantiate.
+	bool has_templates;
+	bool is_reusable; // it was bound as a part of a statement, and can serve as that
 	size_t relation_count, aggregate_count;
 	const uint8_t *plan; // the bound plan without positions and aliases; empty if it cannot be compared
 	size_t plan_size;
@@ -72,6 +82,19 @@ lbx_relation_facts lbx_facts_relation(const lbx_facts *facts, size_t index);
 // A new reference.
 lbx_aggregate *lbx_facts_aggregate(const lbx_facts *facts, size_t index);
 void lbx_facts_release(lbx_facts *facts);
+
+// A statement with one per-epoch aggregate can be planned in two parts. The template is the statement with
+// lbx_statement_filter() as the WHERE clause. The filter is a count(*) with that FROM and WHERE, and is never run.
+typedef enum lbx_plan_part { LBX_PLAN_WHOLE, LBX_PLAN_TEMPLATE, LBX_PLAN_FILTER } lbx_plan_part;
+// For what is bound from now on.
+void lbx_connection_set_plan_part(duckdb_connection connection, lbx_plan_part part);
+// The facts of one execution of a plan with templates: with the conditions of `filter` if it is a template part, and
+// with the rows of tables at the connection's scan token unless `is_description`. Leaves *result NULL if the two parts
+// do not fit together. Returns NULL or a malloc'ed error.
+char *lbx_facts_instantiate(duckdb_connection connection, const lbx_facts *facts, const lbx_facts *filter,
+                            bool is_description, lbx_facts **result);
+// The connection's next statement runs with these instances, if they still live.
+void lbx_facts_activate(duckdb_connection connection, const lbx_facts *facts);
 
 // The names that a bind looked up, with what they stood for. They must not be checked after their instance is closed.
 typedef struct lbx_dependencies lbx_dependencies;

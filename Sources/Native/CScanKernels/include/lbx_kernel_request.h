@@ -42,13 +42,14 @@ typedef struct lbx_kernel_chunk {
 
 // The rows of one row group that lie in a range of the time column.
 typedef struct lbx_kernel_scan {
-	uint64_t epoch;
+	uint64_t epoch;   // 0: the row group still changes, and nothing of it is cached
 	uint32_t ordinal; // of the row group in its epoch
 	uint32_t rows;
 	uint32_t step; // scans of one step are neighbours
 	bool has_range;
 	int64_t low, high;
 	const lbx_kernel_chunk *chunks; // one for each column of the request
+	const uint64_t *visible;        // a bit for each row that the snapshot sees; NULL: all
 } lbx_kernel_scan;
 
 typedef enum lbx_filter_kind {
@@ -81,12 +82,17 @@ typedef struct lbx_kernel_input {
 } lbx_kernel_input;
 
 // With intervals it is a step function of the input, a time column: from starts[i] on its value is number ids[i]. That
-// number is returned in place of the value.
+// number is returned in place of the value. With `by_value` it is number by_value[input - first_value] instead, and
+// NULL outside that array and for the number `value_count`.
 typedef struct lbx_kernel_key {
 	lbx_kernel_input input;
 	const int64_t *starts;
 	const uint32_t *ids;
 	size_t interval_count;
+	const uint32_t *by_value;
+	size_t by_value_count;
+	int64_t first_value;
+	uint32_t value_count;
 } lbx_kernel_key;
 
 typedef enum lbx_measure_kind {

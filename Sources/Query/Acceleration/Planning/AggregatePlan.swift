@@ -100,7 +100,7 @@ package struct AggregatePlan: Sendable {
 
     /// Whether the kernels are to leave a partial for each of their steps.
     var wantsSteps: Bool {
-        !isWhole && scans.count * aggregate.sliceGroups <= AccelerationLimits.kernelPartialGroupsMax
+        !isWhole && !scans.isEmpty && scans.count * aggregate.sliceGroups <= AccelerationLimits.kernelPartialGroupsMax
     }
 
     private mutating func chooseKernel(_ cached: PartialCache.Partials) {
@@ -126,6 +126,7 @@ package struct AggregatePlan: Sendable {
         let newest = newestSlice?.epoch
         for epoch in aggregate.epochs where epoch.epoch != newest {
             for index in epoch.indices where !epoch[index].isPruned && !epoch[index].isEvicted {
+                guard !epoch[index].isTransient else { continue }
                 guard aggregate.range?.clipped(to: epoch[index...index]) == nil else { continue }
                 mergedSlices.insert(.init(epoch: epoch.epoch, slice: index - epoch.startIndex, range: nil, time: nil))
             }
@@ -230,7 +231,7 @@ package struct AggregatePlan: Sendable {
                 if range == nil && readsWholeSlices { summary.certainRows += slice.rows.count }
                 summary.scannedSlices += 1
                 summary.rows += slice.rows.count
-                scans.append((steps.count, key, slice.rows.count))
+                if !slice.isTransient { scans.append((steps.count, key, slice.rows.count)) }
             }
             let isKernel = usesKernel && !(range == nil && slice.isInStatistics)
             steps.append(isKernel ? .kernel(rows: slice.rows, range) : .scan(rows: slice.rows, range))

@@ -6,6 +6,8 @@ internal import DuckDBKit
 struct RollupBuilder {
     let connection: Connection
     let dataset: RelationSnapshot
+    /// Of a table: the only epochs that a rollup gets.
+    let settledEpochs: Set<UInt64>?
     let files: RollupFiles
     let isStopped: @Sendable () -> Bool
 
@@ -43,7 +45,9 @@ struct RollupBuilder {
         let (epochs, places) = (aggregate.epochs, rollup.places)
         let liveRows = epochs.reduce(0) { $0 + (places[$1.epoch]?.rows.count ?? 0) }
         let merges = rollup.parts.count >= AccelerationLimits.partsMax || liveRows * 3 < rollup.rows * 2
-        let wanted = epochs.filter { places[$0.epoch] == nil ? $0.isResident : merges }
+        let wanted = epochs.filter { epoch in
+            places[epoch.epoch] == nil ? epoch.isResident && settledEpochs?.contains(epoch.epoch) ?? true : merges
+        }
         var parts = merges ? [] : rollup.parts
         if !wanted.isEmpty {
             let room = parts.reduce(bytesMax) { $0 - $1.bytes }

@@ -33,7 +33,8 @@ final class RollupMaintenance: @unchecked Sendable {
         if hasChanged {
             follow(status.declared)
             dataset.state.withLock { $0.partials.keep(epochs: Set(snapshot.epochIDs)) }
-            dataset.kernels.keep(epochs: Set(snapshot.epochIDs))
+            let isTable = status.settledEpochs != nil
+            dataset.kernels.keep(epochs: Set(isTable ? snapshot.epochIDs.map(TableEpoch.cells) : snapshot.epochIDs))
         }
         saveIndexes()
         if let check = dataset.state.withLock({ exchange(&$0.partialCheck, with: nil) }),
@@ -63,13 +64,14 @@ final class RollupMaintenance: @unchecked Sendable {
     private func makeBuilder(_ snapshot: RelationSnapshot, _ accelerator: Accelerator) throws(LeibrixError)
         -> RollupBuilder
     {
-        RollupBuilder(connection: try accelerator.connection(), dataset: snapshot, files: files) {
-            accelerator.isStopped
-        }
+        let settled = dataset.state.withLock { $0.status.settledEpochs }
+        return RollupBuilder(
+            connection: try accelerator.connection(), dataset: snapshot, settledEpochs: settled, files: files
+        ) { accelerator.isStopped }
     }
 
     private func saveIndexes() {
-        let indexes = dataset.kernels.indexes
+        let indexes = dataset.kernels.indexes.filter(\.isLearned)
         let signatures = Set(indexes.map(\.signature))
         guard dataset.state.withLock({ exchange(&$0.savedIndexes, with: signatures) }) != signatures else { return }
         // Without the file the same queries ask for the same indexes again.

@@ -37,9 +37,15 @@ package final class EpochAggregate: @unchecked Sendable {
         /// Statistics answer it, if the time range covers it.
         package let isInStatistics: Bool
         package let isEvicted: Bool
+        /// Its epoch does not identify its rows, so nothing of it is cached.
+        package let isTransient: Bool
     }
 
     package let dataset: String
+    /// With its schema.
+    package let relation: String
+    /// If it reads a table.
+    package let table: (any AcceleratedRelation)?
     /// The time zone and dialect in which the terms were bound.
     package let settings: String
     package let terms: [Term]
@@ -63,6 +69,9 @@ package final class EpochAggregate: @unchecked Sendable {
         self.connection = connection
         let view = unsafe lbx_aggregate_read(handle)
         dataset = unsafe String(cString: view.dataset)
+        relation = unsafe String(cString: view.relation)
+        let source = unsafe view.table.map { unsafe Unmanaged<LiveSource>.fromOpaque($0).takeUnretainedValue() }
+        table = source?.relation as? any AcceleratedRelation
         settings = unsafe String(cString: view.settings)
         timeTerm = unsafe view.time_term < 0 ? nil : Int(view.time_term)
         ticksPerDay = unsafe view.day
@@ -81,7 +90,7 @@ package final class EpochAggregate: @unchecked Sendable {
                 epoch: slice.epoch, rows: Int(slice.first_row)..<Int(slice.first_row + slice.rows),
                 times: slice.time_min <= slice.time_max ? slice.time_min...slice.time_max : nil,
                 hasNullTimes: slice.has_null_times, isPruned: slice.is_pruned, isInStatistics: slice.is_in_statistics,
-                isEvicted: slice.is_absent)
+                isEvicted: slice.is_absent, isTransient: slice.is_transient)
         }
     }
 

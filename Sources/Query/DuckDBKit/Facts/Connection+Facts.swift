@@ -20,8 +20,7 @@ extension Connection {
         unsafe lbx_facts_release(lbx_connection_take_facts(handle))
         defer {
             if let taken = unsafe lbx_connection_take_facts(handle) {
-                facts = unsafe QueryFacts(taken, of: self, macroVersion: version)
-                unsafe lbx_facts_release(taken)
+                facts = unsafe QueryFacts(taking: taken, of: self, macroVersion: version)
             }
         }
         return try body()

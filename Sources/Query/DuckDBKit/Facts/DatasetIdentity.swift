@@ -1,6 +1,22 @@
 internal import CDuckDB
 
-/// What makes a snapshot a dataset's.
+/// Each row group of a table is an epoch. Its id tells its cells, and apart from them which of its rows are hidden.
+package enum TableEpoch {
+    private static let hiddenMask: UInt64 = UInt64(LBX_HIDDEN_ROWS_MASK)
+
+    /// Of a group that still takes rows.
+    package static let open: UInt64 = 0
+
+    /// `hidden` is nil where the number of hidden rows does not tell which they are.
+    package static func id(group: Int, hidden: Int?) -> UInt64 {
+        UInt64(group + 1) * (hiddenMask + 1) + UInt64(hidden.map { $0 + 1 } ?? 0)
+    }
+
+    package static func cells(of id: UInt64) -> UInt64 { id & ~hiddenMask }
+    package static func identifiesRows(_ id: UInt64) -> Bool { id & hiddenMask != 0 }
+}
+
+/// What makes a snapshot a dataset's, or that of a table which is accelerated.
 package struct DatasetIdentity: Sendable {
     /// The same over refreshes and restarts.
     package var id: String

@@ -2,6 +2,9 @@ internal import CDuckDB
 
 /// What DuckDB's bind of a query found out: all that the router needs to know of it.
 package struct QueryFacts: Sendable {
+    /// A smaller table is scanned in less time than acceleration takes to set up.
+    package static let tableRowsMin: Int = Int(LBX_ACCELERATED_TABLE_ROWS_MIN)
+
     /// For how long an answer holds while its relations stay unchanged.
     package enum Volatility: Sendable, Comparable {
         case immutable
@@ -19,6 +22,8 @@ package struct QueryFacts: Sendable {
         package let kind: Kind
         /// Of a dataset's rows, and of another relation's columns. Unique in the process.
         package let version: UInt64
+        /// As the plan knows them.
+        package let rows: Int
         package let sourceSnapshot: String
         package let loadedMicros: Int64
         /// The values of a dataset's time column that the query may read; nil if it reads no rows.
@@ -45,6 +50,13 @@ package struct QueryFacts: Sendable {
     package private(set) var aggregates: [EpochAggregate]
     /// Why an aggregate is not among them.
     package let declined: String?
+    /// It reads tables alone, and has an aggregate.
+    package let aggregatesTables: Bool
+    /// It was bound as a `PlanPart`, and can serve as that.
+    package let isReusable: Bool
+    /// `aggregates` and `plan` are known only for an execution: see `Connection.instantiate`.
+    package let hasTemplates: Bool
+    private(set) var native: NativeFacts?
 
     package var readsDatasets: Bool { relations.contains(where: \.isDataset) }
     package var readsOnlyDatasets: Bool { !relations.isEmpty && relations.allSatisfy(\.isDataset) }
@@ -53,12 +65,18 @@ package struct QueryFacts: Sendable {
     /// Without what belongs to one connection's plan.
     package var shared: QueryFacts {
         var facts = self
-        (facts.plan, facts.aggregates) = ([], [])
+        (facts.plan, facts.aggregates, facts.native) = ([], [], nil)
         return facts
     }
 
-    init(_ handle: OpaquePointer, of connection: Connection, macroVersion: Int) {
+    /// Whether both come from the same bind.
+    package func isSame(as other: QueryFacts) -> Bool { native != nil && native === other.native }
+
+    init(taking handle: OpaquePointer, of connection: Connection, macroVersion: Int) {
         let view = unsafe lbx_facts_read(handle)
+        native = unsafe NativeFacts(taking: handle, boundOn: connection, macroVersion: macroVersion)
+        (aggregatesTables, isReusable) = unsafe (view.aggregates_tables, view.is_reusable)
+        hasTemplates = unsafe view.has_templates
         relations = unsafe (0..<view.relation_count).map { unsafe Relation(lbx_facts_relation(handle, $0)) }
         dependencies = unsafe Dependencies(
             taking: lbx_facts_dependencies(handle), connection.database, macroVersion: macroVersion)
@@ -73,6 +91,21 @@ package struct QueryFacts: Sendable {
     }
 }
 
+@safe
+final class NativeFacts: @unchecked Sendable {
+    let handle: OpaquePointer
+    let macroVersion: Int
+    /// Bound expressions may point to it.
+    private let connection: Connection
+
+    init(taking handle: OpaquePointer, boundOn connection: Connection, macroVersion: Int) {
+        unsafe self.handle = unsafe handle
+        (self.connection, self.macroVersion) = (connection, macroVersion)
+    }
+
+    deinit { unsafe lbx_facts_release(handle) }
+}
+
 extension QueryFacts.Relation {
     fileprivate init(_ facts: lbx_relation_facts) {
         let kinds: [Kind] = [.dataset, .shardedDataset, .live, .system]
@@ -80,6 +113,7 @@ extension QueryFacts.Relation {
         name = unsafe String(cString: facts.name)
         kind = unsafe kinds[Int(facts.kind.rawValue)]
         version = unsafe facts.version
+        rows = unsafe Int(facts.rows)
         sourceSnapshot = unsafe String(cString: facts.source_snapshot)
         loadedMicros = unsafe facts.loaded_micros
         timeRangeMicros = unsafe facts.time_low <= facts.time_high ? facts.time_low...facts.time_high : nil

@@ -78,6 +78,12 @@ package struct AskedNames: Sendable {
 
     package init() {}
 
+    package mutating func formUnion(_ other: AskedNames) {
+        relations += other.relations.filter { name in !relations.contains { $0 == name } }
+        functions += other.functions.filter { !functions.contains($0) }
+        scans.formUnion(other.scans)
+    }
+
     package func covers(_ other: AskedNames) -> Bool {
         guard other.scans.isSubset(of: scans) else { return false }
         return other.functions.allSatisfy(functions.contains)

@@ -13,6 +13,8 @@ public struct RelationFacts: Sendable {
     public var columns: [ColumnStatistics]
     /// Above 0. Grows whenever a row that is outside the columns' bounds is about to become visible, before it does.
     public var version: UInt64
+    /// Of an `AcceleratedRelation`.
+    package var accelerationID: String?
 
     public init(rows: Int, columns: [ColumnStatistics], version: UInt64) {
         self.rows = rows
@@ -30,6 +32,13 @@ public protocol LiveRelation: AnyObject, Sendable {
     func snapshot(token: UInt64) throws(LeibrixError) -> RelationSnapshot
 }
 
+/// A table. Its large snapshots are identified as those of a dataset are (`TableEpoch`).
+package protocol AcceleratedRelation: LiveRelation {
+    var accelerationID: String { get }
+    /// What is committed now, and about how many bytes that takes; nil once the table is gone.
+    func latest() -> (snapshot: RelationSnapshot, bytes: Int)?
+}
+
 extension Connection {
     /// Sets what the next statements read live relations at, and whose overlay of the catalog they see. 0 is the latest and none.
     /// While no statement runs.
@@ -45,7 +54,7 @@ extension Connection {
 /// The callbacks' context of a live relation.
 final class LiveSource: Sendable {
     private let columns: [RelationColumn]
-    private let relation: any LiveRelation
+    let relation: any LiveRelation
 
     init(columns: [RelationColumn], _ relation: any LiveRelation) {
         self.columns = columns

@@ -55,6 +55,7 @@ public final class RelationSnapshot: @unchecked Sendable {
         self.columns = columns
         self.rowCount = facts.rows
         unsafe handle = try unsafe Self.makeHandle(columns: columns, rowGroups: [], statisticsVersion: facts.version, facts: facts)
+        if let id = facts.accelerationID { identify(as: DatasetIdentity(id: id, timeColumn: nil)) }
     }
 
     deinit { unsafe lbx_snapshot_release(handle) }

@@ -51,9 +51,12 @@ struct ColumnCache: Sendable {
     /// Selective queries that no index served.
     var indexDemand: Int = 0
     var indexHits: Int = 0
+    var isIndexDeclared: Bool = false
     var bounds: Derived<BlockBounds> = Derived()
 
     init(name: String) { self.name = name }
+
+    var wantsIndex: Bool { isIndexDeclared || indexDemand >= KernelLimits.indexDemandMin }
 
     func bytes(of kind: Kind) -> Int {
         switch kind {
@@ -63,9 +66,13 @@ struct ColumnCache: Sendable {
         }
     }
 
-    /// Bounds are small, and made again by the next query.
+    /// Bounds are small, and made again by the next query. A declared index yields to them alone.
     func benefit(of kind: Kind, at run: Int) -> Double {
-        kind == .bounds ? .infinity : (kind == .ids ? ids.benefit : index.benefit).value(at: run)
+        switch kind {
+        case .bounds: .infinity
+        case .ids: ids.benefit.value(at: run)
+        case .index: isIndexDeclared ? .greatestFiniteMagnitude : index.benefit.value(at: run)
+        }
     }
 
     mutating func evict(_ kind: Kind) {

@@ -34,16 +34,18 @@ extension KernelCache {
         }
     }
 
-    /// Returns false if the dictionary has been evicted meanwhile, or is now.
+    /// Returns false if the ids are not kept: the group is open, or the dictionary has been evicted.
     func add(_ ids: GroupIds, from dictionary: ValueDictionary, of column: Column, _ group: GroupKey) -> Bool {
         let dictionaryBytes = dictionary.size.bytes
         return state.withLock { state in
             guard state[column].dictionary === dictionary else { return false }
-            state[column].ids.add(ids, for: group)
+            if !group.isOpen {
+                state[column].ids.add(ids, for: group)
+                state[column].internedGroups += 1
+            }
             state[column].dictionaryBytes = max(state[column].dictionaryBytes, dictionaryBytes)
-            state[column].internedGroups += 1
             state.trim()
-            return state[column].dictionary === dictionary
+            return state[column].dictionary === dictionary && !group.isOpen
         }
     }
 }

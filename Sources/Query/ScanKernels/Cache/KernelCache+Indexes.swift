@@ -9,7 +9,7 @@ extension KernelCache {
         let (signature, columns) = (request.filterSignature, indexed.map { request.columns[$0] })
         let (selections, known) = state.withLock { state in
             state.runs += 1
-            return (state.selections.groups(of: signature), columns.map { state[$0] })
+            return (state.selections.groups(of: signature), columns.map { state.indexed($0) })
         }
         for scan in scans {
             guard let selection = selections[scan.group] else { continue }
@@ -17,11 +17,11 @@ extension KernelCache {
         }
         var due = [[Int]](repeating: [], count: scans.count)
         var allowance = max(KernelLimits.indexBuildRows, scans.reduce(0) { $0 + $1.rows } / 8)
-        for (column, cache) in zip(indexed, known) where cache.indexDemand >= KernelLimits.indexDemandMin {
+        for (column, cache) in zip(indexed, known) where cache.wantsIndex {
             for scan in scans { scan.indexes[column] = cache.index.groups[scan.group] }
-            let missing = scans.filter { $0.indexes[column] == nil }
+            let missing = scans.filter { $0.indexes[column] == nil && !$0.group.isOpen }
             guard !missing.isEmpty, allowance > 0, admitsIndex(on: request.columns[column], missing) else { continue }
-            for scan in missing.reversed() where allowance > 0 {
+            for scan in missing.reversed() where allowance > 0 || cache.isIndexDeclared {
                 due[scan.index].append(column)
                 allowance -= scan.rows
             }
@@ -48,13 +48,17 @@ extension KernelCache {
         let scans = request.scans.filter { !$0.isSelected }
         guard !request.filters.isEmpty, !scans.isEmpty else { return }
         var seen = [(rows: Int, before: Int, after: Int)](repeating: (0, 0, 0), count: request.columns.count)
-        for scan in scans {
+        // The open row group is filtered by every tile, which an index would not change.
+        for scan in scans where !scan.group.isOpen {
             for (column, before, after) in scan.filtered {
                 seen[column] = (seen[column].rows + scan.rows, seen[column].before + before, seen[column].after + after)
             }
         }
-        let selections = SelectionCache.Groups(scans.map { ($0.group, ($0.selection, $0.rowsRead)) }) { $1 }
-        state.withLock { [signature = request.filterSignature] in $0.selections.add(selections, to: signature) }
+        let found = scans.compactMap { scan in scan.reusable.map { (scan.group, ($0, scan.rowsRead)) } }
+        if !found.isEmpty {
+            let selections = SelectionCache.Groups(found) { $1 }
+            state.withLock { [signature = request.filterSignature] in $0.selections.add(selections, to: signature) }
+        }
         let missed = seen.map { $0.before >= KernelLimits.indexSelectivity * ($0.after + 1) ? $0.rows : 0 }
         noteIndexUse(request.columns, scans, missedRows: missed)
     }
@@ -62,7 +66,7 @@ extension KernelCache {
     /// A lookup reads no row without an index, so a column's number of values must tell whether one would pay.
     func noteLookups(of request: Request) {
         var missed = [Int](repeating: 0, count: request.columns.count)
-        let rows = request.scans.reduce(0) { $0 + ($1.usedIndex == nil ? $1.rows : 0) }
+        let rows = request.scans.reduce(0) { $0 + ($1.usedIndex == nil && !$1.group.isOpen ? $1.rows : 0) }
         for filter in request.filters {
             guard let values = filter.hashes?.count,
                 request.columns[filter.source].distinct >= values * KernelLimits.lookupValuesMin

@@ -13,6 +13,7 @@ package final class KernelCache: Sendable {
         package let epochs: Int
         package let bytes: Int
         package let hits: Int
+        package let isLearned: Bool
     }
 
     struct State: Sendable {
@@ -21,6 +22,8 @@ package final class KernelCache: Sendable {
         var selections: SelectionCache = SelectionCache()
         var budget: Int = 0
         var runs: Int = 0
+        /// The names of the columns that CREATE INDEX has named.
+        var declared: Set<String> = []
 
         var bytes: Int {
             columns.values.reduce(selections.bytes) { $0 + $1.bytes(of: .ids) + $1.index.bytes + $1.bounds.bytes }
@@ -29,6 +32,12 @@ package final class KernelCache: Sendable {
         subscript(column: Column) -> ColumnCache {
             get { columns[column.signature] ?? ColumnCache(name: column.name) }
             _modify { yield &columns[column.signature, default: ColumnCache(name: column.name)] }
+        }
+
+        /// A declaration names a column, whose signature only a query tells.
+        mutating func indexed(_ column: Column) -> ColumnCache {
+            if declared.contains(column.name) { self[column].isIndexDeclared = true }
+            return self[column]
         }
 
         /// Evicts what is worth less than `worth` for each byte, if that frees enough. Returns whether there is room.
@@ -89,6 +98,17 @@ package final class KernelCache: Sendable {
         }
     }
 
+    package func declareIndexes(on names: Set<String>) {
+        state.withLock { state in
+            for dropped in exchange(&state.declared, with: names).subtracting(names) {
+                for signature in state.columns.keys where state.columns[signature]?.name == dropped {
+                    state.columns[signature]?.isIndexDeclared = false
+                    state.columns[signature]?.evict(.index)
+                }
+            }
+        }
+    }
+
     package func keep(epochs: Set<UInt64>) {
         state.withLock { state in
             for signature in state.columns.keys { state.columns[signature]?.keep(epochs: epochs) }
@@ -103,11 +123,12 @@ package final class KernelCache: Sendable {
 
     /// The columns that have an index, or get one with the next query that filters by them.
     package var indexes: [Index] {
-        let columns = state.withLock { $0.columns }.filter { $0.value.indexDemand >= KernelLimits.indexDemandMin }
+        let columns = state.withLock { $0.columns }.filter(\.value.wantsIndex)
         return columns.sorted { $0.key < $1.key }.map { signature, column in
             Index(
                 signature: signature, column: column.name, epochs: Set(column.index.groups.keys.map(\.epoch)).count,
-                bytes: column.index.bytes, hits: column.indexHits)
+                bytes: column.index.bytes, hits: column.indexHits,
+                isLearned: column.indexDemand >= KernelLimits.indexDemandMin)
         }
     }
 
@@ -128,7 +149,7 @@ package final class KernelCache: Sendable {
         let group = scan.group
         if let known = state.withLock({ $0.columns[column.signature]?.bounds.groups[group] }) { return known }
         let bounds = BlockBounds(chunk, rows: scan.rows, worker: worker)
-        state.withLock { if $0.budget > 0 { $0[column].bounds.add(bounds, for: group) } }
+        state.withLock { if $0.budget > 0, !group.isOpen { $0[column].bounds.add(bounds, for: group) } }
         return bounds
     }
 }

@@ -26,7 +26,7 @@ final class KernelRun {
         try select()
         let pieces = request.scans.map { Piece($0, rows: $0.inRange) }
         let inputs =
-            request.keys.filter { $0.steps == nil }.map(\.input)
+            request.keys.filter { $0.steps == nil && $0.lookup == nil }.map(\.input)
             + request.measures.filter { $0.kind == .distinct }.map(\.input)
         for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, pieces.filter { $0.rows.count > 0 }) }
         let steps = (request.scans.last?.step ?? -1) + 1
@@ -66,6 +66,10 @@ final class KernelRun {
                 try worker.enter(scan, rows: scan.rowsRead)
             } else {
                 try selector.select(scan, worker)
+                try arena.charge(scan.selection.bytes)
+            }
+            if let visible = scan.visible {
+                scan.selection = scan.selection.intersection(visible, rows: scan.rows, worker)
                 try arena.charge(scan.selection.bytes)
             }
             scan.inRange = scan.selection

@@ -32,6 +32,15 @@ struct Input {
 struct Key {
     let input: Input
     let steps: TimeSteps?
+    var lookup: Lookup?
+}
+
+/// A column of a dimension: the number of its value for each key.
+struct Lookup {
+    let ids: Buffer<UInt32>
+    let firstKey: Int64
+    /// Stands for NULL, and for keys outside the array.
+    let nullId: UInt32
 }
 
 struct Measure {
@@ -77,7 +86,11 @@ struct Request {
             let key = unsafe native.keys[index]
             let steps = unsafe TimeSteps(
                 starts: Buffer(key.starts, count: key.interval_count), ids: Buffer(key.ids, count: key.interval_count))
-            return unsafe Key(input: Input(key.input, columns), steps: steps.starts.count > 0 ? steps : nil)
+            let lookup = unsafe Lookup(
+                ids: Buffer(key.by_value, count: key.by_value_count), firstKey: key.first_value, nullId: key.value_count)
+            return unsafe Key(
+                input: Input(key.input, columns), steps: steps.starts.count > 0 ? steps : nil,
+                lookup: lookup.ids.count > 0 ? lookup : nil)
         }
         measures = unsafe (0..<native.measure_count).map { index in
             let measure = unsafe native.measures[index]
@@ -133,6 +146,7 @@ extension Scan {
             index: index, group: GroupKey(epoch: native.epoch, ordinal: native.ordinal), rows: rows,
             step: Int(native.step), range: native.has_range ? (native.low, native.high) : nil,
             chunks: columns.indices.map { unsafe Chunk(native.chunks[$0], kind: columns[$0].kind, rows: rows) })
+        visible = unsafe native.visible.map { unsafe Buffer($0, count: wordCount(bits: rows)) }
     }
 }
 

@@ -3,6 +3,9 @@ struct GroupKey: Hashable, Sendable {
     let epoch: UInt64
     let ordinal: UInt32
 
+    /// A table's row group that still takes rows. Nothing of it is cached.
+    var isOpen: Bool { epoch == 0 }
+
     func hash(into hasher: inout Hasher) { hasher.combine(epoch &+ UInt64(ordinal)) }
 }
 
@@ -18,8 +21,12 @@ final class Scan {
     var indexes: [RowIndex?]
     var ids: [GroupIds?]
 
-    /// The rows that pass the filters, whatever their time.
+    /// The rows that the snapshot sees; nil for all.
+    var visible: Bitmap?
+    /// The visible rows that pass the filters, whatever their time.
     var selection: Selection
+    /// The same with the hidden ones, which is what holds for every snapshot; nil unless this run has found them.
+    var reusable: Selection?
     /// The rows that were looked at to find them.
     var rowsRead: Int
     var isSelected: Bool = false

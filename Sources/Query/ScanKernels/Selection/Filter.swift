@@ -19,6 +19,8 @@ struct Filter {
     let source: Int
     var isNegated: Bool = false
 
+    var isExpression: Bool { if case .expression = test { true } else { false } }
+
     /// The hashes of the values that alone can pass, by which an index finds their rows.
     var hashes: [UInt64]? {
         guard !isNegated else { return nil }

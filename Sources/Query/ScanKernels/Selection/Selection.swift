@@ -53,6 +53,22 @@ struct Selection: Sendable {
         }
     }
 
+    func intersection(_ visible: Bitmap, rows: Int, _ worker: Worker) -> Selection {
+        defer { extendLifetime(self) }
+        if let list {
+            var found = 0
+            for index in list.indices where visible.has(Int(list[index])) {
+                worker.candidates[found] = list[index]
+                found += 1
+            }
+            return found == count ? self : Selection(copying: worker.candidates.prefix(found))
+        }
+        let bits = worker.bitmap(rows: rows)
+        write(to: bits)
+        for word in bits.indices { bits[word] &= visible[word] }
+        return Selection(copying: bits, rows: rows)
+    }
+
     /// The blocks are the same at every call.
     func forEachBlock(_ worker: Worker, _ body: (Block) throws(KernelError) -> Void) throws(KernelError) {
         defer { extendLifetime(self) }

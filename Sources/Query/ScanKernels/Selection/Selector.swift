@@ -31,13 +31,17 @@ struct Selector {
 
     /// Sets the scan's selection, and the rows that each filter alone was seen to keep.
     func select(_ scan: Scan, _ worker: Worker) throws(KernelError) {
-        if let rows = try lookUp(scan, worker) {
+        // An expression may fail on a hidden row, so it must not see one, and its selection is then this snapshot's alone.
+        let visible = request.filters.contains(where: \.isExpression) ? scan.visible : nil
+        defer { scan.reusable = visible == nil && !scan.group.isOpen ? scan.selection : nil }
+        if visible == nil, let rows = try lookUp(scan, worker) {
             scan.selection = Selection(copying: rows)
             return
         }
         try worker.enter(scan, rows: scan.rows)
         let bits = worker.bitmap(rows: scan.rows)
         bits.setAll(bits: scan.rows)
+        if let visible { for word in bits.indices { bits[word] &= visible[word] } }
         var remaining = scan.rows
         for (index, filter) in request.filters.enumerated() where remaining > 0 {
             try filter.apply(to: bits, scan, worker)

@@ -47,7 +47,7 @@ struct SystemColumns: Sendable {
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
         "catalogs": .init(all: "tenant catalog type", administrators: "uri options"),
         "checkpoints": .init(all: "checkpoint epoch state bytes duration_ms created_at", administrators: "error"),
-        "dataset_indexes": .init(.dataset, all: "tenant dataset epochs bytes hits", owner: "column_name"),
+        "dataset_indexes": .init(.dataset, all: "tenant dataset epochs bytes hits origin", owner: "column_name name"),
         "datasets": .init(
             .dataset,
             all: """

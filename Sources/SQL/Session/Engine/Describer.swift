@@ -41,6 +41,8 @@ struct Describer {
             try whole.described(executor)
         }
         var description = described
+        // A plan that was put together from known parts has asked for nothing.
+        names.formUnion(description.named)
         description.named = names
         if let facts, facts.readsDatasets {
             whole.add(facts, to: &description, executor)
@@ -48,6 +50,9 @@ struct Describer {
         }
         whole.addRelations(to: &description, executor)
         if let facts, facts.volatility != .immutable { description.isCacheable = false }
+        if let facts, facts.aggregatesTables, facts.volatility != .volatile, names.functions.isEmpty, !hasEffects {
+            (description.tableFacts, description.executor) = (facts.shared, executor.number)
+        }
         // The list of relations may be that of the text alone, without what its functions read.
         if !names.functions.isEmpty || names.relations.contains(where: { tableNames.contains($0.name.lowercased()) }) {
             (description.readsTables, description.isCacheable) = (!tableNames.isEmpty, false)
@@ -76,7 +81,7 @@ struct Describer {
             uniqueKeysWithValues: numbers.compactMap { number in (types[number].flatMap { $0 } ?? casts[number]).map { (number, $0) } })
         let description = Description(
             parameterTypes: parameterTypes(bindTypes.merging(documents.map { ($0, .jsonb) }) { $1 }), bindTypes: bindTypes, columns: columns ?? [],
-            casts: arrays.merging(casts) { $1 }, relations: [], isCacheable: false, readsTables: false)
+            casts: arrays.merging(casts) { $1 }, relations: [], named: plan.named, isCacheable: false, readsTables: false)
         return (description, plan.facts)
     }
 
@@ -165,7 +170,7 @@ struct Describer {
     }
 
     /// Type by the client's number.
-    private func types(of plan: CachedPlan) -> [Int: DataType?] {
+    private func types(of plan: any QueryPlan) -> [Int: DataType?] {
         let types = plan.parameterTypes
         return Dictionary(uniqueKeysWithValues: rewritten.parameters.compactMap { number in
                 let own = rewritten.engineNumber(number)
@@ -173,17 +178,20 @@ struct Describer {
             })
     }
 
-    private func planned(_ executor: Executor, _ casts: [Int: DataType]) throws(LeibrixError) -> CachedPlan {
+    private func planned(_ executor: Executor, _ casts: [Int: DataType]) throws(LeibrixError) -> any QueryPlan {
         let text = text(casts)
         // What is wrong with it is told of the whole text.
         if let short = AbridgedText(text.sql), let plan = try? executor.plan(short.sql, isAnew: true).plan { return plan }
-        do throws(LeibrixError) { return try executor.plan(text.sql, isAnew: true).plan } catch { throw text.located(error) }
+        let parameters: QueryParameters? = rewritten.parameters.isEmpty && executor.profile?.accelerates == true ? [:] : nil
+        do throws(LeibrixError) { return try executor.plan(text.sql, isAnew: true, parameters: parameters).plan } catch {
+            throw text.located(error)
+        }
     }
 
     /// Where the client's type and the engine's differ, the client's is cast, if the statement can be planned so.
     private func preferClient(
-        _ executor: Executor, _ plan: CachedPlan, _ types: [Int: DataType?]
-    ) throws(LeibrixError) -> (CachedPlan, [Int: DataType]) {
+        _ executor: Executor, _ plan: any QueryPlan, _ types: [Int: DataType?]
+    ) throws(LeibrixError) -> (any QueryPlan, [Int: DataType]) {
         var casts: [Int: DataType] = [:]
         for number in rewritten.parameters {
             if let wanted = clientType(number), let type = types[number], type != wanted, !(wanted.isDecimal && type?.isDecimal == true) { casts[number] = wanted }
@@ -197,7 +205,7 @@ struct Describer {
     /// Tries casts of the open parameters, in the order of the guesses, the last parameter varying first.
     private func guess(
         _ executor: Executor, open: [Int]
-    ) throws(LeibrixError) -> (CachedPlan, [Int: DataType], [DataType.Field]?) {
+    ) throws(LeibrixError) -> (any QueryPlan, [Int: DataType], [DataType.Field]?) {
         let places = Dictionary(grouping: parsed.text.tokens.indices) { parsed.text.parameterNumber(parsed.text.tokens[$0]) }
         var written: [String: DataType?] = [:]
         let choices = open.map { number in

@@ -23,6 +23,8 @@ struct Description: Sendable {
     var output: [AnalyzedColumn]?
     /// nil unless it reads a dataset.
     var datasetFacts: QueryFacts?
+    /// Of an aggregate over tables alone. They count only while one of the tables is large.
+    var tableFacts: QueryFacts?
     /// The number of the executor that described it.
     var executor: Int?
 }

@@ -81,7 +81,7 @@ struct QueryPlanner: StatementWork {
             }
             if context.work.definitions == 0 { context.server.descriptions.insert(key, description) }
         }
-        if context.derived.hasVolatilePolicy { description.isCacheable = false }
+        if context.derived.hasVolatilePolicy { (description.isCacheable, description.tableFacts) = (false, nil) }
         if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
         return EnginePlan(
             parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag,

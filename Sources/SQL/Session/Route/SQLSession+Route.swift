@@ -17,7 +17,7 @@ extension SQLSession {
         _ plan: EnginePlan, _ text: EngineText, _ parameters: [Value], adjust: (inout RoutedQuery.Inputs) -> Void
     ) -> RoutedQuery {
         let profile = profile
-        var inputs = RoutedQuery.Inputs()
+        var inputs = routerInputs(plan)
         inputs.accelerates = profile.accelerates
         inputs.scanRowsMax = profile.scanRowsMax.map { Int($0) } ?? .max
         inputs.readsRelations = !plan.description.relations.isEmpty
@@ -25,17 +25,27 @@ extension SQLSession {
             plan.description.datasetFacts?.isSharded
             ?? plan.sourceNames.contains { server.datasets?.isSharded($0) == true }
         inputs.notReady = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
-        inputs.cache = cacheUse(plan, text, parameters, profile)
+        inputs.cache = cacheUse(plan, plan.routedFacts(inputs), text, parameters, profile)
         adjust(&inputs)
         return RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
     }
 
-    private func cacheUse(_ plan: EnginePlan, _ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile)
-        -> RoutedQuery.CacheUse
-    {
-        if let obstacle = cacheObstacle(plan, profile) { return .unusable(obstacle) }
+    func routerInputs(_ plan: EnginePlan) -> RoutedQuery.Inputs {
+        var inputs = RoutedQuery.Inputs()
+        inputs.tenant = user.tenant
+        let read = (plan.description.datasetFacts ?? plan.description.tableFacts)?.relations ?? []
+        let rows = read.lazy.filter { $0.kind == .live }.compactMap {
+            self.tables?.liveRows(schema: $0.schema, engineName: $0.name)
+        }
+        inputs.tableRows = rows.filter { $0 >= QueryFacts.tableRowsMin }.max() ?? 0
+        return inputs
+    }
+
+    private func cacheUse(
+        _ plan: EnginePlan, _ facts: QueryFacts?, _ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile
+    ) -> RoutedQuery.CacheUse {
+        if let obstacle = cacheObstacle(plan, facts, profile) { return .unusable(obstacle) }
         var key = ResultKey(sql: "", parameters: parameters, settings: profile.key, version: 0)
-        let facts = plan.description.datasetFacts
         if let facts {
             key.version = server.datasets?.accelerator?.generation ?? 0
             for relation in facts.relations where !relation.isDataset {
@@ -60,11 +70,11 @@ extension SQLSession {
         return .keyed(caching)
     }
 
-    private func cacheObstacle(_ plan: EnginePlan, _ profile: ExecutionProfile) -> String? {
+    private func cacheObstacle(_ plan: EnginePlan, _ facts: QueryFacts?, _ profile: ExecutionProfile) -> String? {
         if !profile.accelerates { return "acceleration is off" }
         if !plan.sourceNames.isEmpty { return "it was planned for the source" }
         if work.definitions != 0 { return "the transaction has changed definitions" }
-        guard plan.description.isCacheable, plan.prefix.isEmpty else {
+        guard plan.description.isCacheable || facts?.aggregatesTables == true, plan.prefix.isEmpty else {
             return "it reads system state or tables alone, or changes by itself"
         }
         return nil
@@ -106,7 +116,7 @@ extension SQLSession {
         var request = EngineRequest(
             text: text, profile: profile, parameters: bound(plan, parameters), expected: plan.description.columns,
             scanToken: token, requireReadable: context.privileges.lateCheck(plan))
-        if plan.description.datasetFacts != nil {
+        if plan.routedFacts(routed.inputs) != nil {
             request.routed = routed
             // The executor that described the query has its plan.
             lastExecutor = plan.description.executor
@@ -118,6 +128,11 @@ extension SQLSession {
 extension EnginePlan {
     /// About 10 ms of one processor.
     private static let shortRowsMax: Int = 2_000_000
+
+    /// nil unless the router decides on the bound plan: it reads a dataset, or aggregates a large table.
+    func routedFacts(_ inputs: RoutedQuery.Inputs) -> QueryFacts? {
+        description.datasetFacts ?? (inputs.tableRows > 0 ? description.tableFacts : nil)
+    }
 
     var isLong: Bool {
         description.datasetFacts?.relations.contains { $0.scanRows.upperBound > Self.shortRowsMax } == true

@@ -114,8 +114,8 @@ extension SQLSession {
             text: plan.text { resolved[$0] ?? "NULL" }, profile: context.profile(for: plan.scope),
             parameters: bound(plan, parameters),
             expected: plan.description.columns, scanToken: try tableTransaction().scanToken, requireReadable: context.privileges.lateCheck(plan, except: exempt))
-        if plan.description.datasetFacts != nil {
-            request.routed = RoutedQuery(.init(), cache: server.results, accelerator: server.datasets?.accelerator)
+        if case let inputs = routerInputs(plan), plan.routedFacts(inputs) != nil {
+            request.routed = RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
         }
         let started: Engine.Started
         do throws(LeibrixError) {

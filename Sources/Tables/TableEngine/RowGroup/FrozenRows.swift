@@ -50,6 +50,11 @@ final class FrozenRows: @unchecked Sendable {
         return 0
     }
 
+    var encodedBytes: Int {
+        if case .file(let file) = place { return file.bytes }
+        return bytes
+    }
+
     /// Whether a page of the file could not be read; nil in memory.
     var damage: DamageMark? {
         if case .file(let file) = place { return file.damage }

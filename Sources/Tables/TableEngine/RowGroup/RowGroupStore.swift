@@ -33,6 +33,8 @@ final class RowGroupStore: @unchecked Sendable {
     var settledRows = 0
     /// All rows as the scan takes them, made when they were first scanned.
     var whole: RowGroup?
+    /// The same without its ended rows, while every view agrees on those and `endedSlots` has so many entries.
+    var remaining: (rows: ScannedGroup, endedSlots: Int)?
     /// The largest commit number among the insert stamps, once all are committed.
     var newestInsert: UInt64 = 0
     /// Rows whose insert stamp is a running transaction's.
@@ -122,7 +124,7 @@ final class RowGroupStore: @unchecked Sendable {
     func freeze(_ rows: FrozenRows) -> HotRows? {
         defer { hot = nil }
         frozen = rows
-        whole = nil
+        (whole, remaining) = (nil, nil)
         unsafe access.pointee.cells.store(UInt(bitPattern: rows.cells), ordering: .releasing)
         return hot
     }
@@ -130,7 +132,7 @@ final class RowGroupStore: @unchecked Sendable {
     /// The same encoded rows from elsewhere. Returns what readers may still look at, as `freeze`.
     func move(to rows: FrozenRows) -> FrozenRows? {
         defer { frozen = rows }
-        whole = nil
+        (whole, remaining) = (nil, nil)
         unsafe access.pointee.cells.store(UInt(bitPattern: rows.cells), ordering: .releasing)
         return frozen
     }

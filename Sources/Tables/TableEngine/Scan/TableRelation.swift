@@ -5,9 +5,15 @@ internal import Columnar
 internal import DuckDBKit
 internal import Synchronization
 
-final class TableRelation: LiveRelation {
+final class TableRelation: AcceleratedRelation {
+    private static let made: Atomic<UInt64> = Atomic(0)
+
+    /// Unique in the process. A changed definition has another relation, since signatures name columns.
+    let accelerationID: String = "table-\(TableRelation.made.add(1, ordering: .relaxed).newValue)"
     private let store: TableStore
     private unowned let engine: TableEngine
+    /// For the accelerator, which asks outside of any statement.
+    private weak let openEngine: TableEngine?
     /// Rows hold more behind these, which indexes alone use.
     private let columnCount: Int
 
@@ -15,10 +21,11 @@ final class TableRelation: LiveRelation {
         self.store = store
         self.columnCount = columnCount
         self.engine = engine
+        openEngine = engine
     }
 
     func facts() -> RelationFacts {
-        store.locked { state in
+        var facts = store.locked { state in
             RelationFacts(
                 rows: max(state.liveRows, 0),
                 columns: (0..<columnCount).map { place in
@@ -28,6 +35,15 @@ final class TableRelation: LiveRelation {
                 },
                 version: state.bounds.version)
         }
+        facts.accelerationID = accelerationID
+        return facts
+    }
+
+    func latest() -> (snapshot: RelationSnapshot, bytes: Int)? {
+        guard let engine = openEngine, !store.isRetired.load(ordering: .acquiring),
+            let snapshot = withExtendedLifetime(engine, { try? snapshot(token: 0) })
+        else { return nil }
+        return (snapshot, store.locked { $0.groups.reduce(0) { $0 + ($1.frozen?.encodedBytes ?? 0) } })
     }
 
     /// Token 0 is whatever is committed now: a transaction for the time of looking, because versions are collected as soon as no
@@ -55,7 +71,8 @@ final class TableRelation: LiveRelation {
         }
         transaction.reads?.add(seen)
         return try seen.snapshot(
-            transaction.scannedView, columns: TableRelation.columns(table, transaction.catalog.twins), horizon: engine.snapshots.horizon(newest: engine.snapshot))
+            transaction.scannedView, columns: TableRelation.columns(table, transaction.catalog.twins), horizon: engine.snapshots.horizon(newest: engine.snapshot),
+            accelerationID: seen === store ? accelerationID : nil)
     }
 
     /// Where a GIN index has terms, what is derived follows as hidden columns, named as the scan shim's `Snapshot::HIDDEN` says.

@@ -7,6 +7,9 @@
 //
 // A group whose rows are all old and that lost none costs nothing: its row group is made once. For the others a bitmap is made from
 // the list of ended slots and from the rows behind the settled ones. The last snapshot is used again while nothing has changed.
+//
+// For acceleration a frozen group is an epoch. Its cells never change, and once a view sees all its inserts, the hidden
+// rows of successive snapshots are nested, so their number tells which they are. A view's own deletes break that.
 internal import Base
 internal import Columnar
 internal import DuckDBKit
@@ -16,40 +19,77 @@ internal import Synchronization
 struct KeptSnapshot {
     let changes: UInt64
     let names: [RelationColumn]
+    let accelerationID: String?
     let snapshot: RelationSnapshot
+}
+
+/// A row group as one view sees it.
+struct ScannedGroup {
+    let rows: RowGroup
+    let epoch: UInt64
 }
 
 /// What is noted of a group under the lock.
 private struct GroupGlance {
     let group: RowGroupStore
     let rows: Int
-    /// Made before: all rows are visible.
-    let whole: RowGroup?
+    /// Made before.
+    let known: ScannedGroup?
+    let isFrozen: Bool
     let layouts: [ColumnLayout]
     let owner: AnyObject
     /// Slots from here on may have insert stamps that the view does not see.
     let settled: Int
     let endedSlots: [UInt32]
+    /// No insert is running, and the view sees all that were committed.
+    let isSettled: Bool
 }
 
 extension TableStore {
     /// `horizon`: what every running transaction sees.
-    func snapshot(_ view: ReadView, columns: [RelationColumn], horizon: UInt64) throws(LeibrixError) -> RelationSnapshot {
+    func snapshot(_ view: ReadView, columns: [RelationColumn], horizon: UInt64, accelerationID: String?)
+        throws(LeibrixError) -> RelationSnapshot
+    {
         let glance = locked { state -> (kept: RelationSnapshot?, groups: [GroupGlance], changes: UInt64?, version: UInt64) in
             let isQuiet = state.writers.isEmpty && view.snapshot >= state.newestCommit
-            if isQuiet, let kept = state.kept, kept.changes == state.changes, kept.names == columns { return (kept.snapshot, [], nil, 0) }
+            if isQuiet, let kept = state.kept, kept.changes == state.changes, kept.names == columns, kept.accelerationID == accelerationID { return (kept.snapshot, [], nil, 0) }
             let groups = state.groups.compactMap { $0.glance(view, horizon) }
             return (nil, groups, isQuiet ? state.changes : nil, state.bounds.version)
         }
         if let kept = glance.kept { return kept }
-        let groups = glance.groups.compactMap { $0.rowGroup(view) }
-        let snapshot = try RelationSnapshot(columns: columns, rowGroups: groups, statisticsVersion: glance.version)
+        let groups = glance.groups.compactMap { scan($0, view, horizon) }
+        let snapshot = try RelationSnapshot(columns: columns, rowGroups: groups.map(\.rows), statisticsVersion: glance.version)
+        if let accelerationID, snapshot.rowCount >= QueryFacts.tableRowsMin {
+            var identity = DatasetIdentity(id: accelerationID, timeColumn: nil)
+            identity.epochs = groups.map { ($0.epoch, 1) }
+            snapshot.identify(as: identity)
+        }
         if let changes = glance.changes {
             locked { state in
-                if state.changes == changes { state.kept = KeptSnapshot(changes: changes, names: columns, snapshot: snapshot) }
+                if state.changes == changes { state.kept = KeptSnapshot(changes: changes, names: columns, accelerationID: accelerationID, snapshot: snapshot) }
             }
         }
         return snapshot
+    }
+
+    /// nil when the view sees none of the rows.
+    private func scan(_ glance: GroupGlance, _ view: ReadView, _ horizon: UInt64) -> ScannedGroup? {
+        if let known = glance.known { return known }
+        let (group, seen) = (glance.group, glance.visible(view, horizon))
+        guard seen.hidden < glance.rows else { return nil }
+        let rows = unsafe RowGroup(
+            rows: glance.rows, columns: glance.layouts, visible: seen.hidden == 0 ? nil : seen.rows.pointer,
+            firstRowID: group.firstRowID, owner: seen.rows, damage: (glance.owner as? FrozenRows)?.damage)
+        let hidden = glance.isSettled && !seen.hasOwnDelete ? seen.hidden : nil
+        let scanned = ScannedGroup(
+            rows: rows, epoch: glance.isFrozen ? TableEpoch.id(group: group.number, hidden: hidden) : TableEpoch.open)
+        if glance.isFrozen, glance.isSettled, seen.isFinal {
+            locked { _ in
+                guard group.cellsOwner === glance.owner, group.newestInsert <= horizon else { return }
+                group.remaining = (scanned, glance.endedSlots.count)
+            }
+        }
+        return scanned
     }
 }
 
@@ -61,13 +101,14 @@ extension RowGroupStore {
         settle(rows, horizon)
         warm()
         let isSettled = uncommitted == 0 && newestInsert <= view.snapshot
+        var known = isSettled && remaining?.endedSlots == endedSlots.count ? remaining?.rows : nil
         if isSettled, endedSlots.isEmpty {
-            return GroupGlance(
-                group: self, rows: rows, whole: wholeRowGroup(rows), layouts: [], owner: self, settled: rows, endedSlots: [])
+            let epoch = frozen == nil ? TableEpoch.open : TableEpoch.id(group: number, hidden: 0)
+            known = ScannedGroup(rows: wholeRowGroup(rows), epoch: epoch)
         }
         return GroupGlance(
-            group: self, rows: rows, whole: nil, layouts: layouts, owner: cellsOwner, settled: isSettled ? rows : min(settledRows, rows),
-            endedSlots: endedSlots)
+            group: self, rows: rows, known: known, isFrozen: frozen != nil, layouts: known == nil ? layouts : [], owner: cellsOwner,
+            settled: isSettled ? rows : min(settledRows, rows), endedSlots: endedSlots, isSettled: isSettled)
     }
 
     /// Counts on from the settled rows those that everybody sees. Amortised O(1) a row.
@@ -92,18 +133,8 @@ extension RowGroupStore {
 }
 
 extension GroupGlance {
-    /// nil when the view sees none of the rows.
-    func rowGroup(_ view: ReadView) -> RowGroup? {
-        if let whole { return whole }
-        let (bitmap, hidden) = visible(view)
-        if hidden == rows { return nil }
-        return unsafe RowGroup(
-            rows: rows, columns: layouts, visible: hidden == 0 ? nil : bitmap.pointer, firstRowID: group.firstRowID, owner: bitmap,
-            damage: (owner as? FrozenRows)?.damage)
-    }
-
-    /// Which rows the view sees, and how many it does not.
-    private func visible(_ view: ReadView) -> (rows: VisibleRows, hidden: Int) {
+    /// Which rows the view sees, and how many it does not. `isFinal`: every row that was ended is so for all views.
+    func visible(_ view: ReadView, _ horizon: UInt64) -> (rows: VisibleRows, hidden: Int, hasOwnDelete: Bool, isFinal: Bool) {
         let bitmap = VisibleRows(rows: rows, owner: owner)
         let reader = unsafe group.access
         var hidden = 0
@@ -111,15 +142,19 @@ extension GroupGlance {
             bitmap.hide(slot)
             hidden += 1
         }
+        var (hasOwnDelete, isFinal) = (false, true)
         for slot in endedSlots where Int(slot) < settled {
+            let deleted = unsafe reader.pointee.deleted[Int(slot)].load(ordering: .acquiring)
+            hasOwnDelete = hasOwnDelete || view.isOwn(deleted)
+            isFinal = isFinal && deleted <= min(horizon, view.snapshot)
             if unsafe !reader.pointee.isVisible(Int(slot), view), bitmap.hide(Int(slot)) { hidden += 1 }
         }
-        return (bitmap, hidden)
+        return (bitmap, hidden, hasOwnDelete, isFinal)
     }
 
     /// Calls `body` with the rows that a scan hands over.
     func forEachVisible(_ view: ReadView, _ body: (RowID) -> Void) {
-        let bitmap = whole == nil ? visible(view).rows : nil
+        let bitmap = known != nil && endedSlots.isEmpty ? nil : visible(view, 0).rows
         for slot in 0..<rows where bitmap?.isVisible(slot) ?? true { body(RowID(group: group.number, slot: slot)) }
     }
 }

@@ -11,4 +11,9 @@ extension TableTransaction {
         let newest = store.locked { $0.newestCommit }
         return newest <= scannedView.snapshot ? [store.generation, newest] : nil
     }
+
+    /// The committed rows of a table, or 0 if there is none of that name.
+    package func liveRows(schema: String, engineName: String) -> Int {
+        catalog.lookup(schema: schema, engineName: engineName).flatMap { current.stores[$0.id] }?.locked { $0.liveRows } ?? 0
+    }
 }

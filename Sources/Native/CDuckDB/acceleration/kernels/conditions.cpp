@@ -4,18 +4,6 @@
 namespace lbx {
 using namespace duckdb;
 
-namespace {
-
-// One test of one column, before its constants are stored in the plan.
-struct ColumnTest {
-	column_t column;
-	lbx_filter_kind kind;
-	bool is_negated = false;
-	int64_t low = INT64_MIN, high = INT64_MAX;
-	vector<Value> values;
-};
-using Test = std::optional<ColumnTest>;
-
 int64_t IntegerOf(const Value &value) {
 	switch (value.type().InternalType()) {
 	case PhysicalType::BOOL:
@@ -30,6 +18,18 @@ int64_t IntegerOf(const Value &value) {
 		return value.GetValueUnsafe<int64_t>();
 	}
 }
+
+namespace {
+
+// One test of one column, before its constants are stored in the plan.
+struct ColumnTest {
+	column_t column;
+	lbx_filter_kind kind;
+	bool is_negated = false;
+	int64_t low = INT64_MIN, high = INT64_MAX;
+	vector<Value> values;
+};
+using Test = std::optional<ColumnTest>;
 
 // The value of a constant that can be compared with the column by its bytes.
 const Value *Comparable(const Expression &column, const Expression &constant) {

@@ -29,7 +29,8 @@ private:
 // One worker's state of one expression.
 struct Evaluator {
 	Evaluator(ClientContext &context, const KernelPlan::Computed &computed, const Snapshot &dataset)
-		: executor(context, *computed.expression) {
+		: executor(context, *computed.expression),
+		  by_lookup(computed.is_filter ? LookupCondition::Of(context, *computed.expression) : nullptr) {
 		vector<LogicalType> types;
 		for (auto column : computed.columns) {
 			types.push_back(dataset.types[column]);
@@ -41,6 +42,7 @@ struct Evaluator {
 	}
 
 	ExpressionExecutor executor;
+	const unique_ptr<LookupCondition> by_lookup;
 	DataChunk input, output;
 };
 
@@ -175,7 +177,7 @@ private:
 		}
 		auto [epoch, ordinal] = aggregate.group_keys[group];
 		groups.push_back(group);
-		scans.push_back({epoch, ordinal, rows.rows, step, range.is_set, range.low, range.high});
+		scans.push_back({epoch, ordinal, rows.rows, step, range.is_set, range.low, range.high, nullptr, rows.visible});
 		for (auto column : plan.read) {
 			chunks.push_back(ChunkOf(rows, column, dataset->types[column]));
 		}
@@ -204,8 +206,15 @@ private:
 				                steps->starts.data(),
 				                steps->ids.data(),
 				                steps->starts.size()});
+				numbered.push_back(&steps->Values());
+			} else if (key.lookup) {
+				auto &array = *lookups.emplace_back(key.lookup->Load(context));
+				keys.push_back({key.input, nullptr, nullptr, 0, array.ids.data(), array.ids.size(), array.first_key,
+				                array.value_count});
+				numbered.push_back(array.values.get());
 			} else {
 				keys.push_back({key.input});
+				numbered.push_back(nullptr);
 			}
 		}
 		return keys;
@@ -283,6 +292,10 @@ private:
 		own->input.SetCardinality(count);
 		auto integers = static_cast<int64_t *>(values);
 		std::fill_n(nulls, count, false);
+		if (own->by_lookup) {
+			own->by_lookup->Evaluate(own->input, integers);
+			return true;
+		}
 		if (computed.is_filter) {
 			sel_t passing[LBX_BLOCK_ROWS];
 			SelectionVector selection(passing);
@@ -316,7 +329,7 @@ private:
 			               [](auto &value) { return uint32_t(value.low); });
 			return true;
 		}
-		auto partial = PartialOf(context, aggregate, time_steps, columns, count);
+		auto partial = PartialOf(context, aggregate, numbered, columns, count);
 		std::lock_guard<std::mutex> guard(lock);
 		results.push_back({step < 0 ? optional_idx() : optional_idx(step), std::move(partial)});
 		return true;
@@ -334,6 +347,8 @@ private:
 	vector<idx_t> groups;
 	vector<lbx_kernel_chunk> chunks;
 	vector<unique_ptr<TimeSteps>> time_steps;
+	vector<shared_ptr<LookupArray>> lookups;
+	vector<Vector *> numbered;
 	std::atomic<int64_t> reserved{0};
 	std::mutex lock;
 	std::exception_ptr failure;

@@ -173,6 +173,13 @@ private:
 
 	bool AddKey(const Term &term) {
 		KernelPlan::Key key;
+		if (auto lookup = LookupOf(*term.expression)) {
+			if (auto column = ColumnOf(WithoutWidening(KeyOfLookup(*term.expression), ToDouble::NONE))) {
+				plan.keys.push_back(
+					{{LBX_INPUT_COLUMN, LBX_VALUE_INTEGER, Slot(column->binding.column_index)}, nullptr, lookup});
+				return true;
+			}
+		}
 		if (term.is_bucket && term.grain > 1) {
 			key.time = make_uniq<TimeFunction>(TimeFunction{term.Type(), term.grain});
 		} else if (aggregate.time_column.IsValid() && !ColumnOf(*term.expression)) {
@@ -249,7 +256,7 @@ unique_ptr<KernelPlan> KernelPlan::Of(ClientContext &context, const EpochAggrega
 	auto plan = make_uniq<KernelPlan>();
 	plan->kernels = context.registered_state->Get<Kernels>(Kernels::KEY);
 	// The kernels count rows and ids in 32 bits.
-	bool fits = plan->kernels && !aggregate.runs_at_shards && aggregate.Dataset()->RowCount() < INT32_MAX / 2;
+	bool fits = plan->kernels && !aggregate.is_computed_elsewhere && aggregate.Dataset()->RowCount() < INT32_MAX / 2;
 	return fits && KernelPlanner(context, aggregate, *plan).Run() ? std::move(plan) : nullptr;
 }
 

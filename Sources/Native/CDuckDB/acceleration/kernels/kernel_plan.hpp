@@ -4,6 +4,7 @@
 #include "../../../CScanKernels/include/lbx_kernel_request.h"
 #include "../expressions.hpp"
 #include "../index_lookup.hpp"
+#include "../lookups.hpp"
 #include "../numbering.hpp"
 
 #include <deque>
@@ -16,6 +17,8 @@ struct Step;
 struct Term;
 
 lbx_value_kind KindOf(const LogicalType &type);
+// Of a value whose kind is LBX_VALUE_INTEGER.
+int64_t IntegerOf(const duckdb::Value &value);
 // Whether equal values have equal bytes, which is all that the kernels compare.
 bool EqualsByBytes(const LogicalType &type);
 
@@ -97,6 +100,8 @@ struct KernelPlan {
 		// With a time function this evaluates each row, for when it has too many steps.
 		lbx_kernel_input input;
 		unique_ptr<TimeFunction> time;
+		// If the key is a lookup by a column, the input is that column. It points into the term.
+		const Lookup *lookup = nullptr;
 	};
 
 	// Null if the kernels cannot compute it, or would be no faster than StepRunner.
@@ -132,10 +137,9 @@ void WriteQuantiles(ClientContext &context, const lbx_kernel_result &column, idx
 
 // results.cpp. From the low halves of the values, or from the high ones.
 void WriteValues(const lbx_kernel_result &column, idx_t count, bool is_high, Vector &result);
-// `steps` has an entry for each key.
-shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggregate,
-                              const vector<unique_ptr<TimeSteps>> &steps, const lbx_kernel_result *columns,
-                              idx_t groups);
+// `numbered` has for each key the values whose numbers the kernels return, or null.
+shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggregate, const vector<Vector *> &numbered,
+                              const lbx_kernel_result *columns, idx_t groups);
 
 // host.cpp
 // For each row group in which an index finds them, the rows that pass the aggregate's filters. It has no outputs.

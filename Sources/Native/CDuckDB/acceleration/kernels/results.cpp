@@ -26,12 +26,12 @@ void WriteValues(const lbx_kernel_result &column, idx_t count, bool is_high, Vec
 	}
 }
 
-static void WriteTimes(const lbx_kernel_result &column, idx_t count, TimeSteps &steps, Vector &result) {
+static void WriteNumbered(const lbx_kernel_result &column, idx_t count, Vector &values, Vector &result) {
 	SelectionVector ids(count);
 	for (idx_t row = 0; row < count; row++) {
 		ids.set_index(row, column.nulls[row] ? 0 : column.values[row].low);
 	}
-	VectorOperations::Copy(steps.Values(), result, ids, count, 0, 0);
+	VectorOperations::Copy(values, result, ids, count, 0, 0);
 	for (idx_t row = 0; row < count; row++) {
 		if (column.nulls[row]) {
 			FlatVector::SetNull(result, row, true);
@@ -39,9 +39,8 @@ static void WriteTimes(const lbx_kernel_result &column, idx_t count, TimeSteps &
 	}
 }
 
-shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggregate,
-                              const vector<unique_ptr<TimeSteps>> &steps, const lbx_kernel_result *columns,
-                              idx_t groups) {
+shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggregate, const vector<Vector *> &numbered,
+                              const lbx_kernel_result *columns, idx_t groups) {
 	auto partial = make_shared_ptr<Partial>();
 	partial->rows.data.reserve(aggregate.outputs.size());
 	for (idx_t i = 0; i < aggregate.outputs.size(); i++) {
@@ -51,8 +50,8 @@ shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggr
 			continue;
 		}
 		if (i < aggregate.key_count) {
-			steps[i] ? WriteTimes(columns[i], groups, *steps[i], result)
-					 : WriteValues(columns[i], groups, false, result);
+			numbered[i] ? WriteNumbered(columns[i], groups, *numbered[i], result)
+						: WriteValues(columns[i], groups, false, result);
 			continue;
 		}
 		auto &[first, input] = aggregate.kernel->measure_inputs[i - aggregate.key_count];

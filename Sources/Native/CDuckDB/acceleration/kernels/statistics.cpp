@@ -25,13 +25,11 @@ bool HasSmallValues(const Snapshot &dataset, const Expression &argument) {
 	}
 	constexpr int64_t LIMIT = int64_t(1) << 47;
 	auto column = ColumnOf(argument);
-	for (idx_t group = 0; column && group < dataset.GroupCount(); group++) {
-		auto zone = ZoneOf(dataset.Group(group), column->binding.column_index);
-		if (zone.min < -LIMIT || zone.max > LIMIT) {
-			return false;
-		}
+	if (!column || KindOf(argument.return_type) != LBX_VALUE_INTEGER) {
+		return false;
 	}
-	return column && KindOf(argument.return_type) == LBX_VALUE_INTEGER;
+	auto zone = PlannedZone(dataset, column->binding.column_index);
+	return zone.min >= -LIMIT && zone.max <= LIMIT;
 }
 
 std::optional<double> FromMoments(const Statistic &statistic, const lbx_kernel_moments &moments) {

@@ -1,0 +1,38 @@
+// Puts a partial aggregate in the place of the scan of a dataset or table, below all joins:
+//
+//   SELECT p.category, date_trunc('month', t), avg(amount) FROM sales s JOIN products p USING (product)
+//   WHERE t >= '2026-01-01' AND country = 'DE' GROUP BY 1, 2
+//
+//   SELECT p.category, date_trunc('month', day), lbx_merge(total, n)
+//   FROM (SELECT product, day_of(t) AS day, sum(amount) AS total, count(amount) AS n FROM each slice of sales
+//         WHERE t >= '2026-01-01' AND country = 'DE' GROUP BY 1, 2) s JOIN products p USING (product) GROUP BY 1, 2
+//
+// A join repeats or drops a group exactly as it would each of the group's rows, so joined relations need no keys, and
+// are read at the statement's snapshot however old a cached partial is.
+#pragma once
+#include "paths.hpp"
+
+namespace lbx {
+
+struct RewriteOptions {
+	// Whether the groups may be taken as they are, for the sake of a distinct count or a quantile.
+	bool may_split_exactly = false;
+	// Which star joins become lookups (star_joins.hpp). Grouping by the keys of small dimensions is as fast, and lets
+	// rollups serve, so they are first left alone unless a measure cannot be merged.
+	enum class Lookups { NONE, WHERE_NEEDED, ALL } lookups = Lookups::NONE;
+};
+
+struct RewriteResult {
+	// Why nothing was changed.
+	string declined;
+	bool was_split_exactly = false;
+	// The aggregates that it has put into the branches of a UNION ALL.
+	vector<duckdb::LogicalOperator *> branches;
+};
+
+// `implied` are conditions on the input of `top` that filters above it repeat.
+RewriteResult RewriteAggregate(duckdb::Optimizer &optimizer, FactsState &state, duckdb::LogicalOperator &top,
+                               const Path &path, const vector<Bound> &implied, const Limit &limit,
+                               RewriteOptions options);
+
+} // namespace lbx
