@@ -1,11 +1,13 @@
-// A table that continues a dataset is filtered by the dataset's last offset. The dataset's statistics have it:
+// A join with one row that is known at the bind becomes constants, so that a bound on the time is a range like any other:
 //
+//   WITH period AS (SELECT DATE '2026-01-01' AS start) SELECT … FROM events, period WHERE t >= start
+//   SELECT … FROM events WHERE t >= (SELECT max(t) FROM events) - INTERVAL '7 days'
 //   SELECT … FROM tail WHERE n > (SELECT coalesce(max(n), -1) FROM history)
 //
-//   SELECT … FROM tail WHERE n > 1234
-//
-// The plan is bound again when the dataset has a new snapshot, so the constant is that of the snapshot that it reads.
-#include "expressions.hpp"
+// A dataset's statistics have its least and greatest values. The plan is bound again when the dataset has a new
+// snapshot, so the constant is that of the snapshot that it reads.
+#include "kernels/kernel_plan.hpp"
+#include "paths.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -20,18 +22,20 @@ const Value *KnownValue(const KnownRow &row, const ColumnBinding &binding) {
 	return found == row.end() ? nullptr : &found->second;
 }
 
-std::optional<Value> MaximumOf(const BoundAggregateExpression &call, LogicalGet &get) {
+std::optional<Value> ExtremeOf(const BoundAggregateExpression &call, LogicalGet &get) {
 	auto &snapshot = ScanOf(get)->entry->relation.snapshot;
 	auto column = call.children.size() == 1 ? ColumnOf(*call.children[0]) : nullptr;
-	if (call.function.name != "max" || !column || column->return_type != LogicalType::BIGINT || !snapshot ||
-	    snapshot->dataset.id.empty() || snapshot->sharding || snapshot->is_partial) {
+	bool is_max = call.function.name == "max";
+	if (!(is_max || call.function.name == "min") || !column || !snapshot || snapshot->dataset.id.empty() ||
+	    snapshot->sharding || snapshot->is_partial) {
 		return std::nullopt;
 	}
+	auto &type = column->return_type;
 	auto index = get.GetColumnIds()[column->binding.column_index].GetPrimaryIndex();
-	if (index >= snapshot->ColumnCount()) {
+	if (index >= snapshot->ColumnCount() || KindOf(type) != LBX_VALUE_INTEGER || !(type.IsIntegral() || TicksPerDay(type))) {
 		return std::nullopt;
 	}
-	std::optional<int64_t> maximum;
+	Value extreme(type);
 	for (idx_t group = 0; group < snapshot->GroupCount(); group++) {
 		auto &known = snapshot->Group(group).columns[index].statistics;
 		if (known.null_count == snapshot->Group(group).rows) {
@@ -40,9 +44,11 @@ std::optional<Value> MaximumOf(const BoundAggregateExpression &call, LogicalGet 
 		if (known.kind != LBX_BOUND_INTEGER || known.null_count == LBX_NULLS_UNKNOWN) {
 			return std::nullopt;
 		}
-		maximum = MaxValue<int64_t>(maximum.value_or(INT64_MIN), int64_t(known.max.low));
+		auto zone = snapshot->GroupStatistics(group, index);
+		auto own = is_max ? NumericStats::Max(zone) : NumericStats::Min(zone);
+		extreme = extreme.IsNull() || (IntegerOf(own) > IntegerOf(extreme)) == is_max ? own : extreme;
 	}
-	return maximum ? Value::BIGINT(*maximum) : Value(LogicalType::BIGINT);
+	return extreme;
 }
 
 // The binder checks that a scalar subquery has one row with first() and count(*).
@@ -57,7 +63,7 @@ std::optional<Value> AggregateOfOneRow(const BoundAggregateExpression &call, con
 
 std::optional<Value> EvaluateOnRow(ClientContext &context, const Expression &expression, const KnownRow &input) {
 	auto copy = expression.Copy();
-	bool is_known = !copy->HasParameter();
+	bool is_known = !copy->HasParameter() && !copy->HasSubquery();
 	ReplaceColumns(copy, [&](auto &column) -> Bound {
 		auto value = KnownValue(input, column.binding);
 		is_known &= value != nullptr;
@@ -68,7 +74,7 @@ std::optional<Value> EvaluateOnRow(ClientContext &context, const Expression &exp
 	return has_value ? std::optional<Value>(value) : std::nullopt;
 }
 
-// Empty unless the statistics of a dataset give the operator's only row.
+// Empty unless constants, or the statistics of a dataset, give the operator's only row.
 KnownRow RowOf(ClientContext &context, LogicalOperator &op) {
 	bool is_total = op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY &&
 	                op.Cast<LogicalAggregate>().groups.empty() && op.Cast<LogicalAggregate>().grouping_sets.size() < 2;
@@ -78,7 +84,8 @@ KnownRow RowOf(ClientContext &context, LogicalOperator &op) {
 	auto &child = *op.children[0];
 	auto input = RowOf(context, child);
 	auto bindings = op.GetColumnBindings();
-	if ((input.empty() && !(is_total && ScanOf(child))) || bindings.size() != op.expressions.size()) {
+	bool has_one_row = !input.empty() || (is_total ? ScanOf(child) != nullptr : child.type == LogicalOperatorType::LOGICAL_DUMMY_SCAN);
+	if (!has_one_row || bindings.size() != op.expressions.size()) {
 		return {};
 	}
 	KnownRow row;
@@ -87,7 +94,7 @@ KnownRow RowOf(ClientContext &context, LogicalOperator &op) {
 		if (!is_total) {
 			value = EvaluateOnRow(context, *op.expressions[i], input);
 		} else if (auto &call = op.expressions[i]->Cast<BoundAggregateExpression>(); !call.filter) {
-			value = input.empty() ? MaximumOf(call, child.Cast<LogicalGet>()) : AggregateOfOneRow(call, input);
+			value = input.empty() ? ExtremeOf(call, child.Cast<LogicalGet>()) : AggregateOfOneRow(call, input);
 		}
 		if (!value || value->type() != op.expressions[i]->return_type) {
 			return {};
@@ -97,49 +104,70 @@ KnownRow RowOf(ClientContext &context, LogicalOperator &op) {
 	return row;
 }
 
-// Whether an operator other than `reader` uses the row.
-bool HasOtherReader(LogicalOperator &op, const LogicalOperator &reader, const KnownRow &row) {
-	bool reads = false;
-	if (&op != &reader) {
-		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *expression) {
-			EachColumn(**expression, [&](auto &column) { reads |= KnownValue(row, column.binding) != nullptr; });
-		});
+bool IsInnerJoin(LogicalOperator &op) {
+	if (op.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN && op.type != LogicalOperatorType::LOGICAL_ANY_JOIN) {
+		return op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT;
 	}
-	return reads || std::any_of(op.children.begin(), op.children.end(),
-	                            [&](auto &child) { return HasOtherReader(*child, reader, row); });
+	return op.Cast<LogicalJoin>().join_type == JoinType::INNER;
 }
 
-void FoldBoundsBelow(ClientContext &context, LogicalOperator &root, LogicalOperator &op) {
+// The other input of an inner join, under the join's conditions.
+unique_ptr<LogicalOperator> WithoutSide(LogicalOperator &join, idx_t side) {
+	auto filter = make_uniq<LogicalFilter>();
+	if (join.type == LogicalOperatorType::LOGICAL_ANY_JOIN) {
+		filter->expressions.push_back(std::move(join.Cast<LogicalAnyJoin>().condition));
+	} else if (join.type == LogicalOperatorType::LOGICAL_COMPARISON_JOIN) {
+		auto &own = join.Cast<LogicalComparisonJoin>();
+		for (auto &condition : own.conditions) {
+			filter->expressions.push_back(JoinCondition::CreateExpression(std::move(condition)));
+		}
+		if (own.predicate) {
+			filter->expressions.push_back(std::move(own.predicate));
+		}
+	}
+	if (filter->expressions.empty()) {
+		return std::move(join.children[1 - side]);
+	}
+	filter->AddChild(std::move(join.children[1 - side]));
+	return std::move(filter);
+}
+
+// `readers` are all operators that can name the columns of `plan`: the nearest projection or aggregate, and the filters
+// and inner joins below that. Empty under any other operator, which might fill those columns with NULLs.
+void FoldBoundsBelow(ClientContext &context, unique_ptr<LogicalOperator> &plan, vector<LogicalOperator *> readers) {
+	auto &op = *plan;
+	bool renames = op.type == LogicalOperatorType::LOGICAL_PROJECTION ||
+	               op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY;
+	bool passes = !readers.empty() && (op.type == LogicalOperatorType::LOGICAL_FILTER || IsInnerJoin(op));
+	readers.resize(passes ? readers.size() : 0);
+	if (renames || passes) {
+		readers.push_back(&op);
+	}
 	for (auto &child : op.children) {
-		FoldBoundsBelow(context, root, *child);
+		FoldBoundsBelow(context, child, readers);
 	}
-	if (op.type != LogicalOperatorType::LOGICAL_FILTER ||
-	    op.children[0]->type != LogicalOperatorType::LOGICAL_CROSS_PRODUCT) {
+	for (idx_t side = 0; passes && side < 2 && IsInnerJoin(op); side++) {
+		auto row = VolatilityOf(*op.children[side]) == LBX_IMMUTABLE ? RowOf(context, *op.children[side]) : KnownRow();
+		if (row.empty()) {
+			continue;
+		}
+		for (auto reader : readers) {
+			LogicalOperatorVisitor::EnumerateExpressions(*reader, [&](Bound *expression) {
+				ReplaceColumns(*expression, [&](auto &column) -> Bound {
+					auto value = KnownValue(row, column.binding);
+					return value ? make_uniq<BoundConstantExpression>(*value) : nullptr;
+				});
+			});
+		}
+		plan = WithoutSide(op, side);
 		return;
 	}
-	auto &sides = op.children[0]->children;
-	auto table = ScanOf(*sides[0]);
-	if (!table || !table->entry->relation.live || VolatilityOf(*sides[1]) != LBX_IMMUTABLE) {
-		return;
-	}
-	auto row = RowOf(context, *sides[1]);
-	if (row.empty() || HasOtherReader(root, op, row)) {
-		return;
-	}
-	for (auto &condition : op.expressions) {
-		ReplaceColumns(condition, [&](auto &column) -> Bound {
-			auto value = KnownValue(row, column.binding);
-			return value ? make_uniq<BoundConstantExpression>(*value) : nullptr;
-		});
-	}
-	auto scan = std::move(sides[0]);
-	op.children[0] = std::move(scan);
 }
 
 } // namespace
 
-void FoldDatasetBounds(ClientContext &context, LogicalOperator &plan) {
-	FoldBoundsBelow(context, plan, plan);
+void FoldDatasetBounds(ClientContext &context, unique_ptr<LogicalOperator> &plan) {
+	FoldBoundsBelow(context, plan, {});
 }
 
 } // namespace lbx

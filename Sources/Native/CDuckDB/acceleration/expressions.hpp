@@ -87,7 +87,7 @@ int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
 bool MayFailOnRows(vector<Bound> &expressions, const Snapshot &dataset, idx_t table);
 
 // dataset_bounds.cpp
-void FoldDatasetBounds(ClientContext &context, duckdb::LogicalOperator &plan);
+void FoldDatasetBounds(ClientContext &context, unique_ptr<duckdb::LogicalOperator> &plan);
 
 // latest_rows.cpp
 void PlanLatestRows(duckdb::LogicalOperator &plan);

@@ -117,6 +117,7 @@ void MatchAggregates(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan, Fa
 	if (Contains(*plan, Op::LOGICAL_MATERIALIZED_CTE) && Contains(*plan, Op::LOGICAL_AGGREGATE_AND_GROUP_BY)) {
 		plan = CTEInlining(optimizer).Optimize(std::move(plan));
 	}
+	FoldDatasetBounds(optimizer.context, plan);
 	vector<string> scanned, restricted;
 	if (state.part != LBX_PLAN_WHOLE) {
 		ListScans(optimizer.context, *plan, scanned, restricted);

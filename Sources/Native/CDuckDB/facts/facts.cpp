@@ -237,7 +237,6 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 	if (facts.volatility == LBX_VOLATILE) {
 		facts.declined = "the query is volatile";
 	} else if (state->admit) {
-		FoldDatasetBounds(input.context, *plan);
 		FoldClock(input.context, *plan);
 		MatchAggregates(input.optimizer, plan, *state);
 		if (state->part == LBX_PLAN_FILTER) {
