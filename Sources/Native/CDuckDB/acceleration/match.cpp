@@ -48,17 +48,29 @@ RewriteResult Rewrite(Optimizer &optimizer, FactsState &state, LogicalOperator &
 	return last.declined.empty() ? last : joined;
 }
 
-// The relations that the plan scans, each as often as it does, and those among them that have a row policy.
-void ListScans(ClientContext &context, LogicalOperator &op, vector<string> &all, vector<string> &restricted) {
+// Each relation as often as the plan scans it, and whether it has a row policy.
+void ListScans(ClientContext &context, LogicalOperator &op, std::multimap<string, bool> &scans) {
 	if (auto scan = ScanOf(op)) {
-		all.push_back(scan->schema + "." + scan->name);
-		if (HasRowPolicy(context, *scan)) {
-			restricted.push_back(all.back());
-		}
+		scans.emplace(scan->schema + "." + scan->name, HasRowPolicy(context, *scan));
 	}
 	for (auto &child : op.children) {
-		ListScans(context, *child, all, restricted);
+		ListScans(context, *child, scans);
 	}
+}
+
+// With a second scan the two parts of a statement could mean different ones. And the policy of another relation, or of a
+// view, would stay in a template that other users share.
+bool IsReusable(ClientContext &context, const FactsState &state, const std::multimap<string, bool> &scans) {
+	auto &aggregates = state.facts->aggregates;
+	if (aggregates.size() != 1 || !aggregates[0]->lacks_filter || scans.count(aggregates[0]->relation) != 1 ||
+	    !state.looked_up) {
+		return false;
+	}
+	vector<std::pair<string, string>> names;
+	for (auto &lookup : state.looked_up->lookups) {
+		names.emplace_back(lookup.schema, lookup.name);
+	}
+	return CountRestricted(context, names) == idx_t(scans.find(aggregates[0]->relation)->second);
 }
 
 void Match(Optimizer &optimizer, FactsState &state, LogicalOperator &op, vector<Bound> conditions, bool is_distinct,
@@ -118,17 +130,12 @@ void MatchAggregates(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan, Fa
 		plan = CTEInlining(optimizer).Optimize(std::move(plan));
 	}
 	FoldDatasetBounds(optimizer.context, plan);
-	vector<string> scanned, restricted;
+	std::multimap<string, bool> scans;
 	if (state.part != LBX_PLAN_WHOLE) {
-		ListScans(optimizer.context, *plan, scanned, restricted);
+		ListScans(optimizer.context, *plan, scans);
 	}
 	Match(optimizer, state, *plan, {}, false, {});
-	// With a second scan the two parts could mean different ones, and another relation's policy would stay in the plan.
-	auto &aggregates = state.facts->aggregates;
-	if (aggregates.size() == 1 && aggregates[0]->lacks_filter) {
-		auto count = [&](auto &names) { return idx_t(std::count(names.begin(), names.end(), aggregates[0]->relation)); };
-		state.facts->is_reusable = count(scanned) == 1 && count(restricted) == restricted.size();
-	}
+	state.facts->is_reusable = IsReusable(optimizer.context, state, scans);
 }
 
 } // namespace lbx

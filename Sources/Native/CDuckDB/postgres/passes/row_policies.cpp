@@ -239,6 +239,17 @@ void DeclareFailures(ClientContext &context, LogicalOperator &plan) {
 
 } // namespace
 
+idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, string>> &relations) {
+	auto &conditions = RowPolicies::Of(context)->conditions;
+	case_insensitive_set_t restricted;
+	for (auto &[schema, name] : relations) {
+		if (auto key = RowPolicies::Key(schema, name); conditions.count(key)) {
+			restricted.insert(key);
+		}
+	}
+	return restricted.size();
+}
+
 bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
 	return RowPolicies::Of(context)->conditions.count(RowPolicies::Key(scan.schema, scan.name));
 }
