@@ -1,8 +1,9 @@
-"""Caches, rollups and residency behind a gateway: on replicas and on shards.
+"""Caches, rollups, indexes and residency behind a gateway: on replicas and on shards.
 
 worker_stories.py LEIBRIX FOLDER
 """
 
+import itertools
 import sys
 
 import visits
@@ -57,6 +58,22 @@ with Cluster(program, folder) as cluster:
         until(reads_little, 60)
         judge(shop, TILE.format("spread", "24 07:30"), "stages")
         judge(shop, "SELECT country, count(DISTINCT page), count(DISTINCT visitor) FROM spread GROUP BY 1", "stages")
+
+    @checked
+    def indexes():
+        """a declared index reaches replicas and shards"""
+        visitors = itertools.count(100)
+
+        def reads_little(name):
+            sql = f"SELECT count(*), sum(amount) FROM {name} WHERE visitor = {next(visitors)}"
+            judge(shop, sql)
+            rows = value(shop, f"SELECT min(scanned_rows) FROM leibrix.queries WHERE query = '{sql}'")
+            return rows is not None and rows < visits.DAY_ROWS
+
+        for name in "visits", "spread":
+            shop.execute(f"CREATE INDEX ON {name} (visitor)")
+            until(lambda name=name: reads_little(name), 60)
+        shop.execute("DROP INDEX visits_visitor_idx, spread_visitor_idx")
 
     @checked
     def residency():

@@ -110,6 +110,8 @@ with (
         for sql in f'CREATE ROLLUP "{MARKUP}" ON visits AS {tile}', tile:
             server.execute(sql)
         shows(MARKUP, card("Rollups"))
+        server.execute("CREATE INDEX by_page ON visits (page)")
+        shows("by_page declared", card("Indexes"))
         look("datasets")
         server.execute("IMPORT DATASETS FROM lake LIMIT TO (products) INTO shop")
         shows("4 of 4", card("Ready"))

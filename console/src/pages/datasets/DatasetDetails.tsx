@@ -64,6 +64,8 @@ function Rollups({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
 }
 
 interface Index {
+  name: string | null;
+  origin: string;
   column_name: string | null;
   epochs: number;
   bytes: number;
@@ -71,15 +73,16 @@ interface Index {
 }
 
 function Indexes({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
-  const sql = "SELECT * FROM leibrix.dataset_indexes WHERE tenant = $1 AND dataset = $2 ORDER BY hits DESC";
+  const sql = "SELECT * FROM leibrix.dataset_indexes WHERE tenant = $1 AND dataset = $2 ORDER BY hits DESC, name";
   const { data: rows = [], error } = useLoad(() => select<Index>(sql, tenant, dataset), [], 3_000);
   return (
     <Card title="Indexes">
       <ErrorNote error={error} />
       <Table
         rows={rows} numeric={["Epochs", "Size", "Hits"]}
-        empty="None yet. A column gets one when queries filter it for a few of its values."
+        empty="None yet. A column gets one when queries filter it for a few of its values, or by CREATE INDEX."
         columns={{
+          Index: (row) => <>{row.name} <small className="muted">{row.origin}</small></>,
           Column: (row) => <code>{row.column_name ?? "–"}</code>,
           Epochs: (row) => count(row.epochs),
           Size: (row) => bytes(row.bytes),
