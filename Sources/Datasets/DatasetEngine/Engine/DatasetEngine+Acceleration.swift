@@ -78,6 +78,7 @@ extension EngineState {
             status.snapshot = dataset.published
             status.bytes = dataset.epochs.values.reduce(0) { $0 + Int($1.bytes) }
             status.declared = dataset.spec.rollups.mapValues(\.definition)
+            status.declaredIndexes = dataset.spec.indexes
             return status
         }
     }
