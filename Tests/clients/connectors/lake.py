@@ -13,7 +13,7 @@ import pyarrow.parquet as pq
 from check import done, equal
 from deltalake import DeltaTable, write_deltalake
 from lakes import root
-from peers import FOLDER, KILLS, WEED, Leibrix, ObjectStore, checked, eventually, running
+from peers import EARLIER, FOLDER, KILLS, WEED, Leibrix, ObjectStore, checked, eventually, running
 from pyiceberg.catalog.rest import RestCatalog
 from pyiceberg.catalog.sql import SqlCatalog
 from pyiceberg.table import StaticTable
@@ -89,6 +89,24 @@ def served(kind, folder, table, options=""):
 
 with running:
     server = Leibrix()
+
+    def upgrade():
+        """sinks of an earlier release go on without a gap or a repeat, also with rows that they had not committed"""
+        path = f"{FOLDER}/stored"
+        with server.earlier_release():
+            server.run(f"""CREATE SOURCE stored (id int);
+                CREATE SINK i FROM stored INTO ICEBERG (path = '{path}_i', commit_interval = '1 hour');
+                CREATE SINK d FROM stored INTO DELTA (path = '{path}_d', commit_interval = '1 hour');
+                INSERT INTO stored VALUES (-2);\nCHECKPOINT;\nINSERT INTO stored VALUES (-1)""")
+        server.restart()
+        for number in range(25):
+            server.run(f"INSERT INTO stored VALUES ({number});\nCHECKPOINT")
+        server.execute("DROP SOURCE stored CASCADE")
+        for rows in StaticTable.from_metadata(f"{path}_i").scan().to_arrow(), DeltaTable(f"{path}_d").to_pyarrow_table():
+            equal(sorted(rows["id"].to_pylist()), list(range(-2, 25)))
+
+    if EARLIER:
+        checked(upgrade)
 
     @checked
     def delta():

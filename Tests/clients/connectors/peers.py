@@ -12,6 +12,7 @@ import sys
 import tempfile
 import threading
 import time
+import urllib.request
 
 import check
 import lakes
@@ -144,6 +145,45 @@ class ObjectStore(Peer):
         return [WEED, "server", "-dir=.", "-ip=127.0.0.1", "-s3", "-s3.config=s3.json", f"-s3.port={self.port}",
                 f"-s3.port.iceberg={self.catalog_port}", "-master.volumeSizeLimitMB=64", "-volume.max=50",
                 "-master.telemetry=false", *(f"-{name}={free_port()}" for name in [*ports, "s3.port.grpc"])]
+
+
+class Trino(Peer):
+    """With the catalogs `iceberg` and `delta`, in which tables can be registered by their folders."""
+
+    HOME = f"{DEPS}/trino/opt/trino-server"
+    stop_signal = signal.SIGKILL
+
+    def prepare(self):
+        catalogs = {
+            "iceberg": ("iceberg", "iceberg.catalog.type=TESTING_FILE_METASTORE"),
+            "delta": ("delta-lake", "hive.metastore=file"),
+        }
+        os.makedirs(f"{self.folder}/etc/catalog")
+        os.makedirs(f"{self.folder}/plugin")
+        for name, (plugin, metastore) in catalogs.items():
+            os.symlink(f"{self.HOME}/plugin/{plugin}", f"{self.folder}/plugin/{plugin}")
+            with open(f"{self.folder}/etc/catalog/{name}.properties", "w") as file:
+                file.write(f"connector.name={plugin.replace('-', '_')}\n{metastore}\n"
+                           f"{name}.register-table-procedure.enabled=true\n"
+                           f"hive.metastore.catalog.dir=file://{self.folder}/{name}\n")
+        settings = ["node.environment=test", "node.bind-ip=127.0.0.1", "node.internal-address=127.0.0.1",
+                    f"http-server.http.port={self.port}", f"discovery.uri=http://127.0.0.1:{self.port}"]
+        return [f"{DEPS}/trino/bin/java", "-Xmx2G", "-XX:+UseG1GC", "-XX:TieredStopAtLevel=1",
+                *(f"-D{text}" for text in settings), "-cp", f"{self.HOME}/lib/*", "io.trino.server.TrinoServer"]
+
+    def is_ready(self):
+        assert self.process.poll() is None, "Trino has ended"
+        with open(f"{FOLDER}/Trino.log") as log:
+            return "SERVER STARTED" in log.read()
+
+    def rows(self, sql):
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        address, body, rows = f"http://127.0.0.1:{self.port}/v1/statement", sql.encode(), []
+        while address:
+            page = json.load(opener.open(urllib.request.Request(address, body, {"X-Trino-User": "test"})))
+            assert "error" not in page, page["error"]["message"]
+            address, body, rows = page.get("nextUri"), None, rows + page.get("data", [])
+        return rows
 
 
 class Leibrix(own_server.Server):

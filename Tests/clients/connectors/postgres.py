@@ -413,13 +413,34 @@ with running:
                 rounds += 1
                 for name in names:
                     server.execute(f"VERIFY MIRROR {name}")
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    load.wait(5)
+        print(f"     {rounds} verifications of each table")
         equal(load.returncode, 0)
         # The snapshot, the primary key and VACUUM may add one each.
         ((scans,),) = source.rows("SELECT seq_scan FROM pg_stat_user_tables WHERE relname = 'pgbench_accounts'")
         assert rounds <= scans <= rounds + 3, (rounds, scans)
 
+    def million():
+        """verifying a million rows costs the source at most 3 sequential scans, and so does repairing them"""
+        def scans():
+            # A session's counts are complete when it has ended.
+            others = "SELECT count(*) FROM pg_stat_activity WHERE query LIKE '%million%' AND pid <> pg_backend_pid()"
+            eventually(lambda: source.rows(others), [(0,)])
+            return source.rows("SELECT seq_scan FROM pg_stat_user_tables WHERE relname = 'million'")[0][0]
+
+        mirror("million", rows="SELECT g, g FROM generate_series(1, 1000000) g")
+        source.execute("SELECT pg_stat_force_next_flush()")
+        for statement in "VERIFY MIRROR million", "VERIFY MIRROR million REPAIR":
+            before = scans()
+            server.execute(statement)
+            eventually(lambda: scans() > before)
+            print(f"     {statement}: {scans() - before} sequential scans")
+            assert scans() - before <= 3
+
     if PGBENCH_SECONDS:
         checked(pgbench)
+        checked(million)
 
     @checked
     def slots():
