@@ -38,6 +38,18 @@ indirect enum Scalar: Hashable, Sendable {
 
     var size: Int { parts.reduce(1) { $0 + $1.size } }
 
+    /// Whether it or a part of it passes the test.
+    func contains(_ test: (Scalar) -> Bool) -> Bool { test(self) || parts.contains { $0.contains(test) } }
+
+    /// For each floating-point zero in it, whether it is negative.
+    var zeroSigns: [Bool] {
+        switch self {
+        case .constant(.double(let value), _) where value == 0: [value.sign == .minus]
+        case .constant(.real(let value), _) where value == 0: [value.sign == .minus]
+        default: parts.flatMap(\.zeroSigns)
+        }
+    }
+
     /// Whether some row may have an error for it.
     var mayFail: Bool {
         switch self {
