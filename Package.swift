@@ -101,6 +101,7 @@ let rooms: [Room] = [
     Room(2, "Storage/AWSSigning", uses: ["Base", "Platform", "Columnar", "Reactor", "HTTPClient"]),
     Room(2, "Storage/Avro", uses: ["Base", "Columnar"]),
     Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
+    Room(2, "Streams/CheckpointSegments", uses: ["CLinux", "Base", "Platform"]),
     Room(2, "Streams/RE2Kit", uses: ["CRE2"]),
     Room(2, "Streams/ExpressionJIT", uses: ["CAsmJit"]),
     // Floor 3: engines.
@@ -127,10 +128,13 @@ let rooms: [Room] = [
     Room(3, "Streams/Nexmark", uses: ["Base", "Columnar", "DuckDBKit"]),
     Room(3, "Streams/StreamEngine", uses: [
         "CLinux", "CNUMA", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "RE2Kit", "ExpressionJIT",
+        "CheckpointSegments",
     ]),
     Room(3, "Streams/Connectors", uses: [
         "Base", "Platform", "Columnar", "Confinement", "PostgresInput", "Catalog", "StreamEngine",
     ]),
+    Room(3, "Streams/ConnectorTestKit", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Connectors"]),
+    Room(3, "Streams/JournalConnector", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Connectors"]),
     Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
     Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "Analyzer", "TableEngine"]),
     Room(3, "Streams/PostgresConnector", uses: [
@@ -156,7 +160,7 @@ let rooms: [Room] = [
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
         "Confinement", "RemoteCalls",
-        "LookupCache",
+        "LookupCache", "CheckpointSegments",
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
@@ -263,6 +267,7 @@ let tests: [(path: String, uses: [String])] = [
         "CAllocations", "StreamEngine", "ExpressionJIT", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform",
     ]),
     ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Streams/CheckpointSegmentsTests", ["CheckpointSegments", "Base", "Platform"]),
     ("Streams/LookupCacheTests", ["LookupCache", "Columnar", "Base", "Platform"]),
     ("Streams/StreamOracleTests", ["Nexmark", "StreamEngine", "DuckDBKit", "SQLPlanning", "Columnar", "Base", "Platform"]),
     ("Streams/StreamHostTests", [
@@ -280,7 +285,10 @@ let tests: [(path: String, uses: [String])] = [
     ("Protocols/HTTPDoorTests", ["HTTPDoor", "Session", "Reactor", "Columnar", "Base", "Platform"]),
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
-    ("App/EmbeddedTests", ["Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform"]),
+    ("App/EmbeddedTests", [
+        "Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform", "ConnectorTestKit",
+        "JournalConnector",
+    ]),
     ("App/ServerTests", [
         "leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform",
         "Catalog", "Confinement", "leibrix-bench", "SampleDashboards",
@@ -325,7 +333,7 @@ let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], 
 let simulated: Set = ["Platform", "Coordination", "TextFiles"]
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 /// Loops over rows, which call generic functions of other files: unspecialized they take a hundred times as long.
-let rowLoops: Set<String> = ["ScanKernels", "ColumnStore"]
+let rowLoops: Set<String> = ["ScanKernels", "ColumnStore", "CheckpointSegments"]
 let wholeModule: [SwiftSetting] = [
     .unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
 ]
@@ -408,6 +416,8 @@ let package = Package(
         ? []
         : [
             .library(name: "Leibrix", targets: ["Leibrix"]),
+            .library(name: "ConnectorTestKit", targets: ["ConnectorTestKit"]),
+            .library(name: "JournalConnector", targets: ["JournalConnector"]),
             .library(name: "leibrix-c", type: .dynamic, targets: ["LeibrixC"]),
             .executable(name: "leibrix", targets: ["leibrix-cli"]),
             .executable(name: "leibrix-bench", targets: ["leibrix-bench"]),

@@ -58,7 +58,7 @@ final class RemoteCheckpoints: Sendable {
         metrics.computed("leibrix_checkpoint_upload_failures", "Uploads that failed since the last one that did not.") {
             [self] in progress.withLock { $0.failures }
         }
-        let made = Ticker(name: "checkpoint-s3", milliseconds: settings.intervalMS) { [weak self] in self?.upload() }
+        let made = Ticker(name: "checkpoint-s3", milliseconds: settings.intervalMS) { [weak self] in try? self?.upload() }
         ticker.withLock { $0 = made }
     }
 
@@ -66,10 +66,11 @@ final class RemoteCheckpoints: Sendable {
     func close() {
         guard let running = ticker.withLock({ $0.take() }) else { return }
         running.stop()
-        upload()
+        try? upload()
     }
 
-    private func upload() {
+    /// Uploads what has changed. An error is also logged and counted. Blocks.
+    func upload() throws(LeibrixError) {
         let began = Clock.system.wallMicros()
         do throws(LeibrixError) {
             let sent = try uploaded.withLock { (uploaded) throws(LeibrixError) -> Int? in
@@ -87,6 +88,7 @@ final class RemoteCheckpoints: Sendable {
         } catch {
             Log.error("checkpoint.upload", .text("error", error.description))
             progress.withLock { $0.failures += 1 }
+            throw error
         }
     }
 

@@ -6,13 +6,24 @@ internal import ObjectStore
 internal import Platform
 
 /// `checkpoint.*`: the object store that a single server copies its checkpoints to.
-public struct CheckpointSettings: Sendable, Equatable {
+public struct CheckpointSettings: Sendable, Hashable {
     /// s3://bucket/folder; nil turns it off.
     public var url: String?
     public var endpoint: String?
     public var region: String?
     public var credentialsFile: String?
     public var intervalMS = 60_000
+
+    init() {}
+
+    /// `credentialsFile` holds KEY:SECRET or KEY:SECRET:SESSION_TOKEN. Leave `endpoint` out for Amazon S3.
+    public init(
+        url: String, endpoint: String? = nil, region: String? = nil, credentialsFile: String,
+        interval: Duration = .seconds(60)
+    ) {
+        (self.url, self.endpoint, self.region, self.credentialsFile) = (url, endpoint, region, credentialsFile)
+        intervalMS = interval.clampedMilliseconds
+    }
 
     func validate(isInCluster: Bool) throws(LeibrixError) {
         if self == CheckpointSettings() { return }
@@ -44,4 +55,9 @@ public struct CheckpointSettings: Sendable, Equatable {
         }
         return FolderArchive(client, location: "s3://" + url.parts(between: "/").dropFirst().joined(separator: "/"))
     }
+}
+
+extension Duration {
+    /// From 0 to some thirty years.
+    var clampedMilliseconds: Int { Int(min(max(self / .milliseconds(1), 0), 1e12)) }
 }

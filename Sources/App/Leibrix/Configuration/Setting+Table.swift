@@ -64,6 +64,12 @@ extension Setting {
         Setting(
             "stream_jit", \.features.usesStreamJIT, .boolean,
             "Whether filters and projections of streams are compiled to machine code."),
+        Setting(
+            "stream_time_slice", \.features.streamTimeSliceMS, .duration,
+            "How long a stream may work on one push before it yields to the others; 0 for no limit."),
+        Setting(
+            "replicated_incremental_checkpoints", \.features.replicatesIncrementalCheckpoints, .boolean,
+            "Whether streams in a cluster write incremental checkpoints, which a standby of 0.3 cannot read."),
         Setting("reactors", \.reactors, .count(1...256), default: "half the processors, two at least", "Event loops that serve connections."),
         Setting("memory", \.memory, .bytes, default: "40 % of memory", "Working memory of all statements together."),
         Setting("dataset_memory", \.datasetMemory, .bytes, default: "50 % of memory", "Memory that epochs of datasets may fill."),

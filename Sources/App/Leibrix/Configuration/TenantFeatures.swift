@@ -10,4 +10,8 @@ public struct TenantFeatures: Sendable {
     public var keepsAuditLog: Bool = true
     public var usesCgroups: Bool = true
     public var usesStreamJIT: Bool = true
+    /// 0 turns task budgets off.
+    public var streamTimeSliceMS: Int = 20
+    /// For streams that a standby mirrors. Others always write incremental checkpoints.
+    public var replicatesIncrementalCheckpoints: Bool = false
 }

@@ -54,10 +54,15 @@ extension Leibrix {
     }
 
     /// Writes a checkpoint of all streams: after a crash they go on from here. Its number.
+    /// With the durable profile it returns when the object store has it, and throws if that fails.
     @discardableResult
     public func checkpoint() async throws(LeibrixError) -> Int {
-        let streams = streams
-        return try await blocking { () throws(LeibrixError) in try streams.checkpoint() }
+        let (streams, parts) = (streams, parts)
+        return try await blocking { () throws(LeibrixError) in
+            let number = try streams.checkpoint()
+            try parts.uploadCheckpoint()
+            return number
+        }
     }
 
     /// Names outside quotes mean their lower case, as in SQL.

@@ -53,6 +53,13 @@ public struct LeibrixBuilder: Sendable {
         with { $0.register { $0.addSink(kind, options: options, make) } }
     }
 
+    /// The same for a target that commits rows and their epoch in one transaction.
+    public func transactionalSinkConnector(
+        _ kind: String, options: [String] = [], _ make: @escaping ConnectorRegistry.MakeTransactionalSink
+    ) -> LeibrixBuilder {
+        with { $0.register { $0.addTransactionalSink(kind, options: options, make) } }
+    }
+
     /// Rows by key of the program's own: `CREATE LOOKUP TABLE … FROM KIND (options)`. `isWhole`: all of them are read at once, unless the statement says otherwise.
     public func lookupConnector(
         _ kind: String, options: [String] = [], isWhole: Bool = false, _ make: @escaping ConnectorRegistry.MakeLookup
@@ -79,13 +86,22 @@ public struct LeibrixBuilder: Sendable {
         case inMemory
         /// In a directory of this machine: log, checkpoints and tables.
         case embedded(directory: String)
+        /// The same, copied to an object store at an interval, by `checkpoint()` and at shutdown. An empty directory is
+        /// restored from there.
+        case durable(directory: String, objectStore: CheckpointSettings)
     }
 
     /// Settings that go together.
     public func profile(_ profile: Profile) -> LeibrixBuilder {
-        switch profile {
-        case .inMemory: with { $0.directory = nil }
-        case .embedded(let directory): storage(directory)
+        let (directory, objectStore): (String?, CheckpointSettings?) =
+            switch profile {
+            case .inMemory: (nil, nil)
+            case .embedded(let directory): (directory, nil)
+            case .durable(let directory, let objectStore): (directory, objectStore)
+            }
+        return with {
+            $0.directory = directory
+            $0.configuration.integrations.checkpoints = objectStore ?? CheckpointSettings()
         }
     }
 
@@ -97,6 +113,11 @@ public struct LeibrixBuilder: Sendable {
 
     /// Processors that streams with a key are spread over; one unless said otherwise.
     public func streamCores(_ count: Int) -> LeibrixBuilder { with { $0.configuration.streamCores = max(count, 1) } }
+
+    /// How long a stream may work on one push before it yields to the others: 20 ms. With zero none ever yields.
+    public func streamTimeSlice(_ slice: Duration) -> LeibrixBuilder {
+        with { $0.configuration.features.streamTimeSliceMS = slice > .zero ? max(slice.clampedMilliseconds, 1) : 0 }
+    }
 
     /// Whether filters and projections of streams are compiled to machine code. On by default.
     public func streamJIT(_ isOn: Bool) -> LeibrixBuilder { with { $0.configuration.features.usesStreamJIT = isOn } }

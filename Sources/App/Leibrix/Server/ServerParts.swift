@@ -230,6 +230,9 @@ final class ServerParts: Sendable {
     /// Ends the processes of tenants, which let running statements finish for so long. Blocks.
     func closeProcesses(deadlineMS: Int) { processes?.close(deadlineMS: deadlineMS) }
 
+    /// Copies all that is committed to the object store, if there is one. Blocks.
+    func uploadCheckpoint() throws(LeibrixError) { try remoteCheckpoints.withLock { $0 }?.upload() }
+
     /// The logs' last writes, and the right to the directory. Blocks.
     func close() {
         resourceWatch.withLock { $0.take() }?.stop()

@@ -189,6 +189,8 @@ final class TenantParts: Sendable {
         streams.variables = configuration.variables
         // During a rolling upgrade a replicated log may be opened by a standby of the release before.
         streams.packsLog = streams.disk is LinuxDisk
+        streams.hasIncrementalCheckpoints = streams.packsLog || configuration.features.replicatesIncrementalCheckpoints
+        streams.timeSliceMS = configuration.features.streamTimeSliceMS
         streams.secrets = { rules.secrets(of: tenant) }
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.addressPolicy = { rules.addresses(of: tenant) }

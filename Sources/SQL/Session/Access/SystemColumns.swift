@@ -46,7 +46,8 @@ struct SystemColumns: Sendable {
         "assignments": .init(all: "tenant dataset worker serving"),
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
         "catalogs": .init(all: "tenant catalog type", administrators: "uri options"),
-        "checkpoints": .init(all: "checkpoint epoch state bytes duration_ms created_at", administrators: "error"),
+        "checkpoints": .init(
+            all: "checkpoint epoch state bytes duration_ms created_at written_bytes full_bytes", administrators: "error"),
         "dataset_indexes": .init(.dataset, all: "tenant dataset epochs bytes hits origin", owner: "column_name name"),
         "datasets": .init(
             .dataset,
@@ -98,7 +99,7 @@ struct SystemColumns: Sendable {
         "operators": .init(
             all: """
                 stream position operator rows_in emitted filtered late buffered rows_out failed last_error state_bytes
-                state_keys dropped busy_ms
+                state_keys dropped busy_ms overruns backlog_rows
                 """),
         "policies": .init(all: "tenant dataset policy permissive roles condition enabled command with_check"),
         "queries": .init(

@@ -65,6 +65,7 @@ extension ShowHandler {
             add("event time", time.column)
             add("idle timeout", time.idleMicros.map { "\($0 / 1_000) ms" })
             add("watermark by", time.partition)
+            add("watermark per", time.key)
         }
         if let report = try? streams.explain(named: object.name) {
             add("reads", report.explanation.inputs.joined(separator: ", "))

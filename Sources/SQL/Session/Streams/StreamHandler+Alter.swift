@@ -115,7 +115,7 @@ extension StreamHandler {
                 var rules = object.rules
                 rules.futureMicrosMax = Self.isOff(option.value) ? nil : try duration(option)
                 changes.append(.rules(rules))
-            case "partition", "partition_column":
+            case "partition", "partition_column", "watermark_key":
                 throw LeibrixError(
                     .streamConfiguration, "option \"\(option.name.name)\" cannot be changed",
                     hint: "Streams have been told the time by it: CREATE OR REPLACE SOURCE makes it anew.", position: option.name.position)

@@ -205,7 +205,8 @@ struct StreamHandler: StatementWork {
         if var connector = given.connector {
             // With the connector in WITH its options are there too.
             let isOwn = { (option: StatementOption) in
-                ["idle_timeout", "max_future", "partition", "partition_column"].contains(option.name.name)
+                ["idle_timeout", "max_future", "partition", "partition_column", "watermark_key"]
+                    .contains(option.name.name)
             }
             if create.connector == nil { connector.options = given.options.filter { !isOwn($0) } }
             try connect(connector, given.format, &object)
@@ -262,12 +263,21 @@ struct StreamHandler: StatementWork {
                     position: option.position)
             }
             object.eventTime?.partition = name
+        case "watermark_key":
+            guard object.eventTime != nil else { throw needsWatermark(option) }
+            guard let name = option.value.text, object.columns.contains(where: { $0.name == name }) else {
+                throw LeibrixError(
+                    .streamConfiguration, "option \"watermark_key\" names a column of the source",
+                    hint: "Each of its values gets its own watermark.", position: option.position)
+            }
+            object.eventTime?.key = name
         default:
             throw LeibrixError(
                 .streamConfiguration, "unrecognized option \"\(option.name.name)\"",
                 hint: suggestion(
-                    for: option.name.name, among: ["idle_timeout", "max_future", "partition"], what: "options")
-                    ?? "A source has idle_timeout, max_future and partition.",
+                    for: option.name.name, among: ["idle_timeout", "max_future", "partition", "watermark_key"],
+                    what: "options")
+                    ?? "A source has idle_timeout, max_future, partition and watermark_key.",
                 position: option.name.position)
         }
     }

@@ -80,6 +80,15 @@ public final class ConnectedSink: StreamSink, @unchecked Sendable {
         isOpen = false
     }
 
+    /// Connects again after a failure, and takes back what followed an epoch that was committed.
+    package func reopen(after epoch: Int, _ token: String?) throws(LeibrixError) {
+        close()
+        try connector.open()
+        isOpen = true
+        try connector.rollback(to: epoch, token)
+        try connector.begin()
+    }
+
     public func restore(_ epoch: Int, _ token: String?) throws(LeibrixError) {
         if !isOpen { try connector.open() }
         isOpen = true

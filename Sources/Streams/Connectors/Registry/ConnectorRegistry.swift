@@ -129,21 +129,41 @@ public final class ConnectorRegistry: Sendable {
     )? {
         let kind = spec.kind.lowercased()
         guard let sink = state.withLock({ $0.sinks[kind] == nil ? $0.transactional[kind] : nil }) else { return nil }
-        var options = try OptionReader(
-            try spec.expanded(context), subject: "\(kind.uppercased()) sink", code: .streamConfiguration)
+        var options = try sinkOptions(spec, context).own
         _ = try BatchBuilder(spec.columns.map(\.type), capacity: 1)
         let connector = try sink.make(spec, context, &options)
-        try options.finish(allowed: sink.options)
+        try options.finish(allowed: sink.options + pacingOptions(spec))
         return connector
     }
 
     /// A sink for the engine, or for a host that reads streams by itself.
     public func makeSink(_ spec: ConnectorSpec, _ context: ConnectorContext) throws(LeibrixError) -> ConnectedSink {
         guard let sink = state.withLock({ $0.sinks[spec.kind.lowercased()] }) else { throw Self.unknown("sink", spec.kind, sinkKinds) }
-        var options = try OptionReader(try spec.expanded(context), subject: "\(spec.kind.uppercased()) sink", code: .streamConfiguration)
+        var options = try sinkOptions(spec, context).own
         let connector = try sink.make(spec, context, &options)
-        try options.finish(allowed: sink.options)
+        try options.finish(allowed: sink.options + pacingOptions(spec))
         return try ConnectedSink(connector, columns: spec.columns)
+    }
+
+    /// What a sink's options say of retries, its circuit breaker and its rate.
+    package func makePacing(_ spec: ConnectorSpec, _ context: ConnectorContext) throws(LeibrixError) -> SinkPacing {
+        try sinkOptions(spec, context).pacing
+    }
+
+    /// The options of every sink, but for those that the connector declares itself.
+    private func pacingOptions(_ spec: ConnectorSpec) -> [String] {
+        let kind = spec.kind.lowercased()
+        let own = state.withLock { $0.sinks[kind]?.options ?? $0.transactional[kind]?.options ?? [] }
+        return SinkPacing.options.filter { !own.contains($0) }
+    }
+
+    private func sinkOptions(_ spec: ConnectorSpec, _ context: ConnectorContext) throws(LeibrixError) -> (
+        own: OptionReader, pacing: SinkPacing
+    ) {
+        let subject = "\(spec.kind.uppercased()) sink"
+        var own = try OptionReader(try spec.expanded(context), subject: subject, code: .streamConfiguration)
+        let given = pacingOptions(spec).compactMap { own.take($0) }
+        return (own, try SinkPacing(given, subject: subject))
     }
 
     /// A lookup table's connector, of which nothing is read yet, and how its rows are to be kept.

@@ -5,19 +5,24 @@
 //         MANIFEST        "leibrix-stream-checkpoint 2 CRC\n" and a JSON object
 //
 // A segment that did not change since an earlier checkpoint is not written again: the manifest names the directory that has it.
+// One that changed a little may be written as a patch (`SegmentWriter`); a manifest that names patches has format 3.
 // The newest checkpoint whose manifest and segments all have their checksums is the one that counts; older ones are kept to
 // fall back to. Format 1, in which a part is one segment, is read too.
 public import Base
 internal import CLinux
+internal import CheckpointSegments
 package import Platform
 
 public final class CheckpointStore: Sendable {
     static let version = 2
+    /// The same states, some of them patched.
+    private static let patchedVersion = 3
     public let directory: String
     /// Checkpoints kept beside the newest.
     public let keep: Int
     private let alsoKept = Lock<Int?>(nil)
     private let disk: any Disk
+    private let writesPatches: Bool
     /// Called before each step with its name; a test throws here to crash.
     let fault: @Sendable (String) throws(LeibrixError) -> Void
 
@@ -26,7 +31,11 @@ public final class CheckpointStore: Sendable {
         try self.init(directory: directory, keep: keep) { (_: String) throws(LeibrixError) in }
     }
 
-    package init(directory: String, keep: Int, disk: any Disk = LinuxDisk(), fault: @escaping @Sendable (String) throws(LeibrixError) -> Void) throws(LeibrixError) {
+    package init(
+        directory: String, keep: Int, disk: any Disk = LinuxDisk(), writesPatches: Bool = false,
+        fault: @escaping @Sendable (String) throws(LeibrixError) -> Void
+    ) throws(LeibrixError) {
+        self.writesPatches = writesPatches
         self.directory = directory
         self.keep = max(keep, 0)
         self.disk = disk
@@ -48,20 +57,13 @@ public final class CheckpointStore: Sendable {
         var format: Int
     }
 
-    /// A segment as a manifest names it: bytes of the file with its part's name in a checkpoint's folder.
-    struct Entry: Sendable, Hashable {
-        var part: String
-        var key: String
-        var checkpoint: Int
-        var offset: Int
-        var count: Int
-        var checksum: UInt32
-    }
-
-    /// What a checkpoint consists of, in order, and how many bytes the folders that it needs were written with.
+    /// What a checkpoint consists of.
     struct Contents: Sendable {
-        var entries: [Entry] = []
-        var written: [Int: Int] = [:]
+        let index: SegmentIndex
+
+        /// How many bytes the folders that it needs were written with.
+        var written: [Int: Int] { index.written }
+        var fullBytes: Int { index.fullBytes }
     }
 
     static func checksum(_ bytes: some Collection<UInt8>) -> UInt32 {
@@ -82,7 +84,7 @@ public final class CheckpointStore: Sendable {
 
     /// Names of the folders that a checkpoint consists of, its own among them.
     public func folders(neededBy number: Int) throws(LeibrixError) -> [String] {
-        let needed = Set(try readManifest(number).contents.entries.map(\.checkpoint) + [number])
+        let needed = try readManifest(number).contents.index.checkpoints.union([number])
         return needed.sorted().map { String(folder($0).dropFirst(directory.count + 1)) }
     }
 
@@ -94,91 +96,47 @@ public final class CheckpointStore: Sendable {
         let folder = folder(number)
         try disk.removeTree(folder)
         try disk.createDirectory(folder)
-        let known = Known(previous ?? Contents())
-        var contents = Contents()
-        var written = 0
+        var segments = SegmentWriter(
+            checkpoint: number, previous: previous?.index, writesPatches: writesPatches, disk: disk, path: path)
         var writer = StateWriter()
         for part in parts {
             try fault("part")
-            written += try write(part, number, known, &contents, &writer)
+            for segment in part.segments {
+                if let pass = segment.pass, segments.keep(part.name, segment.key) {
+                    pass()
+                    continue
+                }
+                writer.reset()
+                segment.write(&writer)
+                try segments.add(part.name, segment.key, writer.bytes)
+            }
         }
-        contents.written[number] = written
-        for checkpoint in Set(contents.entries.map(\.checkpoint)) where checkpoint != number { contents.written[checkpoint] = previous?.written[checkpoint] }
+        let index = try segments.finish()
         try fault("manifest")
         try disk.syncDirectory(folder)
-        try disk.replaceFile(folder + "/MANIFEST", with: Self.manifest(number, contents, body))
+        try disk.replaceFile(folder + "/MANIFEST", with: Self.manifest(number, index, body))
         try disk.syncDirectory(directory)
-        return contents
+        return Contents(index: index)
     }
 
-    /// The segments of the checkpoint before, those that are worth keeping where they are.
-    private struct Known {
-        private var entries: [String: Entry] = [:]
+    private func path(_ number: Int, _ part: String) -> String { folder(number) + "/" + part }
 
-        init(_ contents: Contents) {
-            var needed: [Int: Int] = [:]
-            for entry in contents.entries { needed[entry.checkpoint, default: 0] += entry.count }
-            for entry in contents.entries where needed[entry.checkpoint, default: 0] * 2 >= contents.written[entry.checkpoint, default: 0] {
-                entries[entry.part + "/" + entry.key] = entry
-            }
-        }
-
-        subscript(_ part: Part, _ segment: StateSegment) -> Entry? { entries[part.name + "/" + segment.key] }
-    }
-
-    /// Returns the bytes it has written.
-    private func write(
-        _ part: Part, _ number: Int, _ known: Known, _ contents: inout Contents, _ writer: inout StateWriter
-    ) throws(LeibrixError) -> Int {
-        var file: (any DiskFile)?
-        var offset = 0
-        for segment in part.segments {
-            let old = known[part, segment]
-            if let pass = segment.pass, let old {
-                pass()
-                contents.entries.append(old)
-                continue
-            }
-            writer.reset()
-            segment.write(&writer)
-            if writer.bytes.isEmpty { continue }
-            let checksum = Self.checksum(writer.bytes)
-            if let old, old.count == writer.bytes.count, old.checksum == checksum {
-                contents.entries.append(old)
-                continue
-            }
-            if file == nil { file = try disk.openFile(folder(number) + "/" + part.name, .create) }
-            try unsafe file?.write(writer.bytes.span.bytes, at: offset)
-            contents.entries.append(
-                Entry(part: part.name, key: segment.key, checkpoint: number, offset: offset, count: writer.bytes.count, checksum: checksum))
-            offset += writer.bytes.count
-        }
-        try file?.sync()
-        return offset
-    }
-
-    private static func manifest(_ number: Int, _ contents: Contents, _ body: JSON) -> [UInt8] {
-        let parts = contents.entries.map { entry in
-            JSON.object([
-                "name": .string(entry.part), "segment": .string(entry.key), "checkpoint": .integer(Int64(entry.checkpoint)), "offset": .integer(Int64(entry.offset)),
-                "bytes": .integer(Int64(entry.count)), "crc32c": .integer(Int64(entry.checksum)),
-            ])
-        }
-        let folders = contents.written.sorted { $0.key < $1.key }.map { JSON.object(["checkpoint": .integer(Int64($0.key)), "bytes": .integer(Int64($0.value))]) }
-        let document = JSON.object(["number": .integer(Int64(number)), "parts": .array(parts), "folders": .array(folders), "body": body])
+    private static func manifest(_ number: Int, _ index: SegmentIndex, _ body: JSON) -> [UInt8] {
+        let document = JSON.object([.init("number", .integer(Int64(number)))] + index.members + [.init("body", body)])
         let text = Array(document.text(indent: true).utf8)
-        return Array("leibrix-stream-checkpoint \(version) \(checksum(text))\n".utf8) + text
+        let format = index.hasPatches ? patchedVersion : version
+        return Array("leibrix-stream-checkpoint \(format) \(checksum(text))\n".utf8) + text
     }
 
     /// Deletes what neither the newest nor the checkpoints kept need.
     func prune(_ newest: Int, _ contents: Contents) throws(LeibrixError) {
         let numbers = try numbers()
         var needed: Set = [newest]
-        needed.formUnion(contents.entries.map(\.checkpoint))
+        needed.formUnion(contents.index.checkpoints)
         let kept = numbers.prefix(keep + 1) + [alsoKept.withLock { $0 }].compactMap(\.self)
         needed.formUnion(kept)
         for number in kept where number != newest {
-            if let manifest = try? readManifest(number) { needed.formUnion(manifest.contents.entries.map(\.checkpoint)) }
+            if let manifest = try? readManifest(number) { needed.formUnion(manifest.contents.index.checkpoints) }
         }
         for number in numbers where !needed.contains(number) { try disk.removeTree(folder(number)) }
     }
@@ -198,16 +156,10 @@ public final class CheckpointStore: Sendable {
 
     func load(_ number: Int) throws(LeibrixError) -> Loaded {
         let (format, contents, body) = try readManifest(number)
-        var parts: [String: [UInt8]] = [:]
-        var files: [String: [UInt8]] = [:]
-        for entry in contents.entries {
-            let path = folder(entry.checkpoint) + "/" + entry.part
-            if files[path] == nil { files[path] = try Files.read(path) }
-            let bytes = files[path] ?? []
-            guard entry.offset >= 0, entry.count >= 0, entry.offset + entry.count <= bytes.count else { throw Self.damaged(number, "part \(entry.part)") }
-            let segment = bytes[entry.offset..<entry.offset + entry.count]
-            guard Self.checksum(segment) == entry.checksum else { throw Self.damaged(number, "part \(entry.part)") }
-            parts[entry.part, default: []] += segment
+        var reader = SegmentReader(path)
+        let parts: [String: [UInt8]]
+        do throws(LeibrixError) { parts = try reader.readParts(contents.index) } catch {
+            throw error.code == .streamCheckpointCorrupt ? Self.damaged(number, error.detail ?? "") : error
         }
         return Loaded(number: number, parts: parts, body: body, contents: contents, format: format)
     }
@@ -224,24 +176,11 @@ public final class CheckpointStore: Sendable {
         let head = String(decoding: bytes[..<end], as: UTF8.self).split(separator: " ")
         let rest = Array(bytes[(end + 1)...])
         guard head.count == 3, head[0] == "leibrix-stream-checkpoint", UInt32(head[2]) == Self.checksum(rest) else { throw Self.damaged(number, "manifest") }
-        guard let format = Int(head[1]), (1...Self.version).contains(format) else {
-            throw LeibrixError(.streamCheckpointCorrupt, "checkpoint \(number) has format \(head[1])", hint: "This version reads formats 1 to \(Self.version).")
+        guard let format = Int(head[1]), (1...Self.patchedVersion).contains(format) else {
+            throw LeibrixError(.streamCheckpointCorrupt, "checkpoint \(number) has format \(head[1])", hint: "This version reads formats 1 to \(Self.patchedVersion).")
         }
         let document = try JSON.parse(utf8: rest)
-        var contents = Contents()
-        for part in document["parts"]?.array ?? [] {
-            guard let name = part["name"]?.string, let checkpoint = part["checkpoint"]?.integer, let count = part["bytes"]?.integer,
-                let checksum = part["crc32c"]?.integer
-            else { throw Self.damaged(number, "manifest") }
-            // Format 1 has one segment a part.
-            contents.entries.append(
-                Entry(
-                    part: name, key: part["segment"]?.string ?? "", checkpoint: Int(checkpoint), offset: Int(part["offset"]?.integer ?? 0), count: Int(count),
-                    checksum: UInt32(truncatingIfNeeded: checksum)))
-        }
-        for folder in document["folders"]?.array ?? [] {
-            if let checkpoint = folder["checkpoint"]?.integer, let bytes = folder["bytes"]?.integer { contents.written[Int(checkpoint)] = Int(bytes) }
-        }
-        return (format, contents, document["body"] ?? .null)
+        guard let index = SegmentIndex(manifest: document) else { throw Self.damaged(number, "manifest") }
+        return (format, Contents(index: index), document["body"] ?? .null)
     }
 }

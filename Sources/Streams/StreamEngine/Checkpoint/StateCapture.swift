@@ -73,6 +73,11 @@ struct OperatorCapture {
     }
 
     private var pieces: [Piece] = []
+    /// Keys of pieces that are not at the same place in every checkpoint.
+    private var keys: [Int: String] = [:]
+
+    /// Names the next piece.
+    mutating func nameNext(_ key: String) { keys[pieces.count] = key }
 
     mutating func add(_ writer: StateWriter) { pieces.append(.bytes(writer.bytes)) }
 
@@ -87,7 +92,8 @@ struct OperatorCapture {
 
     func segments() -> [StateSegment] {
         var list: [StateSegment] = []
-        for (index, piece) in pieces.enumerated() {
+        for (place, piece) in pieces.enumerated() {
+            let index = keys[place] ?? String(place)
             switch piece {
             case .bytes(let bytes): list.append(StateSegment("\(index)", bytes))
             case .groups(let groups):

@@ -43,6 +43,8 @@ enum Partitioning {
         case .filter(let child, _): candidates(child)
         // What a lookup is asked is part of the log: a replay with another number of cores has to ask the same.
         case .lookup: []
+        // Watermarks per key are kept on one core.
+        case .window(_, _, let window, _) where window.keyed != nil: []
         // Where the clock is event time, all rows go by one.
         case .arrival(let child, let plan): plan.isTime ? [] : candidates(child)
         case .project(let child, let scalars): candidates(child).map { Candidate(inputs: $0.inputs, outputs: Set(places(scalars, $0))) }

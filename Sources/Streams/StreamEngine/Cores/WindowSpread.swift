@@ -176,7 +176,7 @@ extension WindowSpread {
             case .filter(let child, _), .project(let child, _): return window(child)
             case .window(let child, let plan, let window, let mode):
                 guard mode == .onWindowClose || mode == .final, window.spec.kind != .session, window.spec.size % window.spec.step == 0 || window.spec.kind == .hop,
-                    !plan.retracts, let input = input(child)
+                    !plan.retracts, window.keyed == nil, let input = input(child)
                 else { return nil }
                 return (plan.layout, input)
             default: return nil

@@ -22,6 +22,10 @@ public struct OperatorStatistics: Sendable, Hashable {
     public var busyMicros = 0
     /// Of the filtered rows, those that a full buffer let go.
     public var dropped = 0
+    /// Of a stream's first operator: the records for which the stream needed more than its time slice.
+    public var overruns = 0
+    /// Of a stream's first operator: the rows that wait in the backlog that the stream shares with its readers.
+    public var backlogRows = 0
 
     mutating func add(_ other: OperatorStatistics) {
         rowsIn += other.rowsIn

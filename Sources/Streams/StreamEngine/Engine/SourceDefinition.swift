@@ -40,6 +40,8 @@ public struct SourceDefinition: Sendable, Hashable {
         /// An integer or text column: the watermark follows the slowest of its values (partitions, or keys); those silent for longer
         /// than the idle timeout are left out.
         public var partition: String?
+        /// A column whose values have a watermark each: a key's windows close by that key's own time.
+        public var key: String?
 
         public init(_ column: String, delayMicros: Int64 = 0, idleMicros: Int64? = nil, partition: String? = nil) {
             self.column = column

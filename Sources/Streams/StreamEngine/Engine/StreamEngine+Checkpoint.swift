@@ -54,6 +54,8 @@ extension StreamEngine {
             do throws(LeibrixError) {
                 outcome = .success(
                     try withGate { () throws(LeibrixError) in
+                        // A lane gathers its streams at the end of each record.
+                        scheduler?.drainAll()
                         for sink in sinks.values.sorted(by: { $0.name < $1.name }) {
                             if let error = sink.failure.error { throw error }
                             try store.fault("pre-commit")
@@ -85,13 +87,24 @@ extension StreamEngine {
     private func writeAway(
         _ captured: [Captured], _ number: Int, _ store: CheckpointStore, _ body: JSON, _ previous: CheckpointStore.Contents?
     ) throws(LeibrixError) -> CheckpointStore.Contents {
-        defer { enter { for part in captured { part.capture.end() } } }
+        defer { enter { for part in captured { part.end() } } }
         return try store.write(number, captured.map { CheckpointStore.Part(name: $0.name, segments: $0.capture.segments()) }, body: body, previous: previous)
     }
 
     private struct Captured {
         var name: String
         var capture: OperatorCapture
+        var task: StreamTask?
+
+        /// Under the gate. The stream may have moved to a lane meanwhile.
+        func end() { if let task { task.perform(capture.end) } else { capture.end() } }
+    }
+
+    /// The bytes of state that the last checkpoint wrote, and those that a full one would have.
+    package var lastCheckpointBytes: (written: Int, full: Int) {
+        checkpointing.withLock { _ in
+            (lastWritten?.contents.written[lastCheckpoint] ?? 0, lastWritten?.contents.fullBytes ?? 0)
+        }
     }
 
     private func states() -> [Captured] {
@@ -106,7 +119,8 @@ extension StreamEngine {
         for (name, pipeline) in streams {
             for (core, operators) in pipeline.cores.enumerated() {
                 for (index, made) in operators.enumerated() {
-                    parts.append(Captured(name: "\(Self.fileName(name)).\(index).\(core)", capture: made.capture()))
+                    let part = "\(Self.fileName(name)).\(index).\(core)"
+                    parts.append(Captured(name: part, capture: made.capture(), task: pipeline.task))
                 }
             }
         }

@@ -40,13 +40,14 @@ extension StreamEngine {
         gather()
         var report = StreamEngineReport()
         report.sources = statisticsOfSources
-        report.operators = order.flatMap { streams[$0]!.statistics }
+        let snapshots = streams.mapValues(\.snapshot)
+        report.operators = order.flatMap { snapshots[$0]!.operators }
         for (name, source) in sources {
             report.offsets[name] = source.offset
             report.changes[name] = source.relation.changes
         }
         for (name, stream) in streams {
-            if stream.outlet.watermark != .min { report.watermarks[name] = stream.outlet.watermark }
+            if let reached = snapshots[name]?.watermark, reached != .min { report.watermarks[name] = reached }
             report.changes[name] = stream.asInput.changes
             report.inputs[name] = Set(stream.heads.map(\.input)).sorted()
         }

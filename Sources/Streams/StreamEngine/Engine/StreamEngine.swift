@@ -29,6 +29,8 @@ public final class StreamEngine: @unchecked Sendable {
     var buffered: [StreamSource] = []
     /// Streams in the order they were made: later ones may read earlier ones.
     var order: [String] = []
+    /// Without one, every stream runs on the thread that pushes.
+    var scheduler: TaskScheduler?
 
     public convenience init() { self.init(clock: .system) }
 
@@ -52,7 +54,7 @@ public final class StreamEngine: @unchecked Sendable {
     /// Brings the cores to rest and what they have of one group together. Every entry but a push begins with it: what a push
     /// leaves on its way is seen by nobody.
     func gather() {
-        for pipeline in streams.values { pipeline.gather() }
+        for pipeline in streams.values where pipeline.task?.lane == nil { pipeline.gather() }
         for source in sources.values { source.release() }
     }
 
@@ -94,7 +96,11 @@ public final class StreamEngine: @unchecked Sendable {
     ) throws(LeibrixError) {
         try withGate { () throws(LeibrixError) in
             try checkName(name)
-            let planned = try plan(query, options, library)
+            let task = scheduler.map { StreamTask(name.lowercased(), $0) }
+            let ownClock = task?.clock(clock) ?? clock
+            let planned = try plan(query, options, library, clock: ownClock)
+            // A new reader must not get the rows of earlier records.
+            for input in Self.inputs(planned.node) { if let lane = producer(of: input)?.task?.lane { scheduler?.drain(lane) } }
             var late: LateRows?
             if let lateName {
                 try checkName(lateName)
@@ -103,7 +109,9 @@ public final class StreamEngine: @unchecked Sendable {
                 lates[lateName.lowercased()] = late
             }
             let pipeline = StreamPipeline(
-                name, query, options, planned, late: late?.outlet, cores: cores, budget: budget, lateName: lateName)
+                name, query, options, planned, late: late?.outlet, cores: cores, budget: budget, lateName: lateName,
+                clock: ownClock)
+            if let task { pipeline.schedule(as: task) { relation($0)?.node.kinds ?? [] } }
             startCompiling(pipeline)
             streams[name.lowercased()] = pipeline
             order.append(name.lowercased())
@@ -111,7 +119,10 @@ public final class StreamEngine: @unchecked Sendable {
         }
     }
 
-    func plan(_ query: Query, _ options: StreamOptions, _ library: (any FunctionLibrary)?) throws(LeibrixError) -> PlannedRelation {
+    func plan(_ query: Query, _ options: StreamOptions, _ library: (any FunctionLibrary)?, clock: Clock? = nil)
+        throws(LeibrixError) -> PlannedRelation
+    {
+        let clock = clock ?? self.clock
         let names = sources.values.map(\.definition.name) + streams.values.map(\.name) + lookups.values.map(\.name) + lates.values.map(\.name)
         return try StreamPlanner(lookUp: { self.relation($0) }, names: names.filter { !$0.contains("\u{1}") }, library: library ?? self.library, clock: clock, options: options).plan(query)
     }
@@ -157,10 +168,11 @@ public final class StreamEngine: @unchecked Sendable {
     }
 
     private func detach(_ pipeline: StreamPipeline) {
+        abandonBacklog(of: pipeline)
         for (input, head) in pipeline.heads {
             sources[input]?.detach(head)
-            streams[input]?.outlet.detach(head)
-            lates[input]?.outlet.detach(head)
+            guard let outlet = streams[input]?.outlet ?? lates[input]?.outlet else { continue }
+            if let task = producer(of: input)?.task { task.perform { outlet.detach(head) } } else { outlet.detach(head) }
         }
     }
 
@@ -221,7 +233,7 @@ public final class StreamEngine: @unchecked Sendable {
 
     /// The event time a stream has come to, in units of its source's time column; nil before the first row.
     public func watermark(of name: String) -> Int64? {
-        let reached = enter { streams[name.lowercased()]?.outlet.watermark }
+        let reached = enter { streams[name.lowercased()]?.snapshot.watermark }
         return reached == Int64.min ? nil : reached
     }
 
@@ -269,7 +281,7 @@ public final class StreamEngine: @unchecked Sendable {
     public var operators: [OperatorStatistics] {
         enter {
             gather()
-            return order.flatMap { streams[$0]!.statistics }
+            return order.flatMap { streams[$0]!.snapshot.operators }
         }
     }
 }

@@ -1,5 +1,6 @@
 internal import Base
 internal import Columnar
+internal import Platform
 internal import SQLPlanning
 
 /// One stream: its plan, its operators on each core, and where its rows leave.
@@ -13,7 +14,9 @@ final class StreamPipeline {
     /// Whether it took the place of a stopped pipeline, and gets no rows.
     private(set) var isUnloaded = false
     private var closesAccount = true
-    let heads: [(input: String, head: Operator)]
+    private(set) var heads: [(input: String, head: Operator)]
+    /// Set where it has a task budget.
+    private(set) var task: StreamTask?
     /// Set where rows may still be on their way when a push has returned.
     private let spread: WindowSpread?
     /// A core's operators, from the end to the inputs.
@@ -26,7 +29,7 @@ final class StreamPipeline {
     init(
         _ name: String, _ query: Query, _ options: StreamOptions, _ relation: PlannedRelation, late: Operator?,
         cores coreCount: Int, budget: StateBudget = StateBudget(), lateName: String? = nil,
-        account existing: StateAccount? = nil
+        account existing: StateAccount? = nil, clock: Clock = .system
     ) {
         let inputs = StreamEngine.inputs(relation.node)
         let account = existing ?? budget.open(name.lowercased(), inputs: inputs, late: lateName?.lowercased())
@@ -53,7 +56,7 @@ final class StreamPipeline {
         guard let split else {
             let end = if let late { LateTail(outlet, late: late) } else { outlet as Operator }
             let builder = Self.build(
-                relation.node, options, account, late, end,
+                relation.node, options, account, late, end, clock: clock,
                 shared: isSpread || late != nil ? nil : SharedParts(relation.node))
             heads = builder.heads
             cores = [builder.operators]
@@ -65,6 +68,13 @@ final class StreamPipeline {
         heads = pipelines.built[0].heads.enumerated().map { ($0.element.input, Router(group, $0.offset)) }
         cores = pipelines.built.map(\.operators)
         workers = pipelines.workers
+    }
+
+    /// Gives it a task budget, before it is attached to its inputs. `kinds` are those of an input's columns.
+    func schedule(as task: StreamTask, kinds: (String) -> [LaneKind]) {
+        self.task = task
+        task.prepare(for: relation.node)
+        heads = heads.map { ($0.input, TaskInlet(task, input: $0.input, kinds: kinds($0.input), before: $0.head)) }
     }
 
     /// The same stream without its state. It takes over the account.
@@ -84,9 +94,10 @@ final class StreamPipeline {
 
     private static func build(
         _ node: PlanNode, _ options: StreamOptions, _ account: StateAccount, _ late: Operator?, _ next: Operator,
-        shared: SharedParts? = nil
+        clock: Clock = .system, shared: SharedParts? = nil
     ) -> PipelineBuilder {
         var builder = PipelineBuilder(keysMax: options.keysMax, lateOutput: late, shared: shared, account: account)
+        builder.clock = clock
         builder.build(node, next: next, needed: Set(node.types.indices))
         return builder
     }
@@ -120,6 +131,7 @@ final class StreamPipeline {
         cores[0].indices.reversed().enumerated().map { position, index in
             var sum = cores[0][index].statistics(name, position)
             for other in cores.dropFirst() { sum.add(other[index].statistics(name, position)) }
+            if position == 0 { sum.overruns = task?.budget.overruns ?? 0 }
             return sum
         }
     }

@@ -10,6 +10,8 @@ final class StreamSource: @unchecked Sendable {
     let reader: ChunkReader
     let timeColumn: Int
     let partitionColumn: Int
+    /// With a watermark per key, windows track time themselves, and `tracker` has only what the producer declares.
+    private let keyColumn: Int?
     var tracker: WatermarkTracker
     private(set) var heads: [Operator] = []
     /// Set where a head goes on with chunks after a push.
@@ -48,6 +50,12 @@ final class StreamSource: @unchecked Sendable {
         let time = try Self.place(definition.eventTime?.column, definition)
         timeColumn = time ?? -1
         partitionColumn = try Self.place(definition.eventTime?.partition, definition) ?? -1
+        keyColumn = try Self.place(definition.eventTime?.key, definition)
+        guard keyColumn == nil || partitionColumn < 0 && keyColumn != time else {
+            throw LeibrixError(
+                .streamConfiguration, "watermark_key cannot be the event time, nor stand beside partition",
+                hint: "watermark_key gives each key its own watermark; partition gives all one, that of the slowest.")
+        }
         if let time, !types[time].isTimestamp && types[time].base != .bigInt {
             throw LeibrixError(.streamNoEventTime, "event time is a TIMESTAMP, or a BIGINT in milliseconds", hint: "Column \"\(definition.columns[time].name)\" is \(types[time]).")
         }
@@ -57,7 +65,8 @@ final class StreamSource: @unchecked Sendable {
         }
         let unit = Self.microsPerUnit(definition, types, time)
         tracker = WatermarkTracker(
-            delay: (definition.eventTime?.delayMicros ?? 0) / unit, microsPerUnit: unit, idleMicros: definition.eventTime?.idleMicros)
+            delay: (definition.eventTime?.delayMicros ?? 0) / unit, microsPerUnit: unit,
+            idleMicros: keyColumn == nil ? definition.eventTime?.idleMicros : nil)
     }
 
     /// Takes the place of another: its readers, its time, its place in the input.
@@ -105,7 +114,16 @@ final class StreamSource: @unchecked Sendable {
         let columns = definition.columns.map { Scope.Column(relation: definition.name, name: $0.name, type: $0.type) }
         return PlannedRelation(
             node: PlanNode(kind: .input(definition.name.lowercased()), types: types), columns: columns,
-            times: timeColumn >= 0 ? [timeColumn: 0] : [:], microsPerUnit: tracker.microsPerUnit, changes: definition.isChanges ? .retract : .append)
+            times: timeColumn >= 0 ? [timeColumn: 0] : [:], microsPerUnit: tracker.microsPerUnit, changes: definition.isChanges ? .retract : .append,
+            keyedTime: keyedTime)
+    }
+
+    private var keyedTime: KeyedTime? {
+        guard let keyColumn else { return nil }
+        return KeyedTime(
+            source: definition.name, keyName: definition.columns[keyColumn].name, delay: tracker.delay,
+            microsPerUnit: tracker.microsPerUnit, idleMicros: definition.eventTime?.idleMicros, keys: [keyColumn],
+            times: [timeColumn])
     }
 
     func attach(_ head: Operator) {
@@ -160,7 +178,7 @@ final class StreamSource: @unchecked Sendable {
             chunk.weights = weights
             chunk.hasWeights = true
         }
-        if timeColumn >= 0 {
+        if timeColumn >= 0, keyColumn == nil {
             let times = reader.columns[timeColumn]
             chunk.marks = reader.marks
             chunk.hasMarks = partitionColumn < 0

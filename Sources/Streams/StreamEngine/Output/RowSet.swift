@@ -20,6 +20,9 @@ public final class RowSet: @unchecked Sendable {
     private let limit: Int
     /// How many rows there are for each value of some columns, once `rows(matching:in:)` has asked.
     private var keyCounts: [[Int]: RowSet] = [:]
+    /// Segments whose pages have changed, until `takeChange` and `takeUnsavedChange` have said so.
+    private var notLaidOut: Set<Int> = []
+    private var unsaved: Set<Int> = []
     private let arena = Arena()
     /// All rows, copies counted.
     public private(set) var count = 0
@@ -72,11 +75,24 @@ public final class RowSet: @unchecked Sendable {
 
     /// Whether a segment has changed since this was asked last.
     public func takeChange(segment: Int) -> Bool {
+        noteChange(segment)
+        return notLaidOut.remove(segment) != nil
+    }
+
+    /// The same for checkpoints, which ask at other times.
+    package func takeUnsavedChange(segment: Int) -> Bool {
+        noteChange(segment)
+        return unsaved.remove(segment) != nil
+    }
+
+    private func noteChange(_ segment: Int) {
         let pages = Self.segmentRecords / KeyTable.pageRows
         let end = min((segment + 1) * pages, (table.used + KeyTable.pageRows - 1) / KeyTable.pageRows)
         var isChanged = false
         for page in segment * pages..<max(end, segment * pages) where table.takeChange(page) { isChanged = true }
-        return isChanged
+        guard isChanged else { return }
+        notLaidOut.insert(segment)
+        unsaved.insert(segment)
     }
 
     /// A segment's rows, in batches of at most `rowGroupRowsMax`. `counts` are other numbers of copies for some records; with `isOwed` the rows that were

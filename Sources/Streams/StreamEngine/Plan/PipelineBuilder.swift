@@ -1,6 +1,7 @@
 // Plans into operators, from the end to the inputs.
 internal import Base
 internal import Columnar
+internal import Platform
 
 struct PipelineBuilder {
     /// Where rows come in: the input's name and the operator that takes its rows.
@@ -11,6 +12,10 @@ struct PipelineBuilder {
     let lateOutput: Operator?
     private let watch: Stopwatch
     private var shared: SharedParts?
+    /// Tells keyed windows when rows come.
+    var clock = Clock.system
+    /// Of the keyed window whose filters and projections are being built: their operator comes before those.
+    private var pendingWatermarks: KeyWatermarks?
 
     /// With `shared` what stands in the plan twice is built once; for plans that are not spread over cores.
     init(keysMax: Int, lateOutput: Operator?, shared: SharedParts? = nil, account: StateAccount? = nil) {
@@ -22,6 +27,11 @@ struct PipelineBuilder {
 
     /// Builds what a node does, handing rows to `next`, which reads the columns `needed`.
     mutating func build(_ node: PlanNode, next reader: Operator, needed: Set<Int>) {
+        if !node.isRowByRow, let watermarks = pendingWatermarks.take() {
+            let next = Meter(watch, before: reader, isFirst: false)
+            let made = KeyWatermarkOperator(watermarks, kinds: node.kinds, needed: needed, next: next)
+            return build(node, next: add(made), needed: needed.union(watermarks.plan.time.keys + watermarks.plan.time.times))
+        }
         if case .input(let name) = node.kind { return heads.append((name, Meter(watch, before: reader, isFirst: true))) }
         if case .project(let child, let scalars) = node.kind, isIdentity(scalars, child) { return build(child, next: reader, needed: needed) }
         if let (branches, isNew) = shared?.branches(node) {
@@ -103,9 +113,18 @@ struct PipelineBuilder {
         let settings = WindowOperator.Settings(
             spec: window.spec, lateness: window.lateness, mode: mode, limit: keysMax, inputLag: window.lag, inputKinds: child.kinds,
             resultKinds: plan.resultTypes.map { $0.laneKind ?? .int })
-        let made: Operator = window.spec.kind == .session
-            ? SessionOperator(input, layout: plan.layout, settings, late: lateOutput, next: next)
-            : WindowOperator(input, layout: plan.layout, settings, late: lateOutput, next: next)
+        let keyed = window.keyed.map {
+            KeyWatermarks($0, kind: plan.layout.keyKinds[$0.groupKey], lateness: window.lateness, clock: clock, limit: keysMax)
+        }
+        let made: Operator =
+            if window.spec.kind == .session {
+                SessionOperator(input, layout: plan.layout, settings, keyed: keyed, late: lateOutput, next: next)
+            } else if let keyed {
+                KeyedWindowOperator(input, layout: plan.layout, settings, watermarks: keyed, late: lateOutput, next: next)
+            } else {
+                WindowOperator(input, layout: plan.layout, settings, late: lateOutput, next: next)
+            }
+        pendingWatermarks = keyed
         build(child, next: add(made), needed: lateOutput == nil ? columns(scalars) : Set(child.types.indices))
     }
 }

@@ -47,6 +47,8 @@ struct WindowPlan: Sendable, Hashable {
     /// Units the time may lie before the watermark it comes with.
     var lag: Int64
     var lateness: Int64
+    /// Set where each key's windows close by that key's time.
+    var keyed: KeyedWindowPlan?
 }
 
 /// What the rows of a stream say of those before them.
@@ -70,6 +72,8 @@ struct PlannedRelation: Sendable {
     /// Microseconds in one unit of event time.
     var microsPerUnit: Int64
     var changes: Changes
+    /// Of a source, or of a stream whose planning is done: set where it has a watermark per key.
+    var keyedTime: KeyedTime?
     /// Set where this is no stream but rows by key, which only a join may read.
     var lookup: LookupDefinition?
     /// What subqueries have been answered by.

@@ -66,7 +66,8 @@ struct StreamPlanner {
     }
 
     func plan(_ query: Query) throws(LeibrixError) -> PlannedRelation {
-        let planned = try plan(query, [:])
+        var planned = try plan(query, [:])
+        (planned.node, planned.keyedTime) = try withKeyedTime(planned.node)
         try checkEmit(planned)
         try checkStateTTL(planned.node)
         return planned

@@ -18,6 +18,8 @@ final class SessionOperator: Operator {
     private let sessions: AggregateState
     private let serials: Vector
     private let timers = TimerHeap()
+    /// With a watermark per key, it has the timers instead.
+    private let keyed: KeyWatermarks?
     private let out: RowBuffer
     private let keyCount: Int
     private let resultCount: Int
@@ -41,8 +43,12 @@ final class SessionOperator: Operator {
     private var waitingOffset: Int { base + 32 }
     static let headerBytes = 40
 
-    init(_ input: AggregateInput, layout: AggregateLayout, _ settings: WindowOperator.Settings, late: Operator?, next: Operator) {
+    init(
+        _ input: AggregateInput, layout: AggregateLayout, _ settings: WindowOperator.Settings,
+        keyed: KeyWatermarks? = nil, late: Operator?, next: Operator
+    ) {
         self.input = input
+        self.keyed = keyed
         gap = settings.spec.size
         slack = settings.lateness + settings.inputLag
         keyCount = layout.keyKinds.count
@@ -158,8 +164,13 @@ final class SessionOperator: Operator {
         session.store(key.load(directory.stateOffset, as: UInt.self), at: nextOffset)
         session.store(key.address, at: ownerOffset)
         key.store(session.address, at: directory.stateOffset)
-        timers.add(end, serial)
+        schedule(end, serial, key)
         return session
+    }
+
+    private func schedule(_ end: Int64, _ serial: Int64, _ key: Memory) {
+        guard let keyed else { return timers.add(end, serial) }
+        keyed.schedule(TimerForest.Timer(time: end, serial: serial), group: key, of: directory)
     }
 
     private func unlink(_ session: Memory, _ key: Memory) {
@@ -186,21 +197,35 @@ final class SessionOperator: Operator {
         }
     }
 
+    override func tick(_ now: Int64) {
+        if let keyed {
+            keyed.tick(now)
+            fire(keyed.floor)
+        }
+        super.tick(now)
+    }
+
     /// Closes the sessions that the watermark has passed, by their ends.
     private func fire(_ watermark: Int64) {
+        keyed?.raise(to: watermark)
+        keyed?.fire { timerIsDue($0.time, $0.serial) }
         while timers.count > 0, timers.earliest.addingReportingOverflow(slack).partialValue <= watermark {
             let (time, owner) = timers.removeFirst()
-            rowOfOne[0] = 0
-            serials.ints[0] = owner
-            guard let session = sessions.table.find(sessions.keys, 0) else { continue }
-            let end = session.load(endOffset, as: Int64.self)
-            if end != time {
-                timers.add(end, owner)
-            } else {
-                emit(session)
-            }
+            timerIsDue(time, owner)
         }
         flush()
+    }
+
+    private func timerIsDue(_ time: Int64, _ serial: Int64) {
+        rowOfOne[0] = 0
+        serials.ints[0] = serial
+        guard let session = sessions.table.find(sessions.keys, 0) else { return }
+        let end = session.load(endOffset, as: Int64.self)
+        if end != time {
+            schedule(end, serial, Memory(address: session.load(ownerOffset, as: UInt.self)))
+        } else {
+            emit(session)
+        }
     }
 
     private func emit(_ session: Memory) {
@@ -236,6 +261,7 @@ final class SessionOperator: Operator {
     }
 
     override func save(_ writer: inout StateWriter) {
+        keyed?.save(&writer)
         writer.add(mark)
         writer.add(sessions.table.count)
         for number in 0..<sessions.table.used where sessions.table.isLive(sessions.table.record(number)) {
@@ -249,6 +275,10 @@ final class SessionOperator: Operator {
     }
 
     override func load(_ reader: inout StateReader) throws(LeibrixError) {
+        if let keyed { try keyed.load(&reader, loadSessions) } else { try loadSessions(&reader) }
+    }
+
+    private func loadSessions(_ reader: inout StateReader) throws(LeibrixError) {
         mark = max(mark, try reader.word())
         let row = KeyRow(directory.kinds)
         let scratch = TextScratch()

@@ -296,6 +296,7 @@ final class WindowOperator: Operator {
             writer.add(window.hasFired ? 1 : 0)
             writer.add(window.waiting)
             capture.add(writer)
+            capture.nameNext("w\(window.end)")
             capture.add(window.state)
         }
         return capture

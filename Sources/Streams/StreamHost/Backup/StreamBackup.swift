@@ -84,6 +84,7 @@ public enum StreamBackup {
             for folder in try CheckpointStore(directory: source + "/checkpoints").folders(neededBy: newest.number) {
                 paths += try Files.list("\(source)/checkpoints/\(folder)").filter { !$0.isDirectory }.map { "checkpoints/\(folder)/\($0.name)" }
             }
+            paths += try RowCheckpoints.files(neededBy: newest.number, in: source + "/host").map { "host/" + $0 }
             paths += ["host/\(newest.number).rows", "host/\(newest.number).json"]
         }
         let states = try Files.list(source + "/host").map(\.name).filter { $0.hasPrefix("sink-") && $0.hasSuffix(".state") }.map { "host/" + $0 }

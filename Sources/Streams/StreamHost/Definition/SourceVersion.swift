@@ -53,12 +53,14 @@ extension SourceDefinition.EventTime {
         var time: [JSON.Member] = [.init("column", .string(column)), .init("delay", .integer(delayMicros))]
         if let idleMicros { time.append(.init("idle", .integer(idleMicros))) }
         if let partition { time.append(.init("partition", .string(partition))) }
+        if let key { time.append(.init("key", .string(key))) }
         return .object(time)
     }
 
     init?(json: JSON) {
         guard let column = json["column"]?.string else { return nil }
         self.init(column, delayMicros: json["delay"]?.integer ?? 0, idleMicros: json["idle"]?.integer, partition: json["partition"]?.string)
+        key = json["key"]?.string
     }
 }
 

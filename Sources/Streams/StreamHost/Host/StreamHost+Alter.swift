@@ -119,6 +119,11 @@ extension StreamHost {
                 throw LeibrixError(
                     .streamNoEventTime, "option \"idle_timeout\" needs a watermark", hint: "CREATE SOURCE … (…, WATERMARK FOR column).")
             }
+            guard object.eventTime?.key == nil else {
+                throw LeibrixError(
+                    .streamConfiguration, "option \"idle_timeout\" of a source with watermark_key cannot be changed",
+                    hint: "Its windows keep the timeout they were made with: CREATE OR REPLACE SOURCE makes it anew.")
+            }
             object.eventTime?.idleMicros = micros
         case .rules(let rules): object.rules = rules
         case .options(let options):

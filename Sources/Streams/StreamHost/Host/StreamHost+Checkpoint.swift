@@ -3,6 +3,7 @@
 //   checkpoints/checkpoint-N/    the engine's states (StreamEngine)
 //   host/N.json                  what the engine knew then (numbers of objects), where the log goes on
 //   host/N.rows                  rows of views and of those who may subscribe again, each with its own position, not before N's
+//   host/N.segments              see `RowCheckpoints`
 //
 // A checkpoint counts once its json is there. The log is kept from the oldest of those that are kept.
 public import Base
@@ -19,6 +20,9 @@ public struct CheckpointRecord: Sendable, Hashable {
     public var createdMicros: Int64
     public var durationMicros: Int64
     public var bytes: Int
+    /// Of the operators' state and the rows: what it wrote, and what a full checkpoint has. nil if 0.3 made it.
+    package var writtenBytes: Int?
+    package var fullBytes: Int?
     /// The log from here on goes with it.
     var logEnd: UInt64
     var objects: [Int64]
@@ -35,9 +39,9 @@ extension StreamHost {
 
     private var counter: SourceHandle? { state.withLock { $0.handles[Self.logSource] } }
 
-    func checkpointIfChanged() {
+    func checkpointIfChanged(mayPostpone: Bool = true) {
         let isChanged = state.withLock { state in !state.isClosed && state.position != state.checkpoints.last?.position ?? 0 }
-        guard isChanged else { return }
+        guard isChanged, !(mayPostpone && StreamTasks(self).postponesCheckpoint()) else { return }
         // A push that waits for a lookup holds the order: wait for it before DDL has to wait for this.
         order.withLock { _ in }
         do throws(LeibrixError) { _ = try defining(checkpointAlone) } catch {
@@ -50,7 +54,10 @@ extension StreamHost {
     @discardableResult
     public func checkpoint() throws(LeibrixError) -> Int {
         try SinkRunner.draining(state.withLock { Array($0.sinks.values) }) { () throws(LeibrixError) in
+            StreamTasks(self).catchUp()
             if checkpointStore != nil { try SinkProgress(self).requireCaughtUp() }
+            tasks.scheduler?.catchUpHoldingSources()
+            defer { tasks.scheduler?.releaseSources() }
             return try defining(checkpointAlone)
         }
     }
@@ -80,14 +87,16 @@ extension StreamHost {
         // Between two records again: of one that is being told, readers would be shown a part.
         let (position, end) = order.withLock { _ in state.withLock { ($0.position, $0.logEnd) } }
         try settle(position, log == nil ? nil : end)
-        let rows = savedRows(lateSinks: SinkProgress(self).lateSinks(at: position))
+        let rowFiles = RowCheckpoints(self, directory: directory)
+        let rows = try rowFiles.write(number, lateSinks: SinkProgress(self).lateSinks(at: position))
         // Before this checkpoint counts: it may hold the incomplete state of a stream that was stopped meanwhile.
         try StreamMemory(self).prepareCheckpoint()
-        try configuration.disk.replaceFile("\(directory)/host/\(number).rows", with: rows)
         configuration.fault("checkpoint-rows")
         let elapsed = Int64((configuration.clock.monotonicNanos() &- begun) / 1_000)
+        let operators = engine.lastCheckpointBytes
         let record = CheckpointRecord(
-            number: number, position: position, createdMicros: configuration.clock.wallMicros(), durationMicros: elapsed, bytes: rows.count,
+            number: number, position: position, createdMicros: configuration.clock.wallMicros(), durationMicros: elapsed, bytes: rows.full,
+            writtenBytes: rows.written + operators.written, fullBytes: rows.full + operators.full,
             logEnd: logEnd.rawValue, objects: objects, following: following, voided: state.withLock { $0.voided })
         try configuration.disk.replaceFile("\(directory)/host/\(number).json", with: Array(record.json.text().utf8))
         configuration.fault("checkpoint-done")
@@ -99,98 +108,9 @@ extension StreamHost {
             return Array(state.checkpoints.prefix(count))
         }
         for old in dropped { removeCheckpoint(old.number, directory) }
+        try rowFiles.prune()
         if let oldest = state.withLock({ $0.checkpoints.first }) { try log?.truncate(below: LSN(rawValue: oldest.logEnd)) }
         return number
-    }
-
-    // MARK: rows beside the engine's state
-
-    ///   u32 count, then each: u8 kind (1 view, 3 buffer, 2 buffer as version 1 wrote it) · u64 object · u64 position · u32 bytes · bytes
-    private func savedRows(lateSinks: Set<String>) -> [UInt8] {
-        let (objects, views, buffers) = state.withLock { ($0.objects, $0.views, $0.buffers) }
-        var bytes: [UInt8] = []
-        var count: UInt32 = 0
-        bytes.append(integer: count)
-        // A part is written in place, since a view may have hundreds of megabytes; `write` returns its position.
-        func part(_ kind: UInt8, _ name: String, _ write: (inout [UInt8]) -> Int64) {
-            guard let object = objects[name] else { return }
-            bytes.append(kind)
-            bytes.append(integer: UInt64(bitPattern: object.number))
-            let head = bytes.count
-            bytes += repeatElement(0, count: 12)
-            let position = write(&bytes)
-            bytes.store(integer: UInt64(bitPattern: position), at: head)
-            bytes.store(integer: UInt32(bytes.count - head - 12), at: head + 8)
-            count += 1
-        }
-        for (name, view) in views { part(1, name) { view.save(to: &$0) } }
-        for (name, object) in objects {
-            // The rows of a sink's own query are in its target by now, unless it is paused, lacks a privilege, is late,
-            // or its commit is not due.
-            let sink = state.withLock { $0.sinks[name] }
-            let uncommitted = sink?.uncommitted
-            let hasBacklog = object.isPaused || sink?.isPaused == true || lateSinks.contains(name) || uncommitted != nil
-            guard let buffer = buffers[hasBacklog ? object.hiddenStream : name] else { continue }
-            part(3, name) { bytes in
-                let saved = buffer.saved(from: uncommitted)
-                bytes.append(integer: UInt64(bitPattern: saved.lostThrough))
-                bytes.append(integer: UInt32(saved.rows.count))
-                for (page, rows) in saved.rows { BatchCoding.append(page.batch(rows, added: true), to: &bytes) }
-                return saved.durable
-            }
-        }
-        bytes.store(integer: count, at: 0)
-        bytes.append(integer: LogChecksum.crc32c(bytes, from: 0))
-        return bytes
-    }
-
-    /// Puts views and buffers back. `skips` gets, by buffer, the position up to which the replay's rows are there already; `through` is the last
-    /// that there are rows of.
-    func loadRows(_ bytes: [UInt8]) throws(LeibrixError) -> (skips: [String: Int64], through: Int64) {
-        guard bytes.count >= 8 else { throw .damagedRows }
-        var end = bytes.count - 4
-        let checksum = LogChecksum.crc32c(bytes, 0..<end)
-        guard try bytes.integer(UInt32.self, at: &end) == checksum else { throw .damagedRows }
-        let (objects, views, buffers) = state.withLock { ($0.objects, $0.views, $0.buffers) }
-        let names = Dictionary(uniqueKeysWithValues: objects.values.map { ($0.number, $0.name) })
-        var offset = 0
-        var skips: [String: Int64] = [:]
-        var through: Int64 = 0
-        var loads: [(String, StreamView, Int64, Int)] = []
-        // The whole is as it was written: what does not read is of other columns, and of one stream.
-        var failures: [(String, LeibrixError)] = []
-        for _ in 0..<Int(try bytes.integer(UInt32.self, at: &offset)) {
-            guard offset < bytes.count else { throw .damagedRows }
-            let kind = bytes[offset]
-            offset += 1
-            let number = Int64(bitPattern: try bytes.integer(UInt64.self, at: &offset))
-            let position = Int64(bitPattern: try bytes.integer(UInt64.self, at: &offset))
-            let count = Int(try bytes.integer(UInt32.self, at: &offset))
-            guard offset + count <= bytes.count else { throw .damagedRows }
-            let start = offset
-            offset += count
-            guard let name = names[number] else { continue }
-            through = max(through, position)
-            let stream = objects[name].flatMap { $0.kind == .sink ? $0.hiddenStream : nil } ?? name
-            if kind == 1 {
-                if let view = views[name] { loads.append((name, view, position, start)) }
-            } else if let buffer = buffers[stream] {
-                let (part, types) = (Array(bytes[start..<offset]), buffer.columns.map(\.type.carried))
-                do throws(LeibrixError) {
-                    if kind == 3 {
-                        try buffer.loadRows(part, types: types)
-                    } else {
-                        try buffer.loadEntries(part, types: types)
-                    }
-                    skips[stream] = position
-                } catch { failures.append((name, error)) }
-            }
-        }
-        for (name, view, position, start) in loads {
-            do throws(LeibrixError) { try view.load(position: position, bytes, from: start) } catch { failures.append((name, error)) }
-        }
-        for (name, error) in failures { if let object = object(name), object.failure == nil { fail(object, error) } }
-        return (skips, through)
     }
 }
 
@@ -199,6 +119,7 @@ extension CheckpointRecord {
         [
             "number": .integer(Int64(number)), "position": .integer(position), "created": .integer(createdMicros),
             "duration": .integer(durationMicros), "bytes": .integer(Int64(bytes)), "log": .string(String(logEnd)),
+            "written": .optional(writtenBytes.map { Int64($0) }), "full": .optional(fullBytes.map { Int64($0) }),
             "objects": .array(objects.map { .integer($0) }), "following": following.json,
             "voided": .array(voided.map { .array([.integer($0.behind), .integer($0.through)]) }),
         ]
@@ -210,7 +131,8 @@ extension CheckpointRecord {
         else { return nil }
         self.init(
             number: Int(number), position: position, createdMicros: json["created"]?.integer ?? 0, durationMicros: json["duration"]?.integer ?? 0,
-            bytes: Int(json["bytes"]?.integer ?? 0), logEnd: log, objects: objects.compactMap(\.integer),
+            bytes: Int(json["bytes"]?.integer ?? 0), writtenBytes: json["written"]?.integer.map { Int($0) },
+            fullBytes: json["full"]?.integer.map { Int($0) }, logEnd: log, objects: objects.compactMap(\.integer),
             following: json["following"].map { TableFollowing(json: $0) } ?? TableFollowing(),
             voided: (json["voided"]?.array ?? []).compactMap(\.array).filter { $0.count == 2 }.compactMap { pair in
                 guard let behind = pair[0].integer, let through = pair[1].integer else { return nil }

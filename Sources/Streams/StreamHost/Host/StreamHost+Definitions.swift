@@ -30,6 +30,7 @@ extension StreamHost {
             _ = try explain(object)
         }
         try resolveInputs(of: &object)
+        StreamTasks(self).catchUp(inputsOf: object)
         if object.kind == .sink, object.table == nil { object.mayCopyInput = !SinkInput.hasUniqueKey(object, self) }
         let failed = self.object(object.name).flatMap { $0.staysUntilReplaced ? $0 : nil }
         defer { if let failed { state.withLock { $0.objects[failed.name] = $0.objects[failed.name] ?? failed } } }
@@ -98,6 +99,7 @@ extension StreamHost {
 
     /// Remembers it, shows it and starts what runs by itself.
     func finish(_ made: Made) throws(LeibrixError) {
+        if made.object.query != nil { StreamTasks(self).catchUp([made.object]) }
         do throws(LeibrixError) {
             if let error = StreamMemory(self).stopReason(made.object) { throw error }
             try publish(made.object)
@@ -228,7 +230,7 @@ extension StreamHost {
             if let output = state.outputs[object.name] {
                 let view = StreamView(
                     columns, output.buffer, position: object.createdAt, versions: versions, lists: readers,
-                    account: output.account)
+                    account: output.account, waitMS: configuration.viewWaitMS)
                 output.view = view
                 state.views[object.name] = view
             }
@@ -247,28 +249,30 @@ extension StreamHost {
     func makeStream(
         _ name: String, _ query: Query, _ options: StreamOptions, _ library: EngineFunctions, lateName: String? = nil, from position: Int64
     ) throws(LeibrixError) {
-        var onLate: ((borrowing StreamRows) -> Void)?
+        var late: StreamOutput?
         if let lateName {
             guard let columns = lateColumns(query) else {
                 throw LeibrixError(.streamNotSupported, "LATE DATA TO needs a query over one source or stream", hint: "Leave the clause out.")
             }
-            onLate = capture(addOutput(lateName, columns, from: position))
+            late = addOutput(lateName, columns, from: position)
         }
         do throws(LeibrixError) {
-            try engine.createStream(name, query, options, library: library, late: lateName, onLate: onLate)
+            try engine.createStream(name, query, options, library: library, late: lateName, onLate: late.map(capture))
         } catch {
             if let lateName { _ = removeOutput(lateName) }
             throw error
         }
         if engine.goesByClock(name) { state.withLock { _ = $0.timed.insert(name) } }
         let columns = try engine.columns(of: name)
-        _ = try engine.subscribe(name, capture(addOutput(name, columns, from: position)))
+        let output = addOutput(name, columns, from: position)
+        _ = try engine.subscribe(name, capture(output))
+        for output in [output, late].compactMap(\.self) { engine.addOutput(output, of: name) }
     }
 
     private func addOutput(_ name: String, _ columns: [DataType.Field], from position: Int64) -> StreamOutput {
         let durable = state.withLock { $0.durable }
         let buffer = OutputBuffer(columns, from: position, durable: durable, retainedRowsMax: StreamHostLimits.retainedRowsMax)
-        let output = StreamOutput(buffer)
+        let output = StreamOutput(buffer, touched)
         output.account = engine.budget.account(of: name)
         state.withLock { state in
             state.buffers[name] = buffer

@@ -6,7 +6,8 @@ internal import Synchronization
 internal import WriteAheadLog
 
 extension StreamHost {
-    /// Gives rows to a source. When it returns they are durable, and every view has what follows from them. Returns their
+    /// Gives rows to a source. When it returns they are durable, and every view shows what follows from them; a slow
+    /// stream may still be working on them, and its view's readers wait for that. Returns their
     /// position, the epoch of the rows they make. Blocks: not on an event loop.
     ///
     /// `position` is the producer's own, kept with the rows. Throws `streamUndefined`, `streamSchema`, and what the log throws.
@@ -21,6 +22,7 @@ extension StreamHost {
             throw LeibrixError(.streamRejected, "a sink is too far behind", hint: "leibrix.sinks shows its backlog.")
         }
         try waitForSinks(mayReject: true)
+        try StreamTasks(self).waitForRoom(source, isConnector: !position.isEmpty)
         try lookups.requireBacklog(atMost: StreamHostLimits.lookupBacklogRowsMax)
         let screen = SourceScreen(self, object)
         let batches = try screen.admit(batches.filter { $0.rowCount > 0 }, isFromConnector: !position.isEmpty)
@@ -48,6 +50,7 @@ extension StreamHost {
     ) throws(LeibrixError) -> (number: Int64, end: LSN?) {
         var payload = payload
         let made = try recorded(&payload, kind, urgency: urgency, checking: nil, body)
+        made.touched.tickets?.wait()
         return (made.number, made.end)
     }
 
@@ -58,6 +61,8 @@ extension StreamHost {
         _ body: () throws(LeibrixError) -> Void
     ) throws(LeibrixError) -> (number: Int64, end: LSN?, touched: TouchedOutputs) {
         var room = try admitted(payload.count)
+        // Ticks go to all streams, and must not queue behind the slowest.
+        let waiting: TaskScheduler.Waiting = kind == InputRecord.tickKind ? .ifFirst : .always
         let result = order.withLock { _ -> Result<(Int64, LSN?, TouchedOutputs), LeibrixError> in
             do throws(LeibrixError) {
                 try check?()
@@ -66,7 +71,7 @@ extension StreamHost {
                 if log != nil { for index in 0..<8 { payload[index] = UInt8(truncatingIfNeeded: micros >> (Int64(index) * 8)) } }
                 if state.withLock({ $0.asksLookups }) {
                     let end = try toldFirst(number, micros, payload, kind, urgency, body)
-                    return .success((number, end, touched.take(number)))
+                    return .success((number, end, touched.take(number, tasks.scheduler?.end(waiting: waiting))))
                 }
                 var end: LSN?
                 if let log, let admission = room.take() {
@@ -74,14 +79,18 @@ extension StreamHost {
                 }
                 enter(number, micros, end)
                 try body()
-                return .success((number, end, touched.take(number)))
-            } catch { return .failure(error) }
+                return .success((number, end, touched.take(number, tasks.scheduler?.end(waiting: waiting))))
+            } catch {
+                _ = tasks.scheduler?.end(waiting: .never)
+                return .failure(error)
+            }
         }
         return try result.get()
     }
 
     private func enter(_ number: Int64, _ micros: Int64, _ end: LSN?) {
         moment.enter(number, micros: micros)
+        tasks.scheduler?.begin(record: number, micros: micros)
         state.withLock { state in
             state.position = number
             if let end { state.logEnd = end }
@@ -131,6 +140,7 @@ extension StreamHost {
     @inline(__always)
     private func pushAtOnce(_ port: SourcePort, _ push: (SourceHandle) -> Void) throws(LeibrixError) -> Int64 {
         try waitForSinks(mayReject: true)
+        if tasks.scheduler?.isFull(for: port.name) == true { try StreamTasks(self).waitForRoom(port.name) }
         var number: Int64 = -1
         var made = TouchedOutputs()
         order.withLock { _ in
@@ -141,11 +151,12 @@ extension StreamHost {
                 return state.asksLookups
             }
             moment.enter(number, micros: moment.next(by: configuration.clock))
+            tasks.scheduler?.begin(record: number, micros: moment.micros)
             if checkpointStore != nil { countRecord() }
             push(handle)
             // There is no log that wants the answers.
             if asksLookups { _ = lookups.take() }
-            made = touched.take(number)
+            made = touched.take(number, tasks.scheduler?.end(waiting: .always))
         }
         guard number >= 0 else { throw port.undefined }
         show(number, made)
@@ -184,7 +195,7 @@ extension StreamHost {
             state.durable = max(state.durable, number)
             return !state.sinks.isEmpty
         }
-        made.forEach { $0.becameDurable(number) }
+        made.becameDurable(number)
         if hasSinks { wakeSinks() }
     }
 
@@ -240,6 +251,7 @@ extension StreamHost {
     func capture(_ output: StreamOutput) -> (borrowing StreamRows) -> Void {
         let (moment, touched) = (moment, touched)
         return { rows in
+            if let record = output.deferredRecord { return output.append(deferred: rows, position: record) }
             output.append(rows, position: moment.position)
             touched.add(output)
         }
@@ -281,6 +293,7 @@ extension StreamHost {
         guard epoch <= last else {
             throw LeibrixError(.streamRejected, "epoch \(epoch) has not been: the last is \(last)", hint: "Leave AS OF EPOCH out.")
         }
+        try buffer.requireBacklog(through: epoch, milliseconds: configuration.viewWaitMS)
         guard let cursor = buffer.cursor(after: epoch) else {
             throw LeibrixError(
                 .streamRejected, "rows of \"\(name)\" behind epoch \(epoch) are gone",

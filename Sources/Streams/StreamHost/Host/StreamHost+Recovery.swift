@@ -53,7 +53,10 @@ extension StreamHost {
     func restoreAll(_ objects: [StreamObject], _ directory: String, from first: Int64 = 0) throws(LeibrixError) {
         try configuration.disk.createDirectory(directory)
         try configuration.disk.createDirectory(directory + "/host")
-        let checkpoints = try CheckpointStore(directory: directory + "/checkpoints", keep: StreamHostLimits.checkpointsKept, disk: configuration.disk) { _ in }
+        let checkpoints = try CheckpointStore(
+            directory: directory + "/checkpoints", keep: StreamHostLimits.checkpointsKept, disk: configuration.disk,
+            writesPatches: configuration.hasIncrementalCheckpoints
+        ) { _ in }
         checkpointStore = checkpoints
         let records = try checkpointRecords(directory)
         state.withLock { $0.checkpoints = records }
@@ -129,6 +132,7 @@ extension StreamHost {
         let fresh = StreamEngine(clock: moment.clock, cores: configuration.cores, usesJIT: configuration.usesJIT)
         fresh.library = functions
         fresh.budget.bytesMax = engine.budget.bytesMax
+        fresh.schedule(by: tasks.scheduler)
         engine = fresh
         state.withLock { state in
             var fresh = State()
@@ -150,8 +154,8 @@ extension StreamHost {
         restored.position = Int64(try engine.source(Self.logSource).offset)
         restored.log = LSN(rawValue: record.logEnd)
         restored.objects = known
-        (restored.skips, restored.through) = try loadRows(try Files.read("\(directory)/host/\(record.number).rows"))
-        restored.through = max(restored.through, restored.position)
+        let rows = try RowCheckpoints(self, directory: directory).load(record.number)
+        (restored.skips, restored.through) = (rows.skips, max(rows.through, restored.position))
         let position = restored.position
         let following = record.following
         state.withLock { state in

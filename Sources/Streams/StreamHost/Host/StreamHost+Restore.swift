@@ -78,6 +78,7 @@ extension StreamHost {
     /// Steps 2 and 3, between two records.
     private func goBack(to record: CheckpointRecord, _ store: CheckpointStore, _ directory: String) throws(LeibrixError) -> Int64 {
         let (now, end) = state.withLock { ($0.position, $0.logEnd) }
+        engine.drainLanes()
         try settle(now, log == nil ? nil : end)
         let known = objects
         let voided = state.withLock { $0.voided }

@@ -22,9 +22,10 @@ extension StreamHost {
             name: object.name, kind: kind, options: object.options, format: object.format, columns: object.columns)
         spec.eventTime = object.eventTime?.column
         let runner = try configuration.connectors.makeSource(spec, context)
-        guard runner.settings.alignmentGroup == nil || object.eventTime != nil else {
+        guard runner.settings.alignmentGroup == nil || object.eventTime != nil && object.eventTime?.key == nil else {
             throw LeibrixError(
-                .streamNoEventTime, "option \"alignment_group\" needs a watermark", hint: "Write WATERMARK FOR column among the columns.")
+                .streamNoEventTime, "option \"alignment_group\" needs a watermark for the whole source",
+                hint: "Write WATERMARK FOR column among the columns, and leave watermark_key out.")
         }
         return runner
     }

@@ -18,9 +18,10 @@ extension StreamHost {
             }
             let columns = buffer.columns.map { DataType.Field($0.name, $0.type.carried) }
             let changes = engine.changes(of: name) ?? .append
-            let (writer, access) = try writer(object, columns, changes)
+            let (writer, access, pacing) = try writer(object, columns, changes)
             let runner = SinkRunner(
-                object.name, writer, buffer, createdAt: object.createdAt, clock: configuration.clock, access: access)
+                object.name, writer, buffer, createdAt: object.createdAt, clock: configuration.clock, access: access,
+                pacing: pacing)
             runner.setPaused(object.isPaused)
             runner.setCheck(rightsCheck(of: object.name))
             state.withLock { $0.sinks[object.name] = runner }
@@ -34,7 +35,7 @@ extension StreamHost {
     package func runStatementsOfSinks(by target: any SinkStatements) { sinkStatements.withLock { $0.target = target } }
 
     private func writer(_ object: StreamObject, _ columns: [DataType.Field], _ changes: RowChanges)
-        throws(LeibrixError) -> (any SinkWriter, ConnectorAccess)
+        throws(LeibrixError) -> (any SinkWriter, ConnectorAccess, SinkPacing)
     {
         if let table = object.table {
             guard let tables else { throw LeibrixError(.notSupported, "this host has no tables", hint: "Write into files.") }
@@ -42,7 +43,7 @@ extension StreamHost {
                 tables, table: table, columns: columns, mark: Self.mark(of: object), statements: sinkStatements.withLock { $0 }, fault: configuration.fault)
             if !isRecovering { try writer.check(retracts: changes == .retract) }
             writer.input = SinkInput(object, changes, self)
-            return (writer, ConnectorAccess())
+            return (writer, ConnectorAccess(), SinkPacing())
         }
         var context = ConnectorContext()
         context.hasCheckpoints = true
@@ -59,12 +60,12 @@ extension StreamHost {
             let writer = TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
             writer.origin = (spec, context)
             if !sink.key.isEmpty { writer.input = SinkInput(object, changes, self) }
-            return (writer, access)
+            return (writer, access, try configuration.connectors.makePacing(spec, context))
         }
         let sink = try configuration.connectors.makeSink(spec, context)
         let writer = ConnectorWriter(
             sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
-        return (writer, access)
+        return (writer, access, try configuration.connectors.makePacing(spec, context))
     }
 
     func startSink(_ object: StreamObject) {

@@ -161,7 +161,8 @@ extension StreamHost {
     private var checkpointsTable: SystemTable {
         let columns: [DataType.Field] = [
             .init("checkpoint", .bigInt), .init("epoch", .bigInt), .init("state", .varchar), .init("bytes", .bigInt), .init("duration_ms", .double),
-            .init("created_at", .timestampTZ), .init("error", .varchar),
+            .init("created_at", .timestampTZ), .init("error", .varchar), .init("written_bytes", .bigInt),
+            .init("full_bytes", .bigInt),
         ]
         return table("checkpoints", columns) { host throws(LeibrixError) in
             let (records, error, damaged) = host.state.withLock { ($0.checkpoints, $0.checkpointError, $0.damaged) }
@@ -170,9 +171,10 @@ extension StreamHost {
                 return [
                     .integer(Int64(record.number)), .integer(record.position), fault == nil ? "COMPLETE" : "DAMAGED", .integer(Int64(record.bytes)),
                     .double(Double(record.durationMicros) / 1_000), .timestampTZ(record.createdMicros), .optional(fault),
+                    .optional(record.writtenBytes.map { Int64($0) }), .optional(record.fullBytes.map { Int64($0) }),
                 ]
             }
-            if let error { rows.append([.null, .null, "FAILED", .null, .null, .null, .string(error)]) }
+            if let error { rows.append([.null, .null, "FAILED", .null, .null, .null, .string(error), .null, .null]) }
             return rows
         }
     }
@@ -182,7 +184,7 @@ extension StreamHost {
             .init("stream", .varchar), .init("position", .bigInt), .init("operator", .varchar), .init("rows_in", .bigInt), .init("emitted", .bigInt),
             .init("filtered", .bigInt), .init("late", .bigInt), .init("buffered", .bigInt), .init("rows_out", .bigInt), .init("failed", .bigInt),
             .init("last_error", .varchar), .init("state_bytes", .bigInt), .init("state_keys", .bigInt), .init("dropped", .bigInt),
-            .init("busy_ms", .double),
+            .init("busy_ms", .double), .init("overruns", .bigInt), .init("backlog_rows", .bigInt),
         ]
         return table("operators", columns) { host throws(LeibrixError) in
             let report = host.engine.report
@@ -193,6 +195,7 @@ extension StreamHost {
                 let counts = [made.rowsIn, made.emitted, made.filtered - made.dropped, made.late, made.buffered, made.rowsOut, made.failed]
                 return [.string(shown), .integer(Int64(made.position)), .string(made.kind)] + counts.map { .integer(Int64($0)) }
                     + [.optional(made.lastError), .integer(Int64(made.stateBytes)), .integer(Int64(made.stateKeys)), .integer(Int64(made.dropped)), .double(Double(made.busyMicros) / 1_000)]
+                    + [made.overruns, made.backlogRows].map { Value.integer(Int64($0)) }
             }
         }
     }

@@ -11,6 +11,7 @@
 public import Base
 public import Catalog
 package import Confinement
+internal import CheckpointSegments
 public import ControlStore
 public import DuckDBKit
 public import Columnar
@@ -41,6 +42,12 @@ public struct StreamHostConfiguration: Sendable {
     public var allocatesLogLate = false
     /// Whether large batches are logged with `PackedIntegers`, which releases before 0.3 cannot read.
     public var packsLog = true
+    /// Whether checkpoints write patches, which 0.3 cannot read.
+    public var hasIncrementalCheckpoints = true
+    /// How long a stream may work on a record before it yields; 0: it never does.
+    public var timeSliceMS = 0
+    /// Times the streams; tests have their own.
+    package var taskClock: Clock = .system
     /// Connectors that CREATE SOURCE may name.
     public var connectors = ConnectorRegistry()
     /// Formats that files may have beside JSON and CSV, by name in lower case.
@@ -90,6 +97,8 @@ public final class StreamHost: @unchecked Sendable {
         var logEnd = LSN.zero
         var checkpoints: [CheckpointRecord] = []
         var checkpointError: String?
+        /// What the last checkpoint has of views and buffers, if the next may build on it.
+        var rowSegments: SegmentIndex?
         /// What was wrong with checkpoints that a start passed over, by number.
         var damaged: [Int: String] = [:]
         /// Epochs that RESTORE took back, in their order.
@@ -155,6 +164,7 @@ public final class StreamHost: @unchecked Sendable {
     let background = BlockingPool(name: "stream-tasks", threads: 1)
     let isTicking = Atomic<Bool>(false)
     let memoryWork = StreamMemory.Work()
+    let tasks: StreamTasks.Shared
 
     /// Opens the directory, makes again what CREATE made, goes on from the newest whole checkpoint and tells the engine the
     /// records behind it. Blocks. `database` parses queries and evaluates what the engine has no instructions for.
@@ -172,6 +182,8 @@ public final class StreamHost: @unchecked Sendable {
         functions = EngineFunctions(database, refusals)
         let first = StreamEngine(clock: moment.clock, cores: configuration.cores, usesJIT: configuration.usesJIT)
         first.library = functions
+        tasks = StreamTasks.Shared(configuration)
+        first.schedule(by: tasks.scheduler)
         currentEngine = Lock(first)
         if !isWaiting { try open() }
     }
@@ -251,6 +263,7 @@ public final class StreamHost: @unchecked Sendable {
         }
         guard isFirst else { return }
         closeFollower()
+        StreamTasks(self).catchUp()
         try? SinkProgress(self).requireCaughtUp()
         _ = try? defining(checkpointAlone)
         closeSinks()

@@ -52,6 +52,7 @@ struct StreamResumption {
         for view in views where view.versions != nil { view.supersede() }
         defer { for view in views { view.supersede() } }
         do throws(LeibrixError) {
+            host.engine.drainLanes()
             try host.settle(position, logEnd)
             host.closeReaders()
             host.startAgain(keepingObjects: true)

@@ -31,6 +31,10 @@ public enum StreamHostLimits {
     static let expiryTicks = 20
     /// Between two checkpoints, when something has changed.
     public static let checkpointMS = 10_000
+    /// How long a periodic checkpoint waits for a moment at which no stream has a backlog.
+    static let checkpointDelayMS = 60_000
+    /// How long a view that is dropped may work off its backlog for the statements that still read it.
+    static let retiringViewMS = 500
     /// How long CHECKPOINT, CREATE SINK and DROP SINK wait for a sink, and for how many failures of it at most.
     static let sinkWaitMS = 60_000
     static let sinkRetriesAwaited = 3

@@ -18,6 +18,12 @@ final class OutputBuffer: Sendable {
         var durableEnd = 0
         /// Rows of records up to this position may be read.
         var durable: Int64 = 0
+        /// The log is durable up to here. While the stream has a backlog, it has made the rows of records up to
+        /// `complete` only, and has those up to `expected` to make, unless it is abandoned.
+        var offered: Int64 = 0
+        var complete = Int64.max
+        var expected: Int64 = 0
+        var isAbandoned = false
         /// The position of the last row that was given up, or what was before this buffer began.
         var lostThrough: Int64
         /// Readers that must not lose anything, by number: the next row they want.
@@ -122,8 +128,9 @@ final class OutputBuffer: Sendable {
     /// Rows made by records up to `position` are durable: readers may go on.
     func advance(_ position: Int64) {
         let waiters = state.withLock { state -> [CheckedContinuation<Void, Never>] in
-            guard position > state.durable else { return [] }
-            state.durable = position
+            state.offered = max(state.offered, position)
+            guard min(state.offered, state.complete) > state.durable else { return [] }
+            state.durable = min(state.offered, state.complete)
             let before = state.durableEnd
             settle(&state)
             guard !state.waiters.isEmpty, state.durableEnd > before else { return [] }
@@ -323,6 +330,11 @@ final class OutputBuffer: Sendable {
     /// More of it, each row with the position and weight it had.
     func load(_ batch: Batch, position: (Int) -> Int64, weight: (Int) -> Int) {
         state.withLock { state in
+            // Pages are cut as they were, so that the next checkpoint finds them unchanged.
+            if state.pages.isEmpty, batch.rowCount > StreamHostLimits.firstPageRows {
+                let second = StreamHostLimits.firstPageRows * 4
+                state.spare = RowPage(types, capacity: batch.rowCount > second ? StreamHostLimits.pageRows : second)
+            }
             var done = 0
             while done < batch.rowCount {
                 let taken = room(&state).append(batch, from: done, epoch: position, weight: weight)

@@ -1,3 +1,4 @@
+internal import Platform
 internal import StreamEngine
 
 /// What takes a stream's rows from the engine: their buffer, and the view that is made of them.
@@ -11,7 +12,15 @@ final class StreamOutput: @unchecked Sendable {
     /// Of the stream. Set between two records.
     var account: StateAccount?
 
-    init(_ buffer: OutputBuffer) { self.buffer = buffer }
+    var deferredRecord: Int64?
+    private let touched: TouchedList
+
+    init(_ buffer: OutputBuffer, _ touched: TouchedList) { (self.buffer, self.touched) = (buffer, touched) }
+
+    /// On a lane's thread, which may still be in a turn when the stream is dropped.
+    func append(deferred rows: borrowing StreamRows, position: Int64) {
+        if !buffer.state.withLock({ $0.isAbandoned }) { append(rows, position: position) }
+    }
 
     func append(_ rows: borrowing StreamRows, position: Int64) {
         if account?.isStopped == true { return }
@@ -27,6 +36,26 @@ final class StreamOutput: @unchecked Sendable {
     }
 }
 
+extension StreamOutput: TaskOutput {
+    func limit(to record: Int64?) { buffer.state.withLock { $0.complete = record ?? .max } }
+
+    func expect(_ record: Int64) {
+        buffer.state.withLock { $0.expected = record }
+        touched.add(self)
+    }
+
+    func complete(_ record: Int64) {
+        guard buffer.state.withLock({ $0.complete < record }) else { return }
+        if account?.isStopped == true { buffer.dropRows(of: record) }
+        buffer.state.withLock { $0.complete = max($0.complete, record) }
+    }
+
+    /// The buffer remembers how far the log is durable.
+    func publish() { becameDurable(0) }
+
+    func abandon() { buffer.state.withLock { $0.isAbandoned = true } }
+}
+
 /// The streams that got rows and were not asked for since. Guarded by the host's order.
 final class TouchedList: @unchecked Sendable {
     private var outputs = TouchedOutputs()
@@ -38,8 +67,9 @@ final class TouchedList: @unchecked Sendable {
     }
 
     /// All of them; none are left. A stream that was stopped during the record shows no part of it.
-    func take(_ record: Int64) -> TouchedOutputs {
-        let taken = outputs
+    func take(_ record: Int64, _ tickets: TaskScheduler.Tickets? = nil) -> TouchedOutputs {
+        var taken = outputs
+        taken.tickets = tickets
         // swift-format-ignore: ReplaceForEachWithForLoop
         taken.forEach { output in
             output.isTouched = false
@@ -57,8 +87,19 @@ struct TouchedOutputs {
     private var third: StreamOutput?
     private var fourth: StreamOutput?
     private var others: [StreamOutput] = []
+    /// Set if some of them have yielded.
+    var tickets: TaskScheduler.Tickets?
 
     init() {}
+
+    /// Shows their rows: at once, and those of streams that have yielded when they are made. No lock is held.
+    @inline(__always)
+    func becameDurable(_ number: Int64) {
+        forEach { $0.becameDurable(number) }
+        guard let tickets else { return }
+        tickets.wait()
+        forEach { $0.becameDurable(number) }
+    }
 
     mutating func add(_ output: StreamOutput) {
         if first == nil {

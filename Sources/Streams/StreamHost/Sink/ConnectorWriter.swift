@@ -13,6 +13,12 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
     private let disk: any Disk
     private let fault: @Sendable (String) -> Void
 
+    /// The last epoch that was decided, and the last whose commit has succeeded.
+    private var decided: (position: Int64, token: String)?
+    private var shown: Int64?
+    /// Set from the start of a write until it has succeeded.
+    private var hasFailed = false
+
     /// `path` is of the file that keeps the position; nil where nothing survives.
     init(_ sink: ConnectedSink, types: [DataType], path: String?, disk: any Disk, fault: @escaping @Sendable (String) -> Void) {
         self.sink = sink
@@ -23,19 +29,37 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
     }
 
     func open() throws(LeibrixError) -> Int64? {
-        guard let path, Files.exists(path) else {
-            try sink.restore(0, nil)
-            return nil
-        }
+        try readDecision()
+        try sink.restore(Int(decided?.position ?? 0), decided?.token)
+        shown = decided?.position
+        return decided?.position
+    }
+
+    private func readDecision() throws(LeibrixError) {
+        guard let path, Files.exists(path) else { return }
         let json = try JSON.parse(utf8: try Files.read(path))
         guard let position = json["position"]?.integer, let token = json["token"]?.string else {
             throw LeibrixError(.streamStateCorrupt, "how far a sink is cannot be read", detail: path, hint: "Drop the sink and make it again.")
         }
-        try sink.restore(Int(position), token)
-        return position
+        decided = (position, token)
     }
 
-    func write(_ entries: [OutputEntry], through position: Int64) throws(LeibrixError) {
+    /// Takes back or completes what a failed write has left, so that its retry writes no row twice.
+    private func recover() throws(LeibrixError) {
+        try readDecision()
+        if decided?.position == shown { return try sink.reopen(after: Int(shown ?? 0), decided?.token) }
+        sink.close()
+        _ = try open()
+    }
+
+    func write(_ given: [OutputEntry], through position: Int64) throws(LeibrixError) {
+        if hasFailed { try recover() }
+        let entries = given.compactMap { entry -> OutputEntry? in
+            let left = entry.rows.drop { entry.page.epoch($0) <= decided?.position ?? .min }
+            return left.isEmpty ? nil : left == entry.rows ? entry : OutputEntry(entry.page, left)
+        }
+        hasFailed = !entries.isEmpty
+        if entries.isEmpty { return }
         let batches = entries.compactMap { $0.batch.withDecimals(types) }
         guard batches.count == entries.count else { throw .notStreamed }
         for (batch, entry) in zip(batches, entries) { try sink.write(batch, weights: entry.weights) }
@@ -46,8 +70,10 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
             let json: JSON = ["position": .integer(position), "token": .string(token)]
             try disk.replaceFile(path, with: Array(json.text().utf8))
         }
+        decided = (position, token)
         fault("sink-decided")
         try sink.commit(Int(position), token)
+        (shown, hasFailed) = (position, false)
     }
 
     var preferredRows: Int? { path == nil ? nil : sink.preferredRows }

@@ -17,7 +17,8 @@ struct SinkProgress {
         let before = sinks.mapValues(\.failureCount)
         let late = wait(for: position, milliseconds: StreamHostLimits.sinkWaitMS) { name, sink in
             let retries = isClosed ? 0 : StreamHostLimits.sinkRetriesAwaited
-            return sink.isInOutage
+            // The last checkpoint saves the backlog of a sink with a rate limit.
+            return sink.isInOutage || isClosed && sink.hasRateLimit && host.log != nil
                 || sink.status.error != nil && sink.failureCount - before[name, default: 0] >= retries
         }
         guard let (name, sink) = late.min(by: { $0.key < $1.key }) else { return }
@@ -56,7 +57,9 @@ struct SinkProgress {
     /// Before DROP. Sinks that read the object go with it only by `cascade`.
     func drain(beforeDropping name: String, cascade: Bool) {
         guard let object = host.object(name) else { return }
-        drain((cascade ? ViewMaintenance(host).withReaders([object]) : [object]).map(\.name))
+        let dropped = cascade ? ViewMaintenance(host).withReaders([object]) : [object]
+        StreamTasks(host).catchUp(dropped.filter { $0.kind == .sink }, milliseconds: StreamHostLimits.sinkWaitMS)
+        drain(dropped.map(\.name))
     }
 
     /// A sink that is paused or has lost its place has no end that a push could wait for.

@@ -9,6 +9,7 @@ final class SinkRunner: Sendable {
     private struct State {
         var status = SinkStatus()
         var cursor: Int
+        var pacing: SinkPacing
         var isOpen = false
         var isScheduled = false
         var isStopped = false
@@ -49,7 +50,7 @@ final class SinkRunner: Sendable {
     /// Rows behind `createdAt` are its.
     init(
         _ name: String, _ writer: any SinkWriter, _ buffer: OutputBuffer, createdAt: Int64, clock: Clock,
-        access: ConnectorAccess = ConnectorAccess()
+        access: ConnectorAccess = ConnectorAccess(), pacing: SinkPacing = SinkPacing()
     ) {
         self.access = access
         self.writer = writer
@@ -59,24 +60,32 @@ final class SinkRunner: Sendable {
         let cursor = buffer.cursor(after: createdAt) ?? buffer.end
         hold = buffer.hold(cursor)
         pool = BlockingPool(name: "sink", threads: 1)
-        state = Lock(State(cursor: cursor))
+        state = Lock(State(cursor: cursor, pacing: pacing))
     }
 
     var status: SinkStatus {
         var status = state.withLock { $0.status }
-        if isPaused { status.state = "PAUSED" }
+        if isPaused { status.state = state.withLock { $0.pacing.hasGivenUp && !$0.isPaused } ? "FAILED" : "PAUSED" }
         if let denial = state.withLock({ $0.denial }) { (status.state, status.error) = ("STOPPED", denial.message) }
         return status
     }
 
     /// A paused sink keeps its hold on the buffer, so checkpoints save its backlog and need not wait for it.
-    var isPaused: Bool { state.withLock { $0.isPaused || $0.denial != nil } }
+    /// One that has used up its retries waits in the same way.
+    var isPaused: Bool { state.withLock { $0.isPaused || $0.denial != nil || $0.pacing.hasGivenUp } }
+    var hasRateLimit: Bool { state.withLock { $0.pacing.hasRateLimit } }
     var isRefused: Bool { state.withLock { $0.isRefused } }
     /// Failures in a row.
     var failureCount: Int { state.withLock { $0.failures } }
     var backlogRows: Int { buffer.end - state.withLock { $0.cursor } }
 
-    func setPaused(_ isPaused: Bool) { state.withLock { $0.isPaused = isPaused } }
+    /// Resuming closes the circuit breaker, and counts retries from the start.
+    func setPaused(_ isPaused: Bool) {
+        state.withLock { state in
+            state.isPaused = isPaused
+            if !isPaused { state.pacing.succeeded() }
+        }
+    }
 
     func setCheck(_ check: @escaping StreamRights.Check) { state.withLock { $0.check = check } }
 
@@ -110,7 +119,7 @@ final class SinkRunner: Sendable {
 
     private func writeCollected() {
         guard state.withLock({ $0.isOpen && !$0.isPaused }) else { return }
-        do throws(LeibrixError) { _ = try step() } catch { Log.warning("streams.sink", .text("error", error.message)) }
+        do throws(LeibrixError) { _ = try step(isPaced: false) } catch { Log.warning("streams.sink", .text("error", error.message)) }
     }
 
     /// Throws while the tenant lacks the sink's places. A target in another system is disconnected meanwhile.
@@ -132,11 +141,13 @@ final class SinkRunner: Sendable {
         let end = writer.batching == nil ? 0 : buffer.end
         let isWanted = state.withLock { state -> Bool in
             if state.isStopped || state.isScheduled || state.isPaused && state.isOpen { return false }
-            if state.status.error != nil, now &- state.failedNanos < Self.retryNanos { return false }
+            guard state.pacing.mayWrite(now: now) else { return false }
+            let backsOff = state.failures > 0 && !state.pacing.hasRetryPolicy
+            if backsOff, now &- state.failedNanos < Self.retryNanos { return false }
             if let batching = writer.batching {
                 if now < state.dueNanos, end - state.cursor < batching.rowsMax { return false }
                 let backoff = Self.retryNanos << min(state.failures - 1, 4)
-                if state.failures > 0, now &- state.failedNanos < backoff { return false }
+                if backsOff, now &- state.failedNanos < backoff { return false }
             }
             state.isScheduled = true
             return true
@@ -156,30 +167,39 @@ final class SinkRunner: Sendable {
         return buffer.end - cursor >= (cursor < flushEnd ? 1 : writer.preferredRows ?? 1)
     }
 
+    private var mayWrite: Bool {
+        let now = clock.monotonicNanos()
+        return state.withLock { !$0.isStopped && $0.pacing.mayWrite(now: now) }
+    }
+
     private func work() {
         do throws(LeibrixError) {
             try checkAccess()
             try open()
             _ = isAllowed()
-            while hasRowsDue, !state.withLock({ $0.isStopped }), try step() {}
+            while hasRowsDue, mayWrite, try step() {}
             state.withLock { state in
                 state.isScheduled = false
                 state.status.error = nil
                 (state.failures, state.isUnresponsive) = (0, false)
                 state.status.state = "RUNNING"
+                state.pacing.succeeded()
             }
             // Rows that came between the last look and here.
             if hasRowsDue { wake() }
         } catch {
             // A refusal lasts until somebody acts, and is logged once.
             if !isRefused || status.error == nil { Log.warning("streams.sink", .text("error", error.message)) }
+            let chance = Double(Random.integer(UInt16.self)) / Double(UInt16.max)
             state.withLock { state in
                 state.isScheduled = false
                 state.failedNanos = clock.monotonicNanos()
                 state.failures += 1
                 state.failure = error
                 state.status.error = error.description
-                state.status.state = state.isRefused ? "STOPPED" : "RETRYING"
+                if !state.isRefused { state.pacing.failed(now: state.failedNanos, chance: chance) }
+                state.status.state =
+                    state.isRefused ? "STOPPED" : state.pacing.isBreakerOpen ? "CIRCUIT OPEN" : "RETRYING"
             }
         }
     }
@@ -201,11 +221,12 @@ final class SinkRunner: Sendable {
     }
 
     /// Writes what is there, up to a bound; false when there was nothing.
-    private func step() throws(LeibrixError) -> Bool {
+    private func step(isPaced: Bool = true) throws(LeibrixError) -> Bool {
         let (cursor, written) = state.withLock { ($0.cursor, $0.status.position) }
         // A replay makes rows again that are written already.
         let rowsMax = writer.batching?.rowsMax ?? writer.preferredRows ?? Self.rowsMax
-        let (entries, next) = buffer.take(cursor, after: written, rowsMax: rowsMax)
+        let allowed = isPaced ? state.withLock { $0.pacing }.rowsMax(intervalMS: writer.batching?.intervalMS ?? 0) : nil
+        let (entries, next) = buffer.take(cursor, after: written, rowsMax: min(rowsMax, allowed ?? .max))
         guard next > cursor else { return false }
         guard let last = entries.last else {
             state.withLock { $0.cursor = next }
@@ -221,6 +242,7 @@ final class SinkRunner: Sendable {
             state.cursor = next
             state.status.position = last.position
             state.status.rows += rows
+            state.pacing.wrote(rows: rows, now: clock.monotonicNanos())
             state.status.notice = notice
             state.dueNanos = clock.monotonicNanos() + UInt64(writer.batching?.intervalMS ?? 0) * 1_000_000
         }

@@ -19,15 +19,16 @@ final class CommitClock: Sendable {
         }
     }
 
-    /// 0 before the first mark that is kept. O(log marks).
-    func commit(at position: Int64) -> UInt64 {
+    /// 0 before the first mark; an upper bound where the mark is no longer kept. O(log marks).
+    func commit(at position: Int64) -> (commit: UInt64, isExact: Bool) {
         marks.withLock { marks in
             var (low, high) = (0, marks.count)
             while low < high {
                 let middle = (low + high) / 2
                 if marks[middle].position <= position { low = middle + 1 } else { high = middle }
             }
-            return low == 0 ? 0 : marks[low - 1].commit
+            if low > 0 { return (marks[low - 1].commit, true) }
+            return marks.count < Self.marksMax ? (0, true) : (marks[0].commit, false)
         }
     }
 

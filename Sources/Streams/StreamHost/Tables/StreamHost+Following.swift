@@ -105,6 +105,7 @@ extension StreamHost {
     }
 
     func tell(_ record: ChangeRecord) throws(LeibrixError) -> (number: Int64, end: LSN?) {
+        try StreamTasks(self).waitForRoom(TaskScheduler.tables)
         // Who is being made is not made.
         if engine.budget.hasStopped, let object = objects.first(where: { $0.number == record.object }) {
             if let error = StreamMemory(self).stopReason(object) { throw error }

@@ -25,7 +25,10 @@ struct ViewHistory {
     /// Snapshots from here on can be read.
     private(set) var oldest: UInt64 = 0
 
-    mutating func add(_ entry: OutputEntry, _ commit: UInt64) {
+    mutating func add(_ entry: OutputEntry, _ clock: CommitClock) {
+        let (commit, isExact) = clock.commit(at: entry.position)
+        // The stream is so far behind that the commit of these rows is forgotten: they cannot be taken back.
+        guard isExact else { return begin(at: commit) }
         entries.append((commit, entry))
         rows += entry.batch.rowCount
         var gone = 0

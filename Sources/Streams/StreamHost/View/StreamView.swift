@@ -32,6 +32,8 @@ final class StreamView: LiveRelation {
     private let hold: Int
     private let account: StateAccount?
     private let rowBytes: Int
+    /// How long a statement waits for the stream's backlog.
+    private let waitMS: Int
     /// Charged for rows that wait in the buffer.
     private let expectedBytes = Atomic<Int>(0)
     private let isSuperseded = Atomic<Bool>(false)
@@ -42,8 +44,9 @@ final class StreamView: LiveRelation {
     /// A view of what leaves the buffer from a cursor on.
     init(
         _ columns: [DataType.Field], _ buffer: OutputBuffer, position: Int64, versions: ViewVersions? = nil,
-        lists: [Int: ListReader] = [:], account: StateAccount? = nil
+        lists: [Int: ListReader] = [:], account: StateAccount? = nil, waitMS: Int = StreamHostLimits.viewWaitMS
     ) {
+        self.waitMS = waitMS
         self.account = account
         rowBytes = columns.reduce(0) { $0 + $1.type.carried.physicalWidth }
         self.columns = columns.map { DataType.Field($0.name, $0.type.carried) }
@@ -101,7 +104,7 @@ final class StreamView: LiveRelation {
                 }
                 for entry in entries {
                     state.rows.change(entry.batch) { entry.weight($0) }
-                    if let versions { for part in entry.byRecord { state.history.add(part, versions.clock.commit(at: part.position)) } }
+                    if let versions { for part in entry.byRecord { state.history.add(part, versions.clock) } }
                 }
                 let bytes = state.rows.byteCount
                 account?.charge(bytes - state.chargedBytes - expectedBytes.exchange(0, ordering: .relaxed))
@@ -118,6 +121,17 @@ final class StreamView: LiveRelation {
         guard let versions else { return }
         let commit = versions.tables.snapshot
         if (try? versions.wait(commit)) != nil { state.withLock { $0.lastCommit = commit } }
+        _ = buffer.waitForBacklog(milliseconds: StreamHostLimits.retiringViewMS)
+    }
+
+    /// A stream that has yielded may be behind what was pushed before the statement.
+    private func awaitBacklog() throws(LeibrixError) {
+        guard buffer.state.withLock({ $0.expected > 0 }) else { return }
+        do throws(LeibrixError) { try buffer.requireBacklog(milliseconds: waitMS) } catch {
+            try requireCurrent()
+            throw error
+        }
+        advance()
     }
 
     /// Another view has taken its place, and it gets no more rows.
@@ -151,8 +165,10 @@ final class StreamView: LiveRelation {
             do throws(LeibrixError) { try versions.wait(commit) } catch {
                 guard let last = state.withLock({ $0.lastCommit }), commit <= last else { throw error }
             }
+            try awaitBacklog()
             layout = try locked { (state) throws(LeibrixError) in try self.layout(at: commit, &state) }
         } else {
+            try awaitBacklog()
             layout = try locked { (state) throws(LeibrixError) in try newest(&state) }
         }
         try requireCurrent()
@@ -236,6 +252,11 @@ final class StreamView: LiveRelation {
                 if number == 0, weight > 0 { rows.reserve(rows.distinctCount * (count - 1)) }
             }
         }
+        replace(rows, position: position)
+    }
+
+    /// Takes the rows of a checkpoint, after its buffer has.
+    func replace(_ rows: RowSet, position: Int64) {
         let end = buffer.end
         state.withLock { $0 = State(rows: rows, cursor: end, position: position) }
         buffer.move(hold, to: end)
