@@ -77,7 +77,7 @@ soak: build
 # The programs of Examples/, from a package of their own that has this one as a dependency.
 examples:
 	@scripts/setup
-	for name in Trades FraudDetection IoT; do $(SWIFT) run --package-path Examples --scratch-path .build $$name || exit 1; done
+	for name in Trades FraudDetection IoT CustomConnector; do $(SWIFT) run --package-path Examples --scratch-path .build $$name || exit 1; done
 
 # BINARY=PATH takes another build than the release, with leibrix-bench and libleibrix-c.so beside it.
 BINARY ?= .build/release/leibrix

@@ -9,5 +9,11 @@ let package = Package(
     dependencies: [.package(name: "Leibrix", path: "..")],
     targets: ["Trades", "FraudDetection", "IoT"].map { name in
         .executableTarget(name: name, dependencies: [.product(name: "Leibrix", package: "Leibrix")], path: "Sources/\(name)")
-    }
+    } + [
+        .executableTarget(
+            name: "CustomConnector",
+            dependencies: ["Leibrix", "ConnectorTestKit", "JournalConnector"].map {
+                .product(name: $0, package: "Leibrix")
+            })
+    ]
 )

@@ -56,6 +56,7 @@ import Testing
 
     @Test(arguments: [
         "stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output", "view_redefinition",
+        "stream_checkpoints",
     ])
     func streams(script: String) throws {
         let folder = TemporaryFolder("streams")

@@ -8,7 +8,7 @@ import Testing
 @Suite(.serialized) struct StreamCrashTests {
     static let points = [
         "sink-written", "sink-prepared", "sink-decided", "table-written", "table-committed", "checkpoint-begin", "checkpoint-engine",
-        "checkpoint-rows", "checkpoint-done",
+        "checkpoint-segments", "checkpoint-rows", "checkpoint-done",
     ]
 
     /// With them a sink writes by statements, and what the trigger writes must be there once, too.
