@@ -2,7 +2,9 @@
 import Testing
 
 @Suite struct LakeClientTests {
-    @Test(arguments: ["lake_formats", "text_files", "file_faults", "dataset_ddl", "quick_start", "clouds", "engines"])
+    @Test(arguments: [
+        "lake_formats", "text_files", "file_faults", "dataset_ddl", "quick_start", "clouds", "engines", "jdbc_source",
+    ])
     func script(name: String) throws {
         let folder = TemporaryFolder(name)
         let result = try CommandResult.run(
