@@ -32,6 +32,8 @@ auth_type = scram-sha-256
 auth_file = {folder}/users.txt
 pool_mode = transaction
 max_prepared_statements = 8
+ignore_startup_parameters = extra_float_digits
+admin_users = app
 server_check_delay = 0
 query_wait_timeout = 60
 """
@@ -201,6 +203,21 @@ with Server(program, f"{folder}/server") as server, pgbouncer(server.port) as po
             equal((value(other, "SHOW lock_timeout"), value(other, "SELECT n FROM scratch")), ("7s", 3))
             other.execute("DISCARD ALL", prepare=False)
             equal(refusal(client, "SELECT n FROM scratch").sqlstate, "42P01")
+
+    @checked
+    def altered():
+        """a statement whose columns have changed fails until PgBouncer reconnects"""
+        server.execute("CREATE TABLE widened AS SELECT 1 AS a")
+        with connect("one") as client:
+            equal(client.execute("SELECT * FROM widened").fetchall(), [(1,)])
+        server.execute("ALTER TABLE widened ADD COLUMN b int")
+        with connect("one") as client:
+            assert "cached plan must not change result type" in str(refusal(client, "SELECT * FROM widened"))
+        with connect("pgbouncer") as console:
+            console.execute("RECONNECT", prepare=False)
+            console.execute("WAIT_CLOSE", prepare=False)
+        with connect("one") as client:
+            equal(client.execute("SELECT * FROM widened").fetchall(), [(1, None)])
 
     @checked
     def refreshed():

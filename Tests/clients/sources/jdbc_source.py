@@ -65,7 +65,7 @@ def rows(sql):
     return server.execute(sql).fetchall()
 
 
-def load(name, table, options="refresh = 'manual'"):
+def load(name, table, options="fallback = false"):
     server.execute(f"CREATE DATASET {name} FROM {table} WITH ({options})")
     eventually(lambda: equal(loaded(name) in ("READY", "FAILED"), True), AssertionError)
 
@@ -127,7 +127,7 @@ with postgres() as (source, _), \
         """H2's tables and views are listed and imported, in lower case and with their types"""
         server.execute(f"CREATE CATALOG h2 WITH ({H2_OPTIONS})")
         equal([row[0] for row in rows("SHOW TABLES FROM h2")], ["sales.nothing", "sales.orders", "staff"])
-        report = rows("IMPORT DATASETS FROM h2 WITH (refresh = 'manual')")
+        report = rows("IMPORT DATASETS FROM h2")
         equal([row.count("CREATED") for row in report], [1, 1, 1])
         eventually(lambda: equal(rows("SELECT state FROM leibrix.datasets"), [("READY",)] * 3), AssertionError)
         equal(rows("SELECT count(*), max(placed)::text FROM sales.orders"), [(60, "2024-02-29")])
@@ -154,7 +154,7 @@ with postgres() as (source, _), \
         source.execute("CREATE TABLE thirds AS SELECT 1 AS id, 'x' AS kind, 2 / 3.0 AS share")
         load("thirds", "pg.thirds")
         assert_in('column "share" has more decimal places than DECIMAL(38, 10)', reason("thirds"))
-        load("ids", "pg.thirds", "columns = ['id'], where = 'kind = ''x''', refresh = 'manual'")
+        load("ids", "pg.thirds", "columns = ['id'], where = 'kind = ''x''', fallback = false")
         equal(rows("SELECT * FROM ids"), [(1,)])
         server.execute("ALTER CATALOG pg SET (allow_rounding = true)")
         server.execute("REFRESH DATASET thirds")
@@ -179,7 +179,7 @@ with postgres() as (source, _), \
         count = 2 * HEAP_MB * 100
         source.execute(f"""CREATE VIEW large AS SELECT n, DATE '2024-01-01' + n % 90 AS day, repeat(n::text, 2000) AS text
                            FROM generate_series(10001, {10000 + count}) n""")
-        load("large", "pg.large", "time_column = 'day', granularity = 'month', refresh = 'manual'")
+        load("large", "pg.large", "time_column = 'day', granularity = 'month', fallback = false")
         totals = "SELECT count(*), count(DISTINCT n), count(*) FILTER (WHERE text = repeat(n::text, 2000)) FROM large"
         equal(rows(totals), [(count,) * 3])
         equal(rows("SELECT count(*) FROM leibrix.epochs WHERE dataset = 'large' AND state = 'READY'"), [(3,)])
@@ -223,7 +223,7 @@ with postgres() as (source, _), \
         server.execute("ALTER TENANT acme SET (jdbc_drivers = ['postgresql'])")
         equal(refusal(acme, f"CREATE CATALOG h2 WITH ({H2_OPTIONS})").sqlstate, "42501")
         acme.execute(f"CREATE CATALOG pg WITH ({PG_OPTIONS})")
-        acme.execute("CREATE DATASET kinds FROM pg.kinds WITH (refresh = 'manual')")
+        acme.execute("CREATE DATASET kinds FROM pg.kinds")
         acme.execute("REFRESH DATASET kinds")
         acme.execute("CREATE DATASET slow FROM pg.slow")
         sleeping(1)
