@@ -359,8 +359,8 @@ with running:
         # This reads the source as text, as the log does.
         small.execute("VERIFY MIRROR bulk")
         equal(small.rows("SELECT count(*), sum(length(body)) FROM bulk"), source.rows("SELECT count(*), sum(length(body)) FROM bulk"))
-        source.execute("CREATE TABLE odd (id int PRIMARY KEY, n numeric(5,2)); INSERT INTO odd VALUES (1, 'NaN')")
-        small.refuses("CREATE MIRROR odd FROM shop.odd", "cannot be mirrored")
+        source.execute("CREATE TABLE unfit (id int PRIMARY KEY, n numeric(5,2)); INSERT INTO unfit VALUES (1, 'NaN')")
+        small.refuses("CREATE MIRROR unfit FROM shop.unfit", "cannot be mirrored")
         small.run("DROP MIRROR bulk;\nDROP MIRROR hollow;\nDROP CATALOG shop")
         small.__exit__()
 
