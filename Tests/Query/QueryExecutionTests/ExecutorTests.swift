@@ -27,8 +27,8 @@ import Testing
     /// The value of the view, and the binds that reading it took.
     private func read() throws -> [Value?] {
         let plan = try executor.plan("SELECT v FROM lbx.recent").plan
-        #expect(try plan.bind([:], on: executor.connection)?.relations.map(\.name) == ["sales"])
-        var result = try plan.execute()
+        #expect(try plan.bind([:], tableRows: 0, on: executor.connection)?.relations.map(\.name) == ["sales"])
+        var result = try plan.prepared.execute()
         return [try result.next()?.row(0)[0], .integer(Int64(executor.connection.takeBinds()))]
     }
 
