@@ -161,6 +161,8 @@ struct SourceTable: Sendable {
     var rowsTotal: Int64?
     /// Where `rowsTotal` comes from, as the reason of a failed validation says it.
     var rowsTotalOrigin = "the source's metadata"
+    /// The files' `rows` come from reading them, not from metadata.
+    var hasCountedRows = false
     /// What touches every epoch: delete files, a table-wide marker.
     var sharedMark = ""
     /// What the source knows its columns by where names can move from one to another; by folded name.

@@ -177,7 +177,7 @@ extension FilesAdapter {
             snapshotID: poll.snapshotID, mark: poll.mark, relation: try text.relation([]), columns: text.columns,
             files: files, part: { files throws(LeibrixError) in try text.relation(files.map(\.uri)) },
             isReadByParts: true, rowsTotal: files.reduce(0) { $0 + ($1.rows ?? 0) },
-            rowsTotalOrigin: "the first pass over the files",
+            rowsTotalOrigin: "the first pass over the files", hasCountedRows: true,
             partitionColumns: Set(files.flatMap { text.partitions(of: $0.uri) }), hasWidenedColumns: use.widensColumns,
             fileNotes: notes + text.notes)
     }

@@ -59,6 +59,12 @@ struct Survey: Sendable {
 
     /// Counts the files that tell enough. Returns what reads the others; nil when there are none.
     private mutating func rest(of table: SourceTable, _ keys: EpochKeys, _ known: [Int64: Epoch]) throws(LeibrixError) -> String? {
+        // The rows that are written are checked against this count, so a pass to count them again adds nothing.
+        if keys.isWhole, table.hasCountedRows {
+            let rows = table.files.reduce(0) { $0 + ($1.rows ?? 0) }
+            if rows > 0 { epochs[0] = Epoch(rows: rows) }
+            return nil
+        }
         guard let granularity = keys.granularity, keys.keepsAllRows, !table.files.isEmpty else { return try table.whole() }
         let files = table.files.filter { !Self.isHeld($0, by: known, granularity) }
         if files.isEmpty { return nil }
