@@ -33,6 +33,6 @@ extension MirrorEngine {
         return try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
     }
 
-    /// nil while no snapshot of the catalog reads rows.
+    /// nil until a snapshot of the catalog reads rows, and after it.
     package func progress(of catalog: String) -> SnapshotProgress? { state(of: catalog)?.progress.withLock { $0 } }
 }

@@ -15,7 +15,7 @@ struct MirrorStatus: Sendable {
     var failures = 0
 }
 
-/// The table that a snapshot is reading.
+/// The table that a snapshot is reading, or has read last.
 package struct SnapshotProgress: Sendable {
     package let source: String
     package var rows = 0

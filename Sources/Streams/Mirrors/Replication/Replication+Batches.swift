@@ -1,6 +1,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Platform
 internal import TableEngine
 
 extension Replication {
@@ -15,6 +16,7 @@ extension Replication {
         }
         return try source.scanBatches(mirror.source, places: places) { (batch) throws(LeibrixError) in
             try check()
+            shared.progress.withLock { [rows = batch.rowCount] in $0?.rows += rows }
             try transaction.statement { (base) throws(LeibrixError) in
                 if case .done = try base.insert(mirror.id, batch) { .done } else { .changed }
             }

@@ -1,8 +1,6 @@
 // New mirrors. Everything that can be known beforehand is checked before a slot or a publication exists at the source.
 internal import Base
 internal import Catalog
-internal import Columnar
-internal import Platform
 
 /// These methods expect `shared.task` to be held.
 extension Replication {
@@ -69,19 +67,5 @@ extension Replication {
         }
         try source.requirePrivileges(on: table)
         return try MirroredTable(empty, of: table, options, catalog: catalog, engine)
-    }
-
-    func scanShowingProgress(_ mirror: MirroredTable, _ row: ([Value]) throws(LeibrixError) -> Void)
-        throws(LeibrixError)
-    {
-        let step = 4_096
-        var count = 0
-        shared.progress.withLock { $0 = SnapshotProgress(source: mirror.source.text) }
-        defer { shared.progress.withLock { $0 = nil } }
-        try source.scan(mirror.source) { (values) throws(LeibrixError) in
-            count += 1
-            if count % step == 0 { shared.progress.withLock { $0?.rows += step } }
-            try row(values)
-        }
     }
 }

@@ -33,7 +33,10 @@ extension Replication {
         var request = request
         var failures: [TableID: LeibrixError] = [:]
         for _ in 0..<MirrorLimits.snapshotAttemptsMax + request.ids.count {
-            defer { source.close() }
+            defer {
+                source.close()
+                shared.progress.withLock { $0 = nil }
+            }
             do {
                 try attemptSnapshot(request)
                 return failures
@@ -202,11 +205,15 @@ extension Replication {
         throws(LeibrixError)
     {
         let changes = try TableChanges(mirror)
+        shared.progress.withLock { $0 = SnapshotProgress(source: mirror.source.text) }
         if checksums == nil, try insertBatches(of: mirror, changes.mapping, transaction) { return }
         var count = 0
-        try scanShowingProgress(mirror) { (values) throws(LeibrixError) in
+        try source.scan(mirror.source) { (values) throws(LeibrixError) in
             count += 1
-            if count % 1_024 == 0 { try check() }
+            if count % 1_024 == 0 {
+                try check()
+                shared.progress.withLock { $0?.rows += 1_024 }
+            }
             guard let row = try changes.mapping.row(values), checksums?.differs(at: row) != false else { return }
             changes.load(row)
             if changes.isFull { try changes.flush(transaction) }
