@@ -137,8 +137,8 @@ with running:
         assert status == 0 and "notes 2 rows STREAMING 2 of 2 mirrors" in output, output
         store.execute(re.search(r"SELECT pg_drop.*;", output)[0])
         equal(store.execute(SLOTS).fetchall(), [])
-        for arguments, words in [((FOLDER, "--live"), "postgresql://"), ((uri, "--live", "--refresh", "1s"), "--refresh")]:
-            status, output = up(*arguments)
+        for arguments, words in [([FOLDER], "postgresql://"), ([uri, "--refresh", "1s"], "--refresh")]:
+            status, output = up(*arguments, "--live")
             assert status != 0 and words in output, output
 
     server = Leibrix()
@@ -170,7 +170,8 @@ with running:
             eventually(lambda: seen, {0})
             report = imported("shop WITH (verify_interval = '2 hours')")
             eventually(lambda: seen, {0, 3})
-        failures = {"grids": "dimension", "keyless": "ALTER TABLE public.keyless REPLICA IDENTITY FULL", "taken": "exists"}
+        failures = {"grids": "dimension", "keyless": "ALTER TABLE public.keyless REPLICA IDENTITY FULL",
+                    "taken": "exists"}
         equal({name: status for name, (status, _) in report.items()},
               dict.fromkeys(["credits", "debits", "sales.days"], "CREATED") | dict.fromkeys(failures, "FAILED"))
         assert all(words in report[name][1] for name, words in failures.items()), report

@@ -92,7 +92,8 @@ with running:
     @checked
     def live():
         """up --live says what the server and the user lack, and then mirrors the URI's database"""
-        source("""CREATE DATABASE store; CREATE TABLE store.parts (id int PRIMARY KEY); INSERT INTO store.parts VALUES (1);
+        source("""CREATE DATABASE store; CREATE TABLE store.parts (id int PRIMARY KEY);
+            INSERT INTO store.parts VALUES (1);
             CREATE VIEW store.seen AS SELECT * FROM store.parts; CREATE USER app@localhost IDENTIFIED BY 'p@ss';
             GRANT SELECT ON store.* TO app@localhost; SET GLOBAL binlog_row_image = MINIMAL""")
 

@@ -14,7 +14,8 @@ final class LocalPostgres {
     static var isInstalled: Bool { FileManager.default.isExecutableFile(atPath: "\(binaries)/postgres") }
 
     /// `isDurable`: with fsync, as PostgreSQL comes. `template` is a data directory to start from, which is copied.
-    init(_ context: BenchContext, isDurable: Bool = false, walLevel: String = "replica", template: String? = nil) throws {
+    init(_ context: BenchContext, isDurable: Bool = false, walLevel: String = "replica", template: String? = nil) throws
+    {
         folder = try context.temporaryFolder("postgres")
         port = 20_000 + Int(getpid()) % 20_000
         let asPostgres = getuid() == 0 ? ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : []
@@ -22,7 +23,9 @@ final class LocalPostgres {
             let copy = ["-a", "--reflink=auto", template, "\(folder)/pg"]
             _ = try ChildProcess.output("/bin/cp", copy, folder: NSTemporaryDirectory())
         }
-        if getuid() == 0 { _ = try ChildProcess.output("/bin/chown", ["-R", "postgres", folder], folder: NSTemporaryDirectory()) }
+        if getuid() == 0 {
+            _ = try ChildProcess.output("/bin/chown", ["-R", "postgres", folder], folder: NSTemporaryDirectory())
+        }
         func command(_ words: [String]) -> (String, [String]) {
             let all = asPostgres + words
             return (all[0], Array(all.dropFirst()))

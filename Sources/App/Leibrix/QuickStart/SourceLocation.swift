@@ -64,7 +64,9 @@ struct SourceLocation: Sendable {
                 .map { Place.unescaped(String($0)) }
         }
         let parameters = parts.dropFirst().flatMap { $0.split(separator: "&") }.map { pair in
-            pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { Place.unescaped(String($0)) }
+            pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map {
+                Place.unescaped(String($0))
+            }
         }
         if options["type"] == "postgres" {
             let hasPassword = login?.count == 2 || parameters.contains { $0[0] == "password" }

@@ -10,7 +10,8 @@ enum UpCommand: Command {
     static let flags = [
         Arguments.Flag("with", placeholder: "NAME=VALUE", repeats: true, "An option of the catalog: region=eu-west-1."),
         Arguments.Flag("refresh", placeholder: "PERIOD", "How often new datasets ask their source for changes. [10s]"),
-        Arguments.Flag("live", "Follow PostgreSQL or MySQL change by change. Creates a replication slot in PostgreSQL."),
+        Arguments.Flag(
+            "live", "Follow PostgreSQL or MySQL change by change. Creates a replication slot in PostgreSQL."),
         Arguments.Flag("once", "End when the tables are loaded; with exit code 1 if one failed."),
         Arguments.Flag("config", placeholder: "FILE", "Configuration file (YAML). [LEIBRIX_CONFIG]"),
     ]

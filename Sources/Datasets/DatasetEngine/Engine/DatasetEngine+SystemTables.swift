@@ -55,7 +55,9 @@ extension DatasetEngine {
             .integer(Int64(ready.count)), .integer(ready.reduce(0) { $0 + $1.rows }), .integer(ready.reduce(0) { $0 + $1.bytes }),
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
             .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()),
-            .optional(dataset.failure?.message ?? dataset.record.leftOutReason ?? spec.tail.flatMap { _ in dataset.tailProblem }),
+            .optional(
+                dataset.failure?.message ?? dataset.record.leftOutReason
+                    ?? spec.tail.flatMap { _ in dataset.tailProblem }),
             .boolean(dataset.isReread), .optional(spec.sharding?.column), .optional(spec.sharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
         ]
