@@ -8,6 +8,8 @@ extension TableTransaction {
     func appendStep(
         _ store: TableStore, _ state: TableState, _ rows: RowSource, _ first: Int, most: Int
     ) throws(LeibrixError) -> RowGroupStore? {
+        // Under a small memory limit an ordinary step would be several of a load's groups.
+        let most = rows.count > 1 ? min(most, max(engine.loadGroupBytes / state.rowBytes.known, 1)) : most
         if writtenBytes >= TableEngineLimits.loadStartBytes.lowerBound, let load = load(taking: store, state) {
             return try load.append(store, state, rows, first, most: most, stamp: stamp)
         }
