@@ -39,6 +39,8 @@ struct QueryInputs {
         let isOfTables =
             isPostgres && (object.kind == .view && !followed.isEmpty || object.backing != nil)
             || streams.contains { $0.isExact && roots[$0.name.lowercased()]?.isEmpty == false }
+        // Such a view is computed instead.
+        if isOfTables, streams.isEmpty { try PaddingUse.refuse(in: serialized, over: followed) }
         if isOfTables, object.meaning?.hasDuckDBAccessors != nil {
             let events = streams.filter { !$0.isExact || roots[$0.name.lowercased()]?.isEmpty != false }
             let readsEvents = !events.isEmpty && object.backing == nil
