@@ -21,7 +21,7 @@ package struct IcebergManifestList: Sendable {
         path = snapshot["manifest-list"]?.string.map(metadata.location)
         guard let path else {
             guard let manifests = snapshot["manifests"]?.array?.compactMap(\.string) else { return nil }
-            (relation, hasAllFields) = (try Self.relation(listing: manifests, in: metadata, files), true)
+            (relation, hasAllFields) = (try Self.relation(listing: manifests, of: snapshot, in: metadata, files), true)
             return
         }
         let written = try AvroHeader(of: path, files)["avro.schema"]?["fields"]?.array ?? []
@@ -34,8 +34,10 @@ package struct IcebergManifestList: Sendable {
         hasAllFields = cells.count == Self.fields.count
     }
 
-    /// What a list would say of these manifests. Their counts, and the snapshots that added them, are not known.
-    private static func relation(listing manifests: [String], in metadata: IcebergMetadata, _ files: any LakeFiles)
+    /// What a list would say of these manifests. Their counts are not known, and all pass for the snapshot's own.
+    private static func relation(
+        listing manifests: [String], of snapshot: JSON, in metadata: IcebergMetadata, _ files: any LakeFiles
+    )
         throws(LeibrixError) -> String
     {
         let rows = try manifests.map { (path) throws(LeibrixError) -> JSON in
@@ -43,7 +45,7 @@ package struct IcebergManifestList: Sendable {
             return [
                 "manifest_path": .string(path), "manifest_length": .integer(header.fileBytes),
                 "partition_spec_id": header["partition-spec-id"] ?? 0, "content": 0, "sequence_number": 0,
-                "min_sequence_number": 0,
+                "min_sequence_number": 0, "added_snapshot_id": snapshot["snapshot-id"] ?? 0,
             ]
         }
         let types = fields.map { name, _ in
