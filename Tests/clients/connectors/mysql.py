@@ -345,6 +345,11 @@ with running:
         replica.stop_signal = signal.SIGTERM
         replica.stop()
         replica.command[replica.command.index("--log-slave-updates=OFF")] = "--log-slave-updates=ON"
+        replica.command.append("--binlog-do-db=other")
+        replica.start()
+        server.refuses("CREATE MIRROR m FROM standby.moving", "binlog-do-db")
+        replica.stop()
+        replica.command.pop()
         replica.start()
         promoted = replica.session()
         server.execute("CREATE MIRROR moving FROM shop.moving")

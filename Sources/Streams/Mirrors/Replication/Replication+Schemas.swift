@@ -66,8 +66,10 @@ extension Replication {
     {
         let migration = try Migration(from: mirror.source, to: current, alteration)
         let filtered = try RowMapping(mirror).filter?.columns.map { mirror.table.columns[$0].name } ?? []
-        for (column, change) in migration.changes {
-            let own = filtered.contains(column) ? "the mirror's WHERE clause" : nil
+        for (column, change) in migration.changes + migration.relabelings {
+            // The filter sees labels as text.
+            let isChanged = migration.changes.contains { $0.column == column }
+            let own = isChanged && filtered.contains(column) ? "the mirror's WHERE clause" : nil
             guard
                 let object = own ?? engine.catalog.dependent(on: column, of: mirror.table)
                     ?? dependent(mirror.table, column)

@@ -13,6 +13,8 @@ struct Migration {
     private var successors: [String: String] = [:]
     /// Mirrored columns that were dropped, renamed or widened: the old name, and what happened.
     private(set) var changes: [(column: String, text: String)] = []
+    /// The same for enums whose labels have changed.
+    private(set) var relabelings: [(column: String, text: String)] = []
     private(set) var reloadReason: String?
     private(set) var doubt: String?
 
@@ -77,7 +79,9 @@ struct Migration {
             let kept = Set(labels)
             table.columns[place].labels = column.labels.map { labels + $0.filter { !kept.contains($0) } }
         }
-        if table.columns[place].labels != column.labels { changes.append((column.name, "\(subject) has other labels")) }
+        if table.columns[place].labels != column.labels {
+            relabelings.append((column.name, "\(subject) has other labels"))
+        }
         if new.type == column.type, new.paddedLength == column.paddedLength { return }
         changes.append((column.name, "\(subject) changed its type"))
         if Self.widensInPlace(column.type, to: new.type) { return }
