@@ -9,6 +9,7 @@ import subprocess
 import urllib.request
 
 from check import done, equal
+from own_server import refusal
 from peers import EARLIER, KILLS, Leibrix, Postgres, checked, eventually, repeating, running
 
 # isort: split
@@ -546,6 +547,23 @@ with running:
             server.execute(sql)
             query = "SELECT * FROM stock ORDER BY 1"
             eventually(lambda: source.rows(query), server.rows(query))
+
+    @checked
+    def policies():
+        """a mirror's policy outlasts a new snapshot, follows a renamed column, and fails its users without it"""
+        mirror("guarded")
+        server.execute("CREATE USER guest PASSWORD 'p'")
+        server.execute("""GRANT SELECT ON guarded TO guest; CREATE POLICY odd ON guarded USING (n % 2 = 1);
+            ALTER MIRROR guarded ENABLE ROW LEVEL SECURITY""")
+        server.execute("REFRESH MIRROR guarded")
+        source.execute("ALTER TABLE guarded RENAME n TO m; INSERT INTO guarded VALUES (3, 4), (4, 5)")
+        server.expect("SELECT count(*) FROM guarded", [(4,)])
+        guest = server.connect("guest")
+        equal(guest.execute("SELECT id, m FROM guarded ORDER BY id").fetchall(), [(1, 1), (4, 5)])
+        source.execute("ALTER TABLE guarded DROP m; INSERT INTO guarded VALUES (5)")
+        server.expect("SELECT count(*) FROM guarded", [(5,)])
+        assert "policy_odd_lacks" in str(refusal(guest, "TABLE guarded"))
+        server.execute("DROP MIRROR guarded")
 
     @checked
     def tenants():

@@ -105,18 +105,18 @@ def read_only(server):
     return False
 
 
-def flight_count(token):
+def flight_count(token, relation="t"):
     from pyarrow import flight
 
     with flight.connect(f"grpc+tls://{flight_address}", disable_server_verification=True) as client:
         options = flight.FlightCallOptions(headers=[(b"authorization", f"Bearer {token}".encode())])
-        info = client.get_flight_info(flight.FlightDescriptor.for_command("SELECT count(*) FROM t"), options)
+        info = client.get_flight_info(flight.FlightDescriptor.for_command(f"SELECT count(*) FROM {relation}"), options)
         return client.do_get(info.endpoints[0].ticket, options).read_all()[0][0].as_py()
 
 
-def mysql_count(token):
+def mysql_count(token, relation="t"):
     command = f"mariadb --no-defaults --ssl -N -h 127.0.0.1 -P {mysql_address.split(':')[1]} -u token -p{token} -e"
-    return int(subprocess.check_output([*command.split(), "SELECT count(*) FROM t"]))
+    return int(subprocess.check_output([*command.split(), f"SELECT count(*) FROM {relation}"]))
 
 
 def policies(server):
@@ -132,6 +132,19 @@ def policies(server):
         equal(Client(server, token=token).rows("SELECT count(*) FROM t"), [[want]])
         equal(log_in(server, "ana", token).execute("SELECT count(*) FROM t").fetchone(), (want,))
         equal((flight_count(token), mysql_count(token)), (want, want))
+
+
+def table_policies(server):
+    """a table's policy follows each token's claims in reads and writes, in every protocol"""
+    log_in(server).execute("""CREATE TABLE tickets (region text); GRANT ALL ON tickets TO ana;
+        CREATE POLICY own ON tickets USING (region = current_setting('request.jwt.claims', true)::json ->> 'region');
+        ALTER TABLE tickets ENABLE ROW LEVEL SECURITY""")
+    for region, want in ("north", 1), ("south", 1), ("north", 2):
+        token = issuer.token(region=region)
+        equal([status(server, token, f"INSERT INTO tickets VALUES ('{name}')") for name in (region, "x")], [200, 403])
+        equal(Client(server, token=token).rows("SELECT count(*) FROM tickets"), [[want]])
+        equal(log_in(server, "ana", token).execute("DELETE FROM tickets WHERE region <> %s", [region]).rowcount, 0)
+        equal((flight_count(token, "tickets"), mysql_count(token, "tickets")), (want, want))
 
 
 def viewers(server):
@@ -170,7 +183,7 @@ def check_logins(server, place):
     for sql in SETUP.split(";"):
         log_in(server).execute(sql)
     eventually(lambda: status(server, issuer.token(sub="cy", org="acme")) == 200)
-    for case in accepted, refused, roles, policies, read_only, viewers, audited:
+    for case in accepted, refused, roles, policies, table_policies, read_only, viewers, audited:
         check(f"{place}: {case.__doc__}", lambda: case(server))
 
 
