@@ -62,7 +62,7 @@ def outcome(connection, sql):
     except psycopg.Error as error:
         assert error.sqlstate, error
         message = error.diag.message_primary
-        return error.sqlstate, "row-level" in message and message, error.sqlstate < "3" and error.diag.message_detail
+        return error.sqlstate, "row-level" in message and message, error.sqlstate[:2] == "23" and error.diag.message_detail
 
 
 @checked
@@ -175,7 +175,7 @@ def errors():
         equal((sql, ana.execute(sql).rowcount), (sql, 2))
     equal(ana.execute(f"DELETE FROM probed WHERE {fault} = 2").rowcount, 0)
     equal(value(ana, "SELECT max(n) FROM probed"), 30)
-    assert "777" not in str(rows(ana, "SUMMARIZE probed") + rows(ana, "EXPLAIN ANALYZE SELECT max(n) FROM probed"))
+    assert "777" not in str(rows(ana, "SUMMARIZE SELECT * FROM probed") + rows(ana, "EXPLAIN ANALYZE SELECT max(n) FROM probed"))
     upsert = "INSERT INTO probed VALUES (2, 'ana', 9) ON CONFLICT (id) DO UPDATE SET n = 9 WHERE 1 / (probed.n - 777) = 0"
     fails(ana, DENIED, "SELECT stats(n) FROM probed", "FROM query_table('probed')", upsert)
     admin.execute("CREATE POLICY blind ON probed FOR UPDATE USING (id = 2)")
@@ -189,13 +189,13 @@ def functions():
         AS 'BEGIN RETURN who = session_user; END'""")
     table("called", "USING (is_mine(owner))")
     table("logged")
-    admin.execute("""CREATE FUNCTION log() RETURNS trigger LANGUAGE plpgsql
+    admin.execute("""CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
         AS 'BEGIN INSERT INTO logged VALUES (NEW.n, NEW.owner || CASE WHEN NEW.n < 0 THEN ''?'' ELSE '''' END); RETURN NEW; END'""")
     admin.execute("""CREATE FUNCTION total() RETURNS int LANGUAGE plpgsql
         AS 'BEGIN RETURN (SELECT sum(n) FROM called); END'""")
     ana.execute("UPDATE called SET n = total()")
     equal(rows(admin, "SELECT n FROM called ORDER BY id"), [(40,), (777,), (70,)])
-    admin.execute("CREATE TRIGGER log BEFORE UPDATE ON called FOR EACH ROW EXECUTE FUNCTION log()")
+    admin.execute("CREATE TRIGGER note BEFORE UPDATE ON called FOR EACH ROW EXECUTE FUNCTION note()")
     ana.execute("UPDATE called SET n = 8 WHERE id < 3")
     upsert = "INSERT INTO called VALUES (1, 'ana', 0) ON CONFLICT (id) DO UPDATE SET n = -1"
     fails(ana, DENIED, "UPDATE called SET n = -1", "INSERT INTO called VALUES (9, 'bob', 0)", upsert)
@@ -223,7 +223,7 @@ def views():
     """views read with their owner's policies, and partitions with their table's"""
     table("based")
     run(admin, """ALTER POLICY own ON based TO ana; CREATE POLICY big ON based TO bob USING (n > 20);
-        CREATE VIEW whole AS TABLE based; GRANT ALL ON whole TO PUBLIC""")
+        CREATE VIEW whole AS SELECT * FROM based; GRANT ALL ON whole TO PUBLIC""")
     run(bob, "CREATE VIEW of_bob AS TABLE based; CREATE VIEW of_whole AS TABLE whole; GRANT SELECT ON of_bob TO ana")
     equal([ids(ana, "whole"), ids(ana, "of_bob"), ids(admin, "of_bob")], [[1, 2, 3], [2, 3], [2, 3]])
     equal((ids(bob, "of_whole"), ids(ana, "based JOIN of_bob USING (id)")), ([1, 2, 3], [3]))
@@ -370,7 +370,7 @@ with Server(program, f"{folder}/first") as server:
     admin = server.connect()
     run(admin, "CREATE USER ana PASSWORD 'p'; CREATE USER bob PASSWORD 'p'")
     ana, bob = server.connect("ana"), server.connect("bob")
-    run(bob, "CREATE TABLE people (name text); INSERT INTO people VALUES ('ana'), ('bob'); GRANT SELECT ON people TO ana")
+    run(bob, "CREATE TABLE people (name text, note text); INSERT INTO people VALUES ('ana'), ('bob'); GRANT SELECT ON people TO ana")
     for function in (repeated_aggregate, by_key, copying, errors, functions, settings, views, materialized_views,
                      streams, definitions, forced_owner, old_snapshots):
         checked(function)

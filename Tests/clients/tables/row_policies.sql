@@ -73,8 +73,8 @@ ana: DELETE FROM inbox
 
 -- Foreign keys see all rows. Checks follow BEFORE triggers.
 setup: ALTER TABLE notes ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON notes USING (author = current_user)
-setup: CREATE FUNCTION sign() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.author := CASE WHEN NEW.id < 10 THEN current_user ELSE ''bob'' END; RETURN NEW; END'
-setup: CREATE TRIGGER sign BEFORE INSERT ON notes FOR EACH ROW EXECUTE FUNCTION sign()
+setup: CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.author := CASE WHEN NEW.id < 10 THEN current_user ELSE ''bob'' END; RETURN NEW; END'
+setup: CREATE TRIGGER stamp BEFORE INSERT ON notes FOR EACH ROW EXECUTE FUNCTION stamp()
 ana: INSERT INTO notes VALUES (3, 4, 'nobody')
 ana: INSERT INTO notes VALUES (10, 2, 'ana')
 ana: DELETE FROM docs WHERE id = 1

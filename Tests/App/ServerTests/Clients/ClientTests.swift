@@ -48,6 +48,12 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
+    @Test func rowPolicies() throws {
+        let folder = TemporaryFolder("policies")
+        let arguments = ["\(Self.folder)/tables/row_policies.py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     /// Each starts a server of its own.
     @Test(arguments: ["sources/lake_outages.py", "sources/saved_files.py"]) func sources(script: String) throws {
         let folder = TemporaryFolder("sources")
