@@ -62,7 +62,8 @@ def outcome(connection, sql):
     except psycopg.Error as error:
         assert error.sqlstate, error
         message = error.diag.message_primary
-        return error.sqlstate, "row-level" in message and message, error.sqlstate[:2] == "23" and error.diag.message_detail
+        detail = error.sqlstate[:2] == "23" and error.diag.message_detail
+        return error.sqlstate, "row-level" in message and message, detail
 
 
 @checked
@@ -71,7 +72,7 @@ def _():
     lines = Path(__file__).with_suffix(".sql").read_text().splitlines()
     statements = [line.split(": ", 1) for line in lines if line and not line.startswith("--")]
     equal(sum(role != "setup" for role, _ in statements), 60)
-    contents = "; ".join(f"COPY (SELECT * FROM {name} ORDER BY 1) TO STDOUT" for name in ("docs", "notes", "inbox"))
+    contents = [f"COPY (SELECT * FROM {name} ORDER BY 1) TO STDOUT" for name in ("docs", "notes", "inbox")]
 
     def outcomes(connect):
         sessions, found = {"admin": connect("admin")}, []
@@ -80,7 +81,7 @@ def _():
                 sessions["admin"].execute(sql)
                 continue
             session = sessions[role] = sessions.get(role) or connect(role)
-            found.append((sql, outcome(session, sql), [outcome(sessions["admin"], c) for c in contents.split("; ")]))
+            found.append((sql, outcome(session, sql), [outcome(sessions["admin"], c) for c in contents]))
         return found
 
     with postgres() as (oracle, _), Server(program, f"{folder}/compared") as server:
@@ -117,7 +118,8 @@ def repeated_aggregate():
 def by_key():
     """statements by key, prepared or repeated, follow a new policy and a change of role"""
     table("keyed", None)
-    run(admin, "CREATE TABLE refs (id int PRIMARY KEY, key int); INSERT INTO refs VALUES (1, 2); GRANT ALL ON refs TO ana")
+    run(admin, """CREATE TABLE refs (id int PRIMARY KEY, key int); INSERT INTO refs VALUES (1, 2);
+        GRANT ALL ON refs TO ana""")
     ana.execute("PREPARE bump AS UPDATE keyed SET n = n WHERE id = $1")
 
     def counts(session):
@@ -175,8 +177,9 @@ def errors():
         equal((sql, ana.execute(sql).rowcount), (sql, 2))
     equal(ana.execute(f"DELETE FROM probed WHERE {fault} = 2").rowcount, 0)
     equal(value(ana, "SELECT max(n) FROM probed"), 30)
-    assert "777" not in str(rows(ana, "SUMMARIZE SELECT * FROM probed") + rows(ana, "EXPLAIN ANALYZE SELECT max(n) FROM probed"))
-    upsert = "INSERT INTO probed VALUES (2, 'ana', 9) ON CONFLICT (id) DO UPDATE SET n = 9 WHERE 1 / (probed.n - 777) = 0"
+    for sql in "SUMMARIZE SELECT * FROM probed", "EXPLAIN SELECT max(n) FROM probed":
+        assert "777" not in str(rows(ana, sql)), sql
+    upsert = "INSERT INTO probed VALUES (2, 'ana', 9) ON CONFLICT (id) DO UPDATE SET n = 1 / (probed.n - 777)"
     fails(ana, DENIED, "SELECT stats(n) FROM probed", "FROM query_table('probed')", upsert)
     admin.execute("CREATE POLICY blind ON probed FOR UPDATE USING (id = 2)")
     error = refusal(ana, "UPDATE probed SET id = 999")
@@ -190,7 +193,7 @@ def functions():
     table("called", "USING (is_mine(owner))")
     table("logged")
     admin.execute("""CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
-        AS 'BEGIN INSERT INTO logged VALUES (NEW.n, NEW.owner || CASE WHEN NEW.n < 0 THEN ''?'' ELSE '''' END); RETURN NEW; END'""")
+        AS 'BEGIN INSERT INTO logged VALUES (NEW.n, CASE WHEN NEW.n > 0 THEN NEW.owner END); RETURN NEW; END'""")
     admin.execute("""CREATE FUNCTION total() RETURNS int LANGUAGE plpgsql
         AS 'BEGIN RETURN (SELECT sum(n) FROM called); END'""")
     ana.execute("UPDATE called SET n = total()")
@@ -229,7 +232,8 @@ def views():
     equal((ids(bob, "of_whole"), ids(ana, "based JOIN of_bob USING (id)")), ([1, 2, 3], [3]))
     equal(ana.execute("UPDATE whole SET n = n").rowcount, 2)
     run(admin, """CREATE TABLE parts (id int, owner text) PARTITION BY RANGE (id);
-        CREATE TABLE low PARTITION OF parts FOR VALUES FROM (0) TO (10); INSERT INTO parts VALUES (1, 'ana'), (2, 'bob');
+        CREATE TABLE low PARTITION OF parts FOR VALUES FROM (0) TO (10);
+        INSERT INTO parts VALUES (1, 'ana'), (2, 'bob');
         CREATE VIEW all_low AS TABLE low; GRANT ALL ON parts, low, all_low TO PUBLIC""")
     secure("parts")
     equal([ids(ana, name) for name in ("parts", "low", "all_low")], [[1], [1], [1, 2]])
@@ -305,7 +309,8 @@ def streams():
 def definitions():
     """policies follow renames, keep what they use from being dropped, and roll back"""
     admin.execute("CREATE ROLE auditors")
-    table("moved", "USING (EXISTS (SELECT 1 FROM people p WHERE p.name = moved.owner AND name = current_user AND n > 0))")
+    table("moved", """USING (EXISTS (
+        SELECT 1 FROM people p WHERE p.name = moved.owner AND name = current_user AND n > 0))""")
     admin.execute("CREATE POLICY audit ON moved TO auditors USING (true)")
     name = "moved"
     for script, renamed in [
@@ -324,19 +329,20 @@ def definitions():
     fails(admin, "2BP01", f"ALTER TABLE {name} DROP keeper CASCADE", f"ALTER TABLE {name} ALTER name TYPE bigint",
           "DROP TABLE people CASCADE", "ALTER TABLE people DROP name", "DROP ROLE auditors",
           f"ALTER TABLE {name} RENAME TO p")
-    run(admin, f"""BEGIN; ALTER POLICY mine ON {name} USING (id = 2); SET LOCAL ROLE ana""")
+    run(admin, f"BEGIN; ALTER POLICY mine ON {name} USING (id = 2); SET LOCAL ROLE ana")
     equal(ids(admin, name), [2])
     run(admin, "ROLLBACK; DROP SCHEMA near CASCADE; DROP ROLE auditors")
     table('"Twin"', 'USING ("Owner" IS NULL AND owner = current_user)', ', "Owner" text')
-    table("twin", None)
-    equal((ids(ana, '"Twin"'), ids(ana, "twin")), ([1, 3], [1, 2, 3]))
+    run(admin, "CREATE TABLE twin AS SELECT 7 AS id; GRANT SELECT ON twin TO ana")
+    equal([ids(ana, '"Twin"'), ids(admin, '"Twin"'), ids(ana, "twin")], [[1, 3], [1, 2, 3], [7]])
     fails(ana, DENIED, """INSERT INTO "Twin" VALUES (4, 'ana', 0, 'set')""")
 
 
 def forced_owner():
     """ALTER TABLE by an owner whom the policies restrict keeps and checks every row"""
     table("forced")
-    run(admin, "ALTER TABLE forced OWNER TO ana; ALTER TABLE ONLY forced ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY")
+    run(admin, """ALTER TABLE forced OWNER TO ana;
+        ALTER TABLE ONLY forced ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY""")
     run(ana, """ALTER TABLE forced ALTER n TYPE bigint USING n + 1; ALTER TABLE forced ADD r float8 DEFAULT random();
         CREATE INDEX ON forced ((n + 1)); ALTER TABLE forced ADD gone int""")
     equal((ids(ana, "forced"), value(admin, "SELECT sum(n) FROM forced")), ([1, 3], 820))
@@ -349,8 +355,11 @@ def forced_owner():
 def old_snapshots():
     """a transaction with older definitions reaches no table without its privileges and policies"""
     table("early")
+    run(admin, "CREATE MATERIALIZED VIEW recent AS SELECT sum(n) AS n FROM feed; GRANT SELECT ON recent TO ana")
     for script, name, state in [
-        ("ALTER TABLE early RENAME TO late", "late", "40001"), ("CREATE TABLE closed AS SELECT 1 AS n", "closed", DENIED),
+        ("ALTER TABLE early RENAME TO late", "late", "40001"),
+        ("CREATE TABLE closed AS SELECT 1 AS n", "closed", DENIED),
+        ("ALTER TABLE recent ENABLE ROW LEVEL SECURITY", "recent", "40001"),
     ]:
         run(ana, "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE people")
         run(admin, script)
@@ -358,6 +367,10 @@ def old_snapshots():
             fails(ana, state, f"SELECT sum(n) FROM {name}")
         finally:
             ana.execute("ROLLBACK")
+    run(ana, """CREATE VIEW redone AS SELECT id FROM late;
+        BEGIN; CREATE OR REPLACE VIEW redone AS SELECT id, n FROM late""")
+    equal(ids(ana, "redone"), [1, 3])
+    ana.execute("COMMIT")
 
 
 def stored():
@@ -370,7 +383,8 @@ with Server(program, f"{folder}/first") as server:
     admin = server.connect()
     run(admin, "CREATE USER ana PASSWORD 'p'; CREATE USER bob PASSWORD 'p'")
     ana, bob = server.connect("ana"), server.connect("bob")
-    run(bob, "CREATE TABLE people (name text, note text); INSERT INTO people VALUES ('ana'), ('bob'); GRANT SELECT ON people TO ana")
+    run(bob, """CREATE TABLE people (name text, note text); INSERT INTO people VALUES ('ana'), ('bob');
+        GRANT SELECT ON people TO ana""")
     for function in (repeated_aggregate, by_key, copying, errors, functions, settings, views, materialized_views,
                      streams, definitions, forced_owner, old_snapshots):
         checked(function)

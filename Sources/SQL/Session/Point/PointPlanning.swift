@@ -88,7 +88,10 @@ struct PointPlanning: StatementWork {
 
     private func table(_ name: TableName) -> TableDefinition? {
         let planner = PointPlanner(catalog: context.tableCatalog, searchPath: context.searchSchemas, parameterTypes: [])
-        guard let table = planner.table(name) else { return nil }
+        // Of two names that differ by case alone, the planner would find the one in lower case.
+        guard context.tableCatalog.twins.engineName(name.name) == name.name, let table = planner.table(name) else {
+            return nil
+        }
         // A dataset or a stream of that name may come before it in the search path.
         let first = name.schema == nil ? context.planner.namespace.relation(schema: nil, name: name.name) : nil
         return first.map { $0.schema == table.schema } ?? true ? table : nil

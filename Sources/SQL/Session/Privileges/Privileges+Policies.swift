@@ -30,25 +30,33 @@ extension Privileges {
     /// The engine binds with the newest definitions. The session's are older in REPEATABLE READ, and for a moment after
     /// another's commit. A relation that the session does not know by its name would escape privileges and policies.
     func requireKnown(_ named: AskedNames) throws(LeibrixError) {
-        guard let engine = context.server.tables, engine.catalogVersion != context.planVersion.catalog else { return }
-        let (known, newest) = (context.tableCatalog, engine.catalog)
+        guard let engine = context.server.tables, let known = context.tables?.committedCatalog,
+            known.version != engine.catalogVersion
+        else { return }
+        let newest = engine.catalog
+        let secured = SecuredRelation.all(newest) { _ in nil }.filter(\.security.isEnabled)
         for (schema, name) in named.relations.map({ ($0.schema == "main" ? "public" : $0.schema, $0.name) }) {
-            guard let id = newest.lookup(schema: schema, engineName: name)?.id else { continue }
-            let own = known.lookup(schema: schema, engineName: name)?.id
-            // The transaction's own relations hide the others.
-            if let own, context.tables?.hasDefined == true, newest.asTable(own) == nil { continue }
-            if own != id, let table = newest.asTable(id) { try require(.select, on: table) }
-            guard newest.hasRowSecurity else { continue }
-            let views = newest.view(id).map(newest.views(from:)) ?? []
-            let reached = [id] + views.flatMap(\.reads)
-            let secured = reached.compactMap { SecuredRelation($0, newest) }.filter(\.security.isEnabled)
-            let isSame =
-                own == id && secured.allSatisfy { $0.id.flatMap { SecuredRelation($0, known) }?.name == $0.name }
-                && views.allSatisfy { known.view($0.id)?.sql == $0.sql }
-            guard !secured.isEmpty, !isSame else { continue }
+            let id = newest.lookup(schema: schema, engineName: name)?.id
+            let isSame = id == known.lookup(schema: schema, engineName: name)?.id
+            if !isSame, let table = id.flatMap(newest.asTable) { try require(.select, on: table) }
+            let views = id.flatMap(newest.view).map(newest.views(from:)) ?? []
+            let reached = secured.filter { relation in
+                (relation.id.map { $0 == id } ?? (relation.name == DatasetName(schema: schema, name: name)))
+                    || views.contains { relation.isRead(by: $0, newest) }
+            }
+            let hasSameViews = views.allSatisfy { known.view($0.id)?.sql == $0.sql }
+            if reached.allSatisfy({ isSame && hasSameViews && isUnchanged($0, since: known) }) { continue }
             throw LeibrixError(
                 .serializationFailure, "the definition of \"\(name)\" has changed since the transaction began",
                 hint: "Run the transaction again.")
         }
+    }
+
+    /// A table's old policies suit the rows of the snapshot. A materialized view may show newer rows.
+    private func isUnchanged(_ relation: SecuredRelation, since known: TableCatalog) -> Bool {
+        let old =
+            relation.id.map { SecuredRelation($0, known) } ?? SecuredRelation(hostView: relation.name.name, nil, known)
+        guard let old, old.name == relation.name else { return false }
+        return relation.isTable || !context.transaction.holdsSnapshot || old.security == relation.security
     }
 }

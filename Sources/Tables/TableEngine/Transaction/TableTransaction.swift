@@ -85,6 +85,8 @@ public final class TableTransaction: @unchecked Sendable {
     public var catalog: TableCatalog { ownVersion?.catalog ?? version.catalog }
     /// Their version.
     public var catalogVersion: UInt64 { ownVersion?.catalog.version ?? version.catalog.version }
+    /// The definitions that it sees, without its own changes.
+    package var committedCatalog: TableCatalog { version.catalog }
     var ownCatalog: CatalogVersion? { ownVersion }
     var current: CatalogVersion { ownVersion ?? version }
 
