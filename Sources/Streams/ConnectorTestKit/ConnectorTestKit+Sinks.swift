@@ -4,7 +4,7 @@ public import Connectors
 
 extension ConnectorTestKit {
     /// The last call of an epoch before a crash.
-    private enum Crash: CaseIterable { case write, preCommit, decision, commit }
+    private enum Crash { case write, preCommit, decision, commit }
 
     /// Checks a two-phase sink on an empty target, with at least five rows. `make` returns a new connector to that
     /// target, and `visible` the rows that its readers see.
@@ -14,7 +14,8 @@ extension ConnectorTestKit {
         columns: [DataType.Field], rows: [[Value]], make: () throws -> any SinkConnector,
         visible: () throws -> [[Value]]
     ) throws(BrokenGuarantee) {
-        let crashes: [Crash?] = [nil] + Crash.allCases
+        // Each lost epoch is followed by one that is committed, which would show what it has left behind.
+        let crashes: [Crash?] = [nil, .write, .decision, .preCommit, .commit]
         let ranges = try attempt("the kit") { try epochs(rows, count: crashes.count) }
         var decided: (epoch: Int, token: String?, rows: Int) = (0, nil, 0)
         var crashed: [any SinkConnector] = []

@@ -140,7 +140,7 @@ import Waiting
         }
         try check(Shelf())
         #expect(broken { try check(Shelf(.showsEarly)) } == .hidesUncommittedRows)
-        #expect(broken { try check(Shelf(.neverRollsBack)) } == .showsCommittedRows)
+        #expect(broken { try check(Shelf(.neverRollsBack)) } == .recovers)
         #expect(broken { try check(Shelf(.commitsTwice)) } == .recovers)
     }
 
