@@ -41,6 +41,8 @@ public enum TableEngineLimits {
     static let expiredRowsPerCommit = 8_192
     static let expiryGroupsPerBatch = 4
     static let expiryBatchesPerRound = 16
+    /// From this size on the group that takes rows is closed once most of them have expired, so that it can be freed.
+    static let expiredGroupBytesMin = 1 << 20
     /// Between two passes of `retain` over a table, at least.
     static let expiryRestNanos: UInt64 = 1_000_000_000
 }

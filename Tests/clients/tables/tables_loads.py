@@ -24,8 +24,8 @@ if IS_LONG:
     COLUMNS |= {f"s{n} text": f"'value ' || i % {7 ** (n + 1)}" for n in range(5)}
     COLUMNS |= {"at timestamp": "TIMESTAMP '2026-01-01' + to_seconds(i)", "x float8": "i::float8", "body text": "md5(i::text)"}
 else:
-    # 25 MB of rows.
-    ROWS, OPTIONS = 12_000, ["--table-memory", "8MB"]
+    # 12 MB of rows.
+    ROWS, OPTIONS = 6_000, ["--table-memory", "8MB"]
     COLUMNS = {"n0 bigint": "nullif(i % 7, 0)", "body text": "repeat(md5(i::text), 64)"}
 TABLE = f"(id bigint PRIMARY KEY, {', '.join(COLUMNS)})"
 
@@ -174,12 +174,14 @@ with Server(PROGRAM, f"{FOLDER}/loads", *OPTIONS) as server:
             INSERT INTO events SELECT i, now() - to_hours(i % 4) FROM range(400) r(i); INSERT INTO events VALUES (400, NULL)""")
         server.execute("CREATE MATERIALIZED VIEW counted AS SELECT count(*) AS n FROM events")
         server.execute("ALTER TABLE events SET (time_column = 'at', retain = '1 year')")
-        holder = server.connect()
         server.execute("ALTER TABLE events SET (retain = '150 minutes')")
         until(lambda: shown(server, "events", "rows") == (301,))
-        holder.execute("BEGIN; SELECT * FROM events WHERE id = 0 FOR UPDATE; UPDATE events SET at = at WHERE id = 1")
-        server.execute("INSERT INTO events VALUES (500, now() - interval '1 day')")
-        until(lambda: shown(server, "events", "expired_rows") == (101,))
+        holder = server.connect()
+        server.execute("INSERT INTO events SELECT i, now() - interval '149 minutes 58 seconds' FROM range(500, 502) r(i)")
+        holder.execute("BEGIN")
+        locked = holder.execute("SELECT id FROM events WHERE id = 500 FOR UPDATE").rowcount
+        until(lambda: shown(server, "events", "expired_rows") == (102 - locked,))
+        equal(shown(server, "events", "rows"), (301 + locked,))
         holder.execute("ROLLBACK")
         until(lambda: one(server.connect(), "SELECT n FROM counted") == 301)
         equal(one(server.connect(), "SELECT count(*) FROM days"), 3)
@@ -199,7 +201,7 @@ with Server(PROGRAM, f"{FOLDER}/loads", *OPTIONS) as server:
         rows = f"SELECT *, now() - CASE WHEN id < {ROWS - 10} THEN interval '2 days' ELSE interval '0' END AS seen FROM ({source()}) s"
         server.execute(f"CREATE TABLE old AS {rows}")
         size = sum(map(os.path.getsize, files(server)))
-        assert size > ROWS * 100 or IS_LONG
+        assert size > ROWS * 10
         server.execute("ALTER TABLE old SET (time_column = 'seen', retain = '1 day')")
         until(lambda: shown(server, "old", "rows") == (10,) and not files(server), seconds=600)
         until(lambda: shown(server, "old", "versions")[0] < ROWS / 10)

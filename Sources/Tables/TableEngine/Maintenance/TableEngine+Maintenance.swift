@@ -23,7 +23,7 @@ extension TableEngine {
             store.locked { state in
                 guard let hot = state.hot, hot.uncommitted == 0, hot.collected * 2 > hot.rows else { return }
                 // The same goes for a load that was rolled back, and for expired rows of a table that gets no new ones.
-                let hasExpired = expiring.contains(store.id) && hot.collected >= store.rowsPerGroup / 8
+                let hasExpired = expiring.contains(store.id) && hot.bytes >= TableEngineLimits.expiredGroupBytesMin
                 guard memory.isOver || hot.isReserved || hot.loadFile != nil || hasExpired else { return }
                 _ = try? store.addGroup(state)
             }
