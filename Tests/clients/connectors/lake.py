@@ -102,7 +102,8 @@ with running:
         for number in range(25):
             server.run(f"INSERT INTO stored VALUES ({number});\nCHECKPOINT")
         server.execute("DROP SOURCE stored CASCADE")
-        for rows in StaticTable.from_metadata(f"{path}_i").scan().to_arrow(), DeltaTable(f"{path}_d").to_pyarrow_table():
+        table = StaticTable.from_metadata(f"{path}_i")
+        for rows in table.scan().to_arrow(), DeltaTable(f"{path}_d").to_pyarrow_table():
             equal(sorted(rows["id"].to_pylist()), list(range(-2, 25)))
 
     if EARLIER:
@@ -338,7 +339,8 @@ with running:
         for name in "mapped", "plain":
             write["checkpoint_version_2"](name)
             follow(name, f"DELTA (path = '{FOLDER}/features/{name}')")
-        server.expect("SELECT id, s->>'x', p FROM mapped_rows ORDER BY 1", [(0, "7", None), (1, "7", "eu"), (3, "7", "eu")])
+        server.expect("SELECT id, s->>'x', p FROM mapped_rows ORDER BY 1",
+                      [(0, "7", None), (1, "7", "eu"), (3, "7", "eu")])
         sink = f"CREATE SINK s AS SELECT id::int AS id FROM more INTO DELTA (path = '{FOLDER}/features/{{}}')".format
         server.run(f"CREATE SOURCE more (id int);\n{sink('plain')};\nINSERT INTO more VALUES (2)")
         server.expect("SELECT * FROM plain_rows ORDER BY 1", [(1,), (2,)])

@@ -91,7 +91,8 @@ def day(kind):
     held = [figure(f"{kind}: metadata with {RETENTION}", sum(map(os.path.getsize, metadata)) / 1e6, "MB", 50),
             figure(f"{kind}: a first load", end[2], "s", 5)]
     for name, before, after in zip(["a commit", "a refresh"], start, end):
-        held.append(figure(f"{kind}: {name}, {before * 1e3:.0f} ms and then {after * 1e3:.0f} ms", after / before, "times", 2))
+        times = f"{before * 1e3:.0f} ms and then {after * 1e3:.0f} ms"
+        held.append(figure(f"{kind}: {name}, {times}", after / before, "times", 2))
     assert all(held), "a target is missed"
 
 
@@ -123,7 +124,8 @@ with running:
                            f"INSERT INTO stock VALUES ({key}, {number}) ON CONFLICT (id) DO UPDATE SET n = excluded.n")
             if number in kill_points(count):
                 kill()
-            eventually(lambda: server.rows("SELECT backlog_rows FROM leibrix.sinks WHERE sink = 'keyed'"), [(0,)], pause=0.01)
+            eventually(lambda: server.rows("SELECT backlog_rows FROM leibrix.sinks WHERE sink = 'keyed'"), [(0,)],
+                       pause=0.01)
         server.execute("CHECKPOINT")
         server.reports("sink", "keyed", "RUNNING")
         expected["iceberg", path, "id, n"] = [list(row) for row in server.rows("SELECT * FROM stock ORDER BY 1")]

@@ -248,8 +248,13 @@ def edit_metadata(t, edit):
 
 def early_version_1(name, parts):
     """As the first writers left a table: snapshots name their manifests, and there is one schema and one spec."""
-    t = iceberg().create_table("ns." + name, schema=parts[0].schema, properties={"format-version": "1"})
-    t.update_spec().add_identity("n").commit()
+    from pyiceberg.io.pyarrow import _pyarrow_to_schema_without_ids
+    from pyiceberg.partitioning import PartitionField, PartitionSpec
+    from pyiceberg.schema import assign_fresh_schema_ids
+
+    schema = assign_fresh_schema_ids(_pyarrow_to_schema_without_ids(parts[0].schema))
+    spec = PartitionSpec(PartitionField(schema.find_field("n").field_id, 1000, "identity", "n"))
+    t = iceberg().create_table("ns." + name, schema, partition_spec=spec, properties={"format-version": "1"})
     for data in parts:
         t.append(data)
 
