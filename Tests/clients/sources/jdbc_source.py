@@ -15,7 +15,7 @@ from source_servers import eventually, postgres
 
 program, folder = sys.argv[1:3]
 DRIVERS, SECRET = f"{folder}/drivers", "s3cr3t-é\"\\x"
-HEAP_MB = 64
+HEAP_MB = 32
 # A value at PostgreSQL, its type here, and its text.
 POSTGRES = [
     ("true", "BOOLEAN", "true"), ("(-32768)::int2", "SMALLINT", "-32768"), ("2147483647", "INTEGER", "2147483647"),
@@ -84,9 +84,14 @@ def assert_in(part, text):
 
 
 os.makedirs(DRIVERS)
+# The test starts Java dozens of times, and each start is much shorter without the optimising compiler.
+JAVA = f"{folder}/quick-java"
+with open(JAVA, "w") as script:
+    script.write('#!/bin/sh\nexec java -XX:TieredStopAtLevel=1 "$@"\n')
+os.chmod(JAVA, 0o755)
 with open(f"{folder}/h2.sql", "w") as script:
     script.write(H2)
-subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/h2.jar", "org.h2.tools.RunScript", "-user", "sa",
+subprocess.run([JAVA, "-cp", "/usr/share/java/h2.jar", "org.h2.tools.RunScript", "-user", "sa",
                 "-password", "h2-s3cr3t", "-url", f"jdbc:h2:{folder}/shop", "-script", f"{folder}/h2.sql"], check=True)
 # Read-only, so that several processes may open the file.
 H2_OPTIONS = f"type = 'jdbc', uri = 'jdbc:h2:{folder}/shop;ACCESS_MODE_DATA=r', user = 'sa', password = 'h2-s3cr3t'"
@@ -102,8 +107,8 @@ def not_installed():
             assert_in(message, refusal(other, f"CREATE CATALOG h2 WITH ({H2_OPTIONS})"))
 
 
-with postgres() as (source, _), \
-        Server(program, f"{folder}/server", "--jdbc-drivers", DRIVERS, "--jdbc-memory", f"{HEAP_MB}MB") as server:
+settings = ["--jdbc-drivers", DRIVERS, "--jdbc-java", JAVA, "--jdbc-memory", f"{HEAP_MB}MB"]
+with postgres() as (source, _), Server(program, f"{folder}/server", *settings) as server:
     URL = f"jdbc:postgresql://127.0.0.1:{source.info.port}/postgres"
     source.execute(f"CREATE USER reader SUPERUSER PASSWORD '{SECRET}'")
     with open(source.execute("SHOW hba_file").fetchone()[0], "w") as rules:
@@ -126,7 +131,7 @@ with postgres() as (source, _), \
     def imported():
         """H2's tables and views are listed and imported, in lower case and with their types"""
         server.execute(f"CREATE CATALOG h2 WITH ({H2_OPTIONS})")
-        equal([row[0] for row in rows("SHOW TABLES FROM h2")], ["sales.nothing", "sales.orders", "staff"])
+        equal([row[:2] for row in rows("SHOW TABLES FROM h2")], [("sales", "nothing"), ("sales", "orders"), (None, "staff")])
         report = rows("IMPORT DATASETS FROM h2")
         equal([row.count("CREATED") for row in report], [1, 1, 1])
         eventually(lambda: equal(rows("SELECT state FROM leibrix.datasets"), [("READY",)] * 3), AssertionError)
