@@ -19,7 +19,8 @@ from own_server import Server, parquet_lake, refusal
 from source_servers import eventually, free_port, running
 
 program, folder = sys.argv[1:3]
-# Pool `one` has a single server connection, which all its clients must share. The small cache makes PgBouncer close statements.
+# Pool `one` has a single server connection, which all its clients must share.
+# The small cache makes PgBouncer close statements.
 SETTINGS = """
 [databases]
 leibrix = host=127.0.0.1 port={server} pool_size=2

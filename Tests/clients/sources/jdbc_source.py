@@ -20,14 +20,17 @@ HEAP_MB = 32
 POSTGRES = [
     ("true", "BOOLEAN", "true"), ("(-32768)::int2", "SMALLINT", "-32768"), ("2147483647", "INTEGER", "2147483647"),
     ("9223372036854775807", "BIGINT", "9223372036854775807"), ("0.1::real", "FLOAT", "0.1"),
-    ("1 / 3::float8", "DOUBLE", "0.3333333333333333"), ("'NaN'::float8", "DOUBLE", "nan"), ("'-inf'::real", "FLOAT", "-inf"),
-    ("1234567890123456789012345678.0123456789::numeric(38, 10)", "DECIMAL(38,10)", "1234567890123456789012345678.0123456789"),
+    ("1 / 3::float8", "DOUBLE", "0.3333333333333333"), ("'NaN'::float8", "DOUBLE", "nan"),
+    ("'-inf'::real", "FLOAT", "-inf"),
+    ("1234567890123456789012345678.0123456789::numeric(38, 10)", "DECIMAL(38,10)",
+     "1234567890123456789012345678.0123456789"),
     ("-1.5::numeric", "DECIMAL(38,10)", "-1.5000000000"), ("E'é\"\\\\ \\n😀'::text", "VARCHAR", 'é"\\ \n😀'),
     ("''::text", "VARCHAR", ""), ("'null'::text", "VARCHAR", "null"), ("'a'::char(3)", "VARCHAR", "a"),
     ("'\\x00ff'::bytea", "BLOB", "\\x00\\xFF"), ("'1582-10-10'::date", "DATE", "1582-10-10"),
     ("'0044-03-15 BC'::date", "DATE", "0044-03-15 (BC)"), ("'12345-01-01'::date", "DATE", "12345-01-01"),
     ("'infinity'::date", "DATE", "infinity"), ("'01:02:03.456789'::time", "TIME", "01:02:03.456789"),
-    ("'24:00'::time", "TIME", "24:00:00"), ("'2024-03-31 02:30:00.000001'::timestamp", "TIMESTAMP", "2024-03-31 02:30:00.000001"),
+    ("'24:00'::time", "TIME", "24:00:00"),
+    ("'2024-03-31 02:30:00.000001'::timestamp", "TIMESTAMP", "2024-03-31 02:30:00.000001"),
     ("'-infinity'::timestamp", "TIMESTAMP", "-infinity"),
     ("'2024-10-27 02:30+02'::timestamptz", "TIMESTAMP WITH TIME ZONE", "2024-10-27 00:30:00+00"),
     ("'infinity'::timestamptz", "TIMESTAMP WITH TIME ZONE", "infinity"),
@@ -124,14 +127,15 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
         assert_in(f"no driver in {DRIVERS} accepts this jdbc:postgresql URL: it has org.h2.Driver", error)
         os.symlink("/usr/share/java/postgresql.jar", f"{DRIVERS}/postgresql.jar")
         server.execute(f"CREATE CATALOG pg WITH ({PG_OPTIONS}, fetch_size = 200)")
-        for options in "uri = 'postgresql://s3cr3t@host'", f"uri = '{URL}', fetch_size = 0", f"uri = '{URL}', jar = '/a.jar'":
+        for options in ["uri = 'postgresql://host'", f"uri = '{URL}', fetch_size = 0", f"uri = '{URL}', jar = 'a'"]:
             equal(refusal(server, f"CREATE CATALOG bad WITH (type = 'jdbc', {options})").sqlstate, "22023")
 
     @checked
     def imported():
         """H2's tables and views are listed and imported, in lower case and with their types"""
         server.execute(f"CREATE CATALOG h2 WITH ({H2_OPTIONS})")
-        equal([row[:2] for row in rows("SHOW TABLES FROM h2")], [("sales", "nothing"), ("sales", "orders"), (None, "staff")])
+        equal([row[:2] for row in rows("SHOW TABLES FROM h2")],
+              [("sales", "nothing"), ("sales", "orders"), (None, "staff")])
         report = rows("IMPORT DATASETS FROM h2")
         equal([row.count("CREATED") for row in report], [1, 1, 1])
         eventually(lambda: equal(rows("SELECT state FROM leibrix.datasets"), [("READY",)] * 3), AssertionError)
@@ -172,7 +176,8 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
         load("uneven", "pg.uneven")
         # Each call gives one row more than the last.
         source.execute("""CREATE FUNCTION growing() RETURNS SETOF int LANGUAGE sql AS $$
-                            SELECT generate_series(1, length(set_config('my.calls', concat(current_setting('my.calls', true), 'x'), true)))
+                            SELECT generate_series(1, length(
+                              set_config('my.calls', concat(current_setting('my.calls', true), 'x'), true)))
                           $$; CREATE OR REPLACE VIEW uneven AS SELECT n FROM growing() n""")
         assert_in("rows by count(*) at the source, but reading finds", refusal(server, "REFRESH DATASET uneven"))
         equal(rows("SELECT count(*) FROM uneven"), [(10,)])
@@ -182,7 +187,8 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
     def streamed():
         """a table of twice Java's heap is streamed into epochs; a fetch that does not fit names the options"""
         count = 2 * HEAP_MB * 100
-        source.execute(f"""CREATE VIEW large AS SELECT n, DATE '2024-01-01' + n % 90 AS day, repeat(n::text, 2000) AS text
+        source.execute(f"""CREATE VIEW large AS
+                           SELECT n, DATE '2024-01-01' + n % 90 AS day, repeat(n::text, 2000) AS text
                            FROM generate_series(10001, {10000 + count}) n""")
         load("large", "pg.large", "time_column = 'day', granularity = 'month', fallback = false")
         totals = "SELECT count(*), count(DISTINCT n), count(*) FILTER (WHERE text = repeat(n::text, 2000)) FROM large"
@@ -245,7 +251,7 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
             f"uri = '{URL}?password=s3cr3t&sslmode=s3cr3t'"]]
         assert_in("password authentication failed", errors[0])
         assert "***" in errors[1] and "***" in errors[2], errors
-        tables = [rows(sql) for sql in ("SHOW CATALOGS", "FROM leibrix.queries", "FROM leibrix.audit", "FROM leibrix.loads")]
+        tables = [rows("SHOW CATALOGS")] + [rows(f"FROM leibrix.{name}") for name in ("queries", "audit", "loads")]
         for text in *errors, str(tables), open(f"{folder}/server/log").read():
             assert "s3cr3t" not in text, text[max(text.find("s3cr3t") - 200, 0):][:400]
 

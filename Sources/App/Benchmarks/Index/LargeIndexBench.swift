@@ -1,4 +1,4 @@
-// `leibrix bench keys`: the learned index at 100 million keys (scale 1) beside SQLite, both in memory and on one thread.
+// `leibrix bench keys`: the learned index at 100 million keys (scale 1) beside SQLite, in memory on one thread.
 // Each is loaded from sorted random keys, and freed before the other is built, so the run needs about 4 GB.
 internal import Base
 internal import ControlStore
@@ -58,7 +58,8 @@ struct LargeIndexBench {
         func perKey(_ bytes: Int) -> Double { Double(bytes) / Double(count) }
         report.figures = [
             BenchFigure(
-                "lookup", unit: "ns", ours: ours.lookupNanos, peer: peer.lookupNanos, peerName: "SQLite, prepared once"),
+                "lookup", unit: "ns", ours: ours.lookupNanos, peer: peer.lookupNanos,
+                peerName: "SQLite, prepared once"),
             BenchFigure(
                 "lookup", unit: "ns", ours: ours.lookupNanos, peer: unprepared, peerName: "SQLite, prepared each time"),
             BenchFigure("bytes a key, models and inner nodes", unit: "B", ours: perKey(parts.structureBytes)),

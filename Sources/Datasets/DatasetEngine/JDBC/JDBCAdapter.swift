@@ -5,8 +5,8 @@
 //
 //     SELECT "ID", "NAME", (SELECT COUNT(*) FROM "HR"."STAFF") FROM "HR"."STAFF"
 //
-// The bridge writes the rows to small files, which are moved into a temporary table one by one. The survey then compares
-// that table with the source's count.
+// The bridge writes the rows to small files, which are moved into a temporary table one by one. The survey then
+// compares that table with the source's count.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -138,7 +138,8 @@ final class JDBCAdapter: SourceAdapter {
             $1.mapping.type == "BLOB" ? "from_base64(\"\($0)\")" : "CAST(\"\($0)\" AS \($1.mapping.type))"
         }
         return """
-            SELECT \(cells.joined(separator: ", ")) FROM read_json(\(SQLText.files([file])), format = 'newline_delimited',
+            SELECT \(cells.joined(separator: ", "))
+            FROM read_json(\(SQLText.files([file])), format = 'newline_delimited',
               records = true, hive_partitioning = false, columns = {\(texts.joined(separator: ", "))},
               maximum_object_size = \(rowBytesMax + 1_024))
             """

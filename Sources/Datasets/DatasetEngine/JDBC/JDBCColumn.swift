@@ -81,7 +81,8 @@ struct JDBCColumn: Sendable {
         typeName.hasSuffix(" array") ? String(typeName.dropLast(6).prefix { $0 != "(" }) : String(typeName.dropFirst())
     }
 
-    /// A decimal without a declared scale has the precision 0 or, at Oracle, the scale -127. NUMBER(5, -2) has seven digits.
+    /// A decimal without a declared scale has the precision 0 or, at Oracle, the scale -127.
+    /// NUMBER(5, -2) has seven digits.
     private func decimal(_ options: JDBCOptions) -> Mapping {
         guard precision > 0, (-84...Self.digitsMax).contains(scale) else {
             return Self.decimal(Self.digitsMax, options.decimalScale)

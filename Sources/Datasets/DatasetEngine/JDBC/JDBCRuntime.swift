@@ -41,8 +41,8 @@ extension DatasetEngineConfiguration {
         guard tenant == TenantRecord.defaultName || access(tenant)?.jdbcDrivers.contains(driver) == true else {
             throw LeibrixError(
                 .permissionDenied, "tenant \"\(tenant)\" may not use the JDBC driver \(driver)",
-                hint: "A driver can open any file or address. "
-                    + "The server's administrator allows it with ALTER TENANT \(tenant) SET (jdbc_drivers = ['\(driver)'])."
+                hint: "A driver can open any file or address. The server's administrator allows it with "
+                    + "ALTER TENANT \(tenant) SET (jdbc_drivers = ['\(driver)'])."
             )
         }
         guard jdbc != nil else { throw JDBCRuntime.absent }

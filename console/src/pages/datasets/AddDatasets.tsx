@@ -19,6 +19,7 @@ const EXAMPLE_URIS: Record<string, string> = {
   starrocks: "mysql://user@host:9030/database",
   trino: "https://host:8443",
   flightsql: "grpc+tls://host:9408",
+  jdbc: "jdbc:sqlserver://host:1433;databaseName=shop",
 };
 
 function NewCatalog({ onCreated }: { onCreated: (name: string) => void }) {
