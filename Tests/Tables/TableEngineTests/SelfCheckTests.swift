@@ -31,7 +31,9 @@ import Testing
         }
         let row = try #require(tree.erase(key))
         #expect(try Self.checks(f) == [false])
-        #expect(try f.engine.systemTables[0].rows()[0].last == "DIFFERENT")
+        let tables = f.engine.systemTables[0]
+        let check = try #require(tables.columns.firstIndex { $0.name == "check" })
+        #expect(try tables.rows()[0][check] == "DIFFERENT")
         _ = tree.insert(key, row)
         #expect(try Self.checks(f) == [true])
     }

@@ -5,6 +5,7 @@ TEST_LOAD_ROWS asks for the long run: so many rows of 17 columns under default s
 import glob
 import os
 import random
+import shutil
 import subprocess
 import sys
 import threading
@@ -227,10 +228,32 @@ def logged():
             equal(digest(again, "t"), WHOLE)
 
 
+def full_disk():
+    """a load that fills the disk fails with 53100, and gives the space back"""
+    data = f"{FOLDER}/full/data"
+    os.makedirs(data)
+    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=160m", "tmpfs", data], capture_output=True).returncode:
+        return print("     skipped: no file system can be mounted")
+    try:
+        with Server(PROGRAM, f"{FOLDER}/full", *OPTIONS) as small:
+            small.execute(f"CREATE TABLE t {TABLE}; INSERT INTO t {source(0, 10)}")
+            with open(f"{data}/filler", "wb") as filler:
+                os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(data).free - (4 << 20))
+            equal(refusal(small, f"INSERT INTO t {source(10, 10**9)}").sqlstate, "53100")
+            until(lambda: not files(small) and shutil.disk_usage(data).free > 3 << 20)
+            small.execute(f"INSERT INTO t {source(10, 20)}")
+            equal(one(small.connect(), "SELECT count(*) FROM t"), 20)
+    finally:
+        subprocess.run(["umount", "--lazy", data], check=True)
+
+
 def standby():
     """a standby has a load that was acknowledged, and none that was open"""
-    with Cluster(PROGRAM, f"{FOLDER}/cluster") as cluster:
-        tenant = cluster.tenant("acme", "queue = 64" if IS_LONG else "memory = '128MB'")
+    cluster = Cluster(PROGRAM, f"{FOLDER}/cluster")
+    for worker in cluster.workers:
+        worker.command += OPTIONS
+    with cluster:
+        tenant = cluster.tenant("acme")
         tenant.execute(f"CREATE TABLE t {TABLE}")
         home, _ = cluster.home("acme")
         tenant.execute(f"INSERT INTO t {source()}")
@@ -241,9 +264,10 @@ def standby():
         equal(digest(cluster.connect("acme"), "t"), WHOLE)
 
 
-# Only debug builds have fault points.
+# The long run is for release builds, which have no fault points.
 if not IS_LONG:
     checked(logged)
+    checked(full_disk)
 if IS_LONG or "standby" in ONLY:
     checked(standby)
 done()
