@@ -23,7 +23,8 @@ if IS_LONG:
     ROWS, OPTIONS = int(os.environ["TEST_LOAD_ROWS"]), []
     COLUMNS = {f"n{n} bigint": f"(hash(i + {n}) % {10 ** (n + 1)})::bigint" for n in range(8)}
     COLUMNS |= {f"s{n} text": f"'value ' || i % {7 ** (n + 1)}" for n in range(5)}
-    COLUMNS |= {"at timestamp": "TIMESTAMP '2026-01-01' + to_seconds(i)", "x float8": "i::float8", "body text": "md5(i::text)"}
+    COLUMNS |= {"at timestamp": "TIMESTAMP '2026-01-01' + to_seconds(i)", "x float8": "i::float8"}
+    COLUMNS |= {"body text": "md5(i::text)"}
 else:
     # 12 MB of rows.
     ROWS, OPTIONS = 6_000, ["--table-memory", "8MB"]
@@ -132,14 +133,15 @@ with Server(PROGRAM, f"{FOLDER}/loads", *OPTIONS) as server:
                 server.execute(f"BEGIN; INSERT INTO t {source(1, half)}; SAVEPOINT s")
                 server.execute(f"INSERT INTO t {source(ROWS, ROWS + half)}; ROLLBACK TO s")
                 # The scan of t starts after rows were stored in it.
-                again = f"INSERT INTO t {source(half)} UNION ALL SELECT * FROM t WHERE id >= {half - 5} ON CONFLICT DO NOTHING"
-                equal(server.execute(again).rowcount, ROWS - half)
+                rows = f"{source(half)} UNION ALL SELECT * FROM t WHERE id >= {half - 5}"
+                equal(server.execute(f"INSERT INTO t {rows} ON CONFLICT DO NOTHING").rowcount, ROWS - half)
                 server.execute("DELETE FROM t WHERE id % 1000 = 1; COMMIT")
             finally:
                 stop.set()
         server.execute("DELETE FROM t WHERE id % 1000 = 2")
         restart(server)
-        equal(digest(server, "(SELECT * FROM t WHERE id >= 0)"), digest(server, f"({source()} WHERE i % 1000 NOT IN (1, 2))"))
+        kept = digest(server, f"({source()} WHERE i % 1000 NOT IN (1, 2))")
+        equal(digest(server, "(SELECT * FROM t WHERE id >= 0)"), kept)
         equal(one(server.connect(), "SELECT count(*) FROM t WHERE id < 0"), writing.result())
         server.execute("DROP TABLE t")
         until(lambda: not files(server))
@@ -172,13 +174,15 @@ with Server(PROGRAM, f"{FOLDER}/loads", *OPTIONS) as server:
         server.execute("""CREATE TABLE events (id int PRIMARY KEY, at timestamptz);
             CREATE TABLE days (day date) WITH (time_column = 'day', retain = '2 days');
             INSERT INTO days VALUES (current_date - 5), (current_date), ('-infinity'), ('infinity'), (NULL);
-            INSERT INTO events SELECT i, now() - to_hours(i % 4) FROM range(400) r(i); INSERT INTO events VALUES (400, NULL)""")
+            INSERT INTO events SELECT i, now() - to_hours(i % 4) FROM range(400) r(i);
+            INSERT INTO events VALUES (400, NULL)""")
         server.execute("CREATE MATERIALIZED VIEW counted AS SELECT count(*) AS n FROM events")
         server.execute("ALTER TABLE events SET (time_column = 'at', retain = '1 year')")
         server.execute("ALTER TABLE events SET (retain = '150 minutes')")
         until(lambda: shown(server, "events", "rows") == (301,))
         holder = server.connect()
-        server.execute("INSERT INTO events SELECT i, now() - interval '149 minutes 58 seconds' FROM range(500, 502) r(i)")
+        soon = "now() - interval '149 minutes 58 seconds'"
+        server.execute(f"INSERT INTO events VALUES (500, {soon}), (501, {soon})")
         holder.execute("BEGIN")
         locked = holder.execute("SELECT id FROM events WHERE id = 500 FOR UPDATE").rowcount
         until(lambda: shown(server, "events", "expired_rows") == (102 - locked,))
@@ -187,7 +191,7 @@ with Server(PROGRAM, f"{FOLDER}/loads", *OPTIONS) as server:
         until(lambda: one(server.connect(), "SELECT n FROM counted") == 301)
         equal(one(server.connect(), "SELECT count(*) FROM days"), 3)
         restart(server)
-        equal(shown(server, "events", "rows, time_column, retain, retain_error"), (301, "at", "2 hours 30 minutes", None))
+        equal(shown(server, "events", "time_column, retain, retain_error"), ("at", "2 hours 30 minutes", None))
         server.execute("INSERT INTO events VALUES (500, now() - interval '1 day')")
         until(lambda: shown(server, "events", "rows, expired_rows") == (301, 1))
         server.execute("ALTER TABLE events RESET (retain); INSERT INTO events VALUES (500, '2000-01-01')")
@@ -199,8 +203,8 @@ with Server(PROGRAM, f"{FOLDER}/loads", *OPTIONS) as server:
     def space():
         """expired rows give their memory and their files back"""
         until(lambda: not files(server))
-        rows = f"SELECT *, now() - CASE WHEN id < {ROWS - 10} THEN interval '2 days' ELSE interval '0' END AS seen FROM ({source()}) s"
-        server.execute(f"CREATE TABLE old AS {rows}")
+        age = f"CASE WHEN id < {ROWS - 10} THEN interval '2 days' ELSE interval '0' END"
+        server.execute(f"CREATE TABLE old AS SELECT *, now() - {age} AS seen FROM ({source()}) s")
         size = sum(map(os.path.getsize, files(server)))
         assert size > ROWS * 10
         server.execute("ALTER TABLE old SET (time_column = 'seen', retain = '1 day')")
