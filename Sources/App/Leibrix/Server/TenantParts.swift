@@ -93,17 +93,9 @@ final class TenantParts: Sendable {
             Self.sql(tenant, name, configuration, coordinator), engine: engine, principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
-            relationNumbers: { schema, name in
-                catalog.model.relationNumbers(schema: schema, name: name).map { numbers in
-                    RelationNumbers(
-                        oid: numbers.oid, columns: numbers.columns.map { ($0.name, DeclaredType(oid: $0.type.oid, modifier: $0.type.modifier), $0.isDeclared) })
-                }
-            }, home: home, tenant: isHome ? nil : tenant.name)
-        let isWorker = configuration.gateways != nil
-        tails =
-            name != nil
-            ? nil
-            : TailTrimmer(tenant: tenant.name, datasets, tables, sql) { storage.home?.isClaimed ?? !isWorker }
+            relationNumbers: Self.relationNumbers(in: catalog), home: home, tenant: isHome ? nil : tenant.name)
+        let hasTables: @Sendable () -> Bool = { storage.home?.isClaimed ?? (configuration.gateways == nil) }
+        tails = name != nil ? nil : TailTrimmer(tenant: tenant.name, datasets, tables, sql, isHome: hasTables)
         description.completed(by: sql)
         sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
@@ -115,6 +107,17 @@ final class TenantParts: Sendable {
             catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
         }
         try start(tenant, datasets, cluster)
+    }
+
+    private static func relationNumbers(in catalog: PostgresCatalog) -> RelationLookup {
+        { schema, name in
+            catalog.model.relationNumbers(schema: schema, name: name).map { numbers in
+                let columns = numbers.columns.map {
+                    ($0.name, DeclaredType(oid: $0.type.oid, modifier: $0.type.modifier), $0.isDeclared)
+                }
+                return RelationNumbers(oid: numbers.oid, columns: columns)
+            }
+        }
     }
 
     private func start(_ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?) throws(LeibrixError) {
