@@ -6,8 +6,8 @@ public enum DatasetLimits {
     static let groupRowsMin: Int64 = 4_000_000
     /// Bytes of rows that one COPY may hold before they are sealed, over all its epochs and threads.
     static let stagedBytesMax: Int64 = 1 << 30
-    /// What one of DuckDB's threads takes to read a column: five vectors of 2,048 strings.
-    static let threadBytesPerColumn = 5 * 2_048 * 16
+    /// What one of DuckDB's threads takes to read a column: a vector of 2,048 strings for each operator.
+    static let threadBytesPerColumn = 8 * 2_048 * 16
     /// What extensions may take in a loader beyond DuckDB's memory: metadata, connections, threads' stacks.
     static let extensionBytesMax = 2 << 30
     /// Epochs that one COPY may write at once.

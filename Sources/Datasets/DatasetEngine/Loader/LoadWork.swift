@@ -24,10 +24,10 @@ struct LoadWork {
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
         var found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
         if let remote = found.remote { found.relation = try remote.copy(of: record.spec, nowMS: nowMS, connection) }
-        let threads = threads(reading: found.columns)
-        let isLimited = threads < service.configuration.loaderThreads
-        if isLimited { try connection.execute("SET threads = \(threads)") }
-        defer { if isLimited { try? connection.execute("SET threads = \(service.configuration.loaderThreads)") } }
+        let usual = (threads: service.configuration.loaderThreads, bytes: service.configuration.loaderMemoryBytes)
+        let (threads, bytes) = Self.resources(columns: found.columns.count, usual)
+        if (threads, bytes) != usual { try setResources(threads: threads, bytes: bytes) }
+        defer { if (threads, bytes) != usual { try? setResources(threads: usual.threads, bytes: usual.bytes) } }
         var planner = LoadPlanner(
             record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
         planner.mayAppend = request["partial"]?.bool != true
@@ -54,10 +54,15 @@ struct LoadWork {
         return ["written": .array(files.map { .array([.integer($0.key), .array($0.value.map(Self.json))]) }), "disagreement": .optional(reason)]
     }
 
-    /// As many as the loader's memory holds: each has vectors of all columns, however few rows there are.
-    private func threads(reading columns: [ColumnDefinition]) -> Int {
-        let bytes = max(columns.count, 1) * DatasetLimits.threadBytesPerColumn
-        return max(1, min(service.configuration.loaderThreads, service.configuration.loaderMemoryBytes / bytes))
+    /// Each thread has vectors of all columns, however few rows there are. So a wide table gets fewer threads, and up to
+    /// twice the usual memory where even one would not fit.
+    private static func resources(columns: Int, _ usual: (threads: Int, bytes: Int)) -> (threads: Int, bytes: Int) {
+        let needed = max(columns, 1) * DatasetLimits.threadBytesPerColumn
+        return (max(1, min(usual.threads, usual.bytes / needed)), max(usual.bytes, min(needed, 2 * usual.bytes)))
+    }
+
+    private func setResources(threads: Int, bytes: Int) throws(LeibrixError) {
+        try connection.execute("SET threads = \(threads); SET memory_limit = '\(bytes)B'")
     }
 
     static func json(_ file: SegmentSummary) -> JSON {
