@@ -3,7 +3,12 @@
 usage: memory_soak.py LEIBRIX FOLDER SECONDS [serve|cluster] [SETTINGS...]
 
 The lake keeps its size, so memory has to level off. The first half of the run fills the caches. The check fails if a
-process still grows in the second half.
+process still grows in the second half. Loaders are replaced after 2,000 requests, so their memory rises and falls: the
+check is on its peak.
+
+A run needs several thousand refreshes to fill everything. The last to fill are the query log (8,000 records) and
+DuckDB's eviction queues, which keep the handles of freed buffers until a queue has 32,768. Until then a server grows
+by 10 to 20 KB per refresh.
 """
 import contextlib
 import itertools
@@ -23,6 +28,7 @@ PROGRAM, FOLDER, SECONDS = sys.argv[1], sys.argv[2], float(sys.argv[3])
 KIND, SETTINGS = (sys.argv[4:] or ["serve"])[0], sys.argv[5:]
 DAYS, PAGES_PER_REFRESH, SAMPLES = 12, 4, 20
 GROWTH_MB_MAX, GROWTH_SHARE_MAX = 4, 0.05
+LOADER_MB_MAX = 96
 TILES = [
     "SELECT count(*), sum(amount) FROM visits WHERE {}",
     "SELECT date_trunc('hour', ts), count(*) FROM visits WHERE {} GROUP BY 1 ORDER BY 1",
@@ -40,13 +46,10 @@ def private_mb(process):
     return int(found[1]) / 1024 if found else 0
 
 
-def sample(processes):
-    """Megabytes by process, and of all loaders together."""
-    loaders = [child for process in processes.values() for child in children(process)]
-    loaders = [child for child in loaders if read(f"/proc/{child}/cmdline").endswith("loader\0")]
-    return {name: private_mb(process) for name, process in processes.items()} | {
-        "loaders": max(map(private_mb, loaders), default=0)
-    }
+def largest_loader_mb(processes):
+    started = [child for process in processes.values() for child in children(process)]
+    loaders = [child for child in started if read(f"/proc/{child}/cmdline").endswith("loader\0")]
+    return max(map(private_mb, loaders), default=0)
 
 
 def load_page(connect, chance):
@@ -64,23 +67,26 @@ def refresh(session, lake, number):
 
 
 def soak(connect, processes):
+    """Samples of megabytes by process, and the most that a loader had after any refresh."""
     session, lake, chance, samples = connect(), f"{FOLDER}/lake", random.Random(1), []
     visits.create_lake(session, lake, DAYS)
     visits.create(session, "visits")
-    begun = time.monotonic()
+    begun, loader_peak = time.monotonic(), 0
     for number in itertools.count(1):
         for _ in range(PAGES_PER_REFRESH):
             load_page(connect, chance)
         refresh(session, lake, number)
+        loader_peak = max(loader_peak, largest_loader_mb(processes))
         if (elapsed := time.monotonic() - begun) < SECONDS * (len(samples) + 1) / SAMPLES:
             continue
-        samples.append(sample(processes))
+        samples.append({name: private_mb(process) for name, process in processes.items()})
         caches = session.execute("SELECT name, value FROM leibrix.metrics WHERE name = ANY(%s)", [METRICS]).fetchall()
-        shown = samples[-1] | {name.removeprefix("leibrix_"): float(value) / 2**20 for name, value in caches}
+        shown = samples[-1] | {"loaders' peak": loader_peak}
+        shown |= {name.removeprefix("leibrix_"): float(value) / 2**20 for name, value in caches}
         figures = ", ".join(f"{name} {megabytes:.1f}" for name, megabytes in shown.items())
         print(f"     {elapsed:5.0f} s, {number} refreshes, MB: {figures}", flush=True)
         if elapsed >= SECONDS:
-            return samples
+            return samples, loader_peak
 
 
 def levels_off(series):
@@ -89,13 +95,18 @@ def levels_off(series):
     assert after - before <= max(GROWTH_MB_MAX, before * GROWTH_SHARE_MAX), f"from {before:.0f} to {after:.0f} MB"
 
 
+def is_bounded(loader_peak):
+    assert 0 < loader_peak <= LOADER_MB_MAX, f"{loader_peak:.0f} MB"
+
+
 with contextlib.ExitStack() as stack:
     if KIND == "cluster":
         cluster = stack.enter_context(Cluster(PROGRAM, FOLDER, options=SETTINGS))
-        measured = soak(cluster.connect, {name: node.process.pid for name, node in cluster.nodes.items()})
+        measured, peak = soak(cluster.connect, {name: node.process.pid for name, node in cluster.nodes.items()})
     else:
         server = stack.enter_context(Server(PROGRAM, FOLDER, *SETTINGS))
-        measured = soak(server.connect, {"server": server.process.pid})
+        measured, peak = soak(server.connect, {"server": server.process.pid})
 for name in measured[0]:
     check(f"the private memory of {name} levels off", lambda name=name: levels_off([one[name] for one in measured]))
+check(f"no loader has more than {LOADER_MB_MAX} MB of private memory", lambda: is_bounded(peak))
 done()
