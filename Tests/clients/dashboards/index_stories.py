@@ -12,7 +12,8 @@ from own_server import Server, refusal
 from visits import last_query, wait_until
 
 program, folder = sys.argv[1:]
-DAYS = 4
+# Datasets of fewer than 50,000 rows are not accelerated.
+DAYS = 10
 DAILY = "WITH (time_column = 'ts', granularity = 'day', fallback = false)"
 visitors = itertools.count(100)
 
