@@ -99,7 +99,7 @@ with running:
         postgres, sent = Postgres(), [-1]
         postgres.execute("CREATE TABLE sunk (id int, serial serial PRIMARY KEY)")
         produce("b", -1)
-        with Cluster(PROGRAM, f"{FOLDER}/cluster") as cluster:
+        with Cluster(PROGRAM, f"{FOLDER}/cluster", options=["--replicated-incremental-checkpoints=true"]) as cluster:
             tenant = cluster.tenant("t", f"hosts = ['{broker.address}', '127.0.0.1:{postgres.port}']")
             for sql in [
                 f"CREATE SOURCE s (id int) FROM KAFKA (brokers = '{broker.address}', topic = 'b', paused = true)",
@@ -107,9 +107,16 @@ with running:
                 f"CREATE CATALOG c WITH (type = 'postgres', {postgres.options})",
                 "CREATE MIRROR back FROM c.sunk",
                 "ALTER SOURCE s RESUME",
+                "CREATE SOURCE p (k int)",
+                "CREATE MATERIALIZED VIEW counts AS SELECT k, count(*) AS n FROM p GROUP BY k",
             ]:
                 tenant.execute(sql)
             primary, _ = cluster.home("t")
+            # The later checkpoints are patches.
+            for keys in 3000, 10, 10:
+                tenant.execute(f"INSERT INTO p SELECT g FROM generate_series(1, {keys}) g")
+                tenant.execute("CHECKPOINT")
+            assert tenant.execute("SELECT 1 FROM leibrix.checkpoints WHERE written_bytes * 10 < full_bytes").rowcount
             slots = postgres.rows("SELECT slot_name FROM pg_replication_slots")
             with repeating(lambda number: produce("b", number) or sent.append(number)):
                 until(lambda: len(tenant.execute("TABLE back").fetchall()) > 20)
@@ -122,6 +129,9 @@ with running:
             tenant = cluster.connect("t")
             eventually(lambda: sorted(n for n, _ in tenant.execute("TABLE back")), sent)
             equal(postgres.rows("SELECT slot_name FROM pg_replication_slots"), slots)
+            tenant.execute("INSERT INTO p VALUES (1)")
+            equal(tenant.execute("SELECT sum(n), max(n) FROM counts").fetchall(), [(3021, 4)])
+            equal(tenant.execute("SELECT DISTINCT state FROM leibrix.checkpoints").fetchall(), [("COMPLETE",)])
             primary.start()
             cluster.home("t")
             for _ in range(4):

@@ -58,7 +58,7 @@ def small_changes():
         expect_totals(server)
         written += [push(server, one_percent()) for _ in range(2)]
         expect_totals(server)
-        [(shown, full)] = rows(server, "SELECT written_bytes, full_bytes FROM leibrix.checkpoints ORDER BY checkpoint DESC LIMIT 1")
+        shown, full = rows(server, "SELECT written_bytes, full_bytes FROM leibrix.checkpoints ORDER BY checkpoint")[-1]
         print(f"full: {full} bytes; then", " ".join(f"{size / full:.1%}" for size in written))
         assert max(written) <= full * 0.05 and 0 < shown <= written[-1], (written, shown, full)
 

@@ -58,7 +58,8 @@ final class RemoteCheckpoints: Sendable {
         metrics.computed("leibrix_checkpoint_upload_failures", "Uploads that failed since the last one that did not.") {
             [self] in progress.withLock { $0.failures }
         }
-        let made = Ticker(name: "checkpoint-s3", milliseconds: settings.intervalMS) { [weak self] in try? self?.upload() }
+        let made = Ticker(name: "checkpoint-s3", milliseconds: settings.intervalMS) { [weak self] in try? self?.upload()
+        }
         ticker.withLock { $0 = made }
     }
 

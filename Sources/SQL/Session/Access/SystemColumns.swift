@@ -47,7 +47,8 @@ struct SystemColumns: Sendable {
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
         "catalogs": .init(all: "tenant catalog type", administrators: "uri options"),
         "checkpoints": .init(
-            all: "checkpoint epoch state bytes duration_ms created_at written_bytes full_bytes", administrators: "error"),
+            all: "checkpoint epoch state bytes duration_ms created_at written_bytes full_bytes", administrators: "error"
+        ),
         "dataset_indexes": .init(.dataset, all: "tenant dataset epochs bytes hits origin", owner: "column_name name"),
         "datasets": .init(
             .dataset,

@@ -177,7 +177,9 @@ public final class CheckpointStore: Sendable {
         let rest = Array(bytes[(end + 1)...])
         guard head.count == 3, head[0] == "leibrix-stream-checkpoint", UInt32(head[2]) == Self.checksum(rest) else { throw Self.damaged(number, "manifest") }
         guard let format = Int(head[1]), (1...Self.patchedVersion).contains(format) else {
-            throw LeibrixError(.streamCheckpointCorrupt, "checkpoint \(number) has format \(head[1])", hint: "This version reads formats 1 to \(Self.patchedVersion).")
+            throw LeibrixError(
+                .streamCheckpointCorrupt, "checkpoint \(number) has format \(head[1])",
+                hint: "This version reads formats 1 to \(Self.patchedVersion).")
         }
         let document = try JSON.parse(utf8: rest)
         guard let index = SegmentIndex(manifest: document) else { throw Self.damaged(number, "manifest") }

@@ -14,7 +14,8 @@ extension StreamEngine {
             }
             let old = source.definition
             guard definition.columns.starts(with: old.columns), definition.eventTime?.column == old.eventTime?.column,
-                definition.eventTime?.partition == old.eventTime?.partition, definition.isChanges == old.isChanges, definition.buffer == old.buffer,
+                definition.eventTime?.partition == old.eventTime?.partition, definition.isChanges == old.isChanges,
+                definition.buffer == old.buffer,
                 definition.eventTime?.key == old.eventTime?.key
             else {
                 throw LeibrixError(

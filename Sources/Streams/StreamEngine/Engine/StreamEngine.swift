@@ -100,7 +100,9 @@ public final class StreamEngine: @unchecked Sendable {
             let ownClock = task?.clock(clock) ?? clock
             let planned = try plan(query, options, library, clock: ownClock)
             // A new reader must not get the rows of earlier records.
-            for input in Self.inputs(planned.node) { if let lane = producer(of: input)?.task?.lane { scheduler?.drain(lane) } }
+            for input in Self.inputs(planned.node) {
+                if let lane = producer(of: input)?.task?.lane { scheduler?.drain(lane) }
+            }
             var late: LateRows?
             if let lateName {
                 try checkName(lateName)
@@ -172,7 +174,11 @@ public final class StreamEngine: @unchecked Sendable {
         for (input, head) in pipeline.heads {
             sources[input]?.detach(head)
             guard let outlet = streams[input]?.outlet ?? lates[input]?.outlet else { continue }
-            if let task = producer(of: input)?.task { task.perform { outlet.detach(head) } } else { outlet.detach(head) }
+            if let task = producer(of: input)?.task {
+                task.perform { outlet.detach(head) }
+            } else {
+                outlet.detach(head)
+            }
         }
     }
 

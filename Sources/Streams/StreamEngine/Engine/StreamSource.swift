@@ -114,7 +114,8 @@ final class StreamSource: @unchecked Sendable {
         let columns = definition.columns.map { Scope.Column(relation: definition.name, name: $0.name, type: $0.type) }
         return PlannedRelation(
             node: PlanNode(kind: .input(definition.name.lowercased()), types: types), columns: columns,
-            times: timeColumn >= 0 ? [timeColumn: 0] : [:], microsPerUnit: tracker.microsPerUnit, changes: definition.isChanges ? .retract : .append,
+            times: timeColumn >= 0 ? [timeColumn: 0] : [:], microsPerUnit: tracker.microsPerUnit,
+            changes: definition.isChanges ? .retract : .append,
             keyedTime: keyedTime)
     }
 

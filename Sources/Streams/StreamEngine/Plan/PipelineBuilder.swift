@@ -30,7 +30,8 @@ struct PipelineBuilder {
         if !node.isRowByRow, let watermarks = pendingWatermarks.take() {
             let next = Meter(watch, before: reader, isFirst: false)
             let made = KeyWatermarkOperator(watermarks, kinds: node.kinds, needed: needed, next: next)
-            return build(node, next: add(made), needed: needed.union(watermarks.plan.time.keys + watermarks.plan.time.times))
+            return build(
+                node, next: add(made), needed: needed.union(watermarks.plan.time.keys + watermarks.plan.time.times))
         }
         if case .input(let name) = node.kind { return heads.append((name, Meter(watch, before: reader, isFirst: true))) }
         if case .project(let child, let scalars) = node.kind, isIdentity(scalars, child) { return build(child, next: reader, needed: needed) }
@@ -114,13 +115,15 @@ struct PipelineBuilder {
             spec: window.spec, lateness: window.lateness, mode: mode, limit: keysMax, inputLag: window.lag, inputKinds: child.kinds,
             resultKinds: plan.resultTypes.map { $0.laneKind ?? .int })
         let keyed = window.keyed.map {
-            KeyWatermarks($0, kind: plan.layout.keyKinds[$0.groupKey], lateness: window.lateness, clock: clock, limit: keysMax)
+            KeyWatermarks(
+                $0, kind: plan.layout.keyKinds[$0.groupKey], lateness: window.lateness, clock: clock, limit: keysMax)
         }
         let made: Operator =
             if window.spec.kind == .session {
                 SessionOperator(input, layout: plan.layout, settings, keyed: keyed, late: lateOutput, next: next)
             } else if let keyed {
-                KeyedWindowOperator(input, layout: plan.layout, settings, watermarks: keyed, late: lateOutput, next: next)
+                KeyedWindowOperator(
+                    input, layout: plan.layout, settings, watermarks: keyed, late: lateOutput, next: next)
             } else {
                 WindowOperator(input, layout: plan.layout, settings, late: lateOutput, next: next)
             }

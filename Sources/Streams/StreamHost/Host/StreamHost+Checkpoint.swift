@@ -95,7 +95,8 @@ extension StreamHost {
         let elapsed = Int64((configuration.clock.monotonicNanos() &- begun) / 1_000)
         let operators = engine.lastCheckpointBytes
         let record = CheckpointRecord(
-            number: number, position: position, createdMicros: configuration.clock.wallMicros(), durationMicros: elapsed, bytes: rows.full,
+            number: number, position: position, createdMicros: configuration.clock.wallMicros(),
+            durationMicros: elapsed, bytes: rows.full,
             writtenBytes: rows.written + operators.written, fullBytes: rows.full + operators.full,
             logEnd: logEnd.rawValue, objects: objects, following: following, voided: state.withLock { $0.voided })
         try configuration.disk.replaceFile("\(directory)/host/\(number).json", with: Array(record.json.text().utf8))

@@ -10,8 +10,8 @@
 // Locks, outermost first: definitions (CREATE, DROP, checkpoints), order (log and engine), state. A buffer's own is innermost.
 public import Base
 public import Catalog
-package import Confinement
 internal import CheckpointSegments
+package import Confinement
 public import ControlStore
 public import DuckDBKit
 public import Columnar

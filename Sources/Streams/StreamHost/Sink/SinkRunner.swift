@@ -119,7 +119,9 @@ final class SinkRunner: Sendable {
 
     private func writeCollected() {
         guard state.withLock({ $0.isOpen && !$0.isPaused }) else { return }
-        do throws(LeibrixError) { _ = try step(isPaced: false) } catch { Log.warning("streams.sink", .text("error", error.message)) }
+        do throws(LeibrixError) { _ = try step(isPaced: false) } catch {
+            Log.warning("streams.sink", .text("error", error.message))
+        }
     }
 
     /// Throws while the tenant lacks the sink's places. A target in another system is disconnected meanwhile.
