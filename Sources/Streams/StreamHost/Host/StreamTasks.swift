@@ -64,6 +64,7 @@ struct StreamTasks {
 
     /// If a stream is behind, has the periodic checkpoint made when none is. The log must be truncated at some time,
     /// so after a while rows for those streams are held back until they have caught up.
+    @inline(never)  // Inlined, the optimiser takes the weak capture for the host's last reference.
     func postponesCheckpoint() -> Bool {
         guard let scheduler, !scheduler.isIdle else { return false }
         let shared = host.tasks
