@@ -99,7 +99,10 @@ with running:
         postgres, sent = Postgres(), [-1]
         postgres.execute("CREATE TABLE sunk (id int, serial serial PRIMARY KEY)")
         produce("b", -1)
-        with Cluster(PROGRAM, f"{FOLDER}/cluster", options=["--replicated-incremental-checkpoints=true"]) as cluster:
+        cluster = Cluster(PROGRAM, f"{FOLDER}/cluster")
+        for worker in cluster.workers:
+            worker.command.append("--replicated-incremental-checkpoints=true")
+        with cluster:
             tenant = cluster.tenant("t", f"hosts = ['{broker.address}', '127.0.0.1:{postgres.port}']")
             for sql in [
                 f"CREATE SOURCE s (id int) FROM KAFKA (brokers = '{broker.address}', topic = 'b', paused = true)",
