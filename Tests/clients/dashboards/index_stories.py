@@ -24,7 +24,7 @@ def declared(dataset="visits"):
 
 
 def first_query_uses_index(dataset="visits"):
-    sql = f"SELECT count(DISTINCT page), sum(amount) FROM {dataset} WHERE visitor = {next(visitors)}"
+    sql = f"SELECT count(*), sum(amount) FROM {dataset} WHERE visitor = {next(visitors)}"
     found = visits.answer(admin, sql)
     (rows,) = last_query(admin, sql, "scanned_rows")
     assert rows < visits.DAY_ROWS, rows
