@@ -41,7 +41,7 @@ extension StreamHost {
 
     func checkpointIfChanged(mayPostpone: Bool = true) {
         let isChanged = state.withLock { state in !state.isClosed && state.position != state.checkpoints.last?.position ?? 0 }
-        guard isChanged, !(mayPostpone && StreamTasks(self).postponesCheckpoint()) else { return }
+        guard isChanged, !(mayPostpone && StreamTasks.postponesCheckpoint(of: self)) else { return }
         // A push that waits for a lookup holds the order: wait for it before DDL has to wait for this.
         order.withLock { _ in }
         do throws(LeibrixError) { _ = try defining(checkpointAlone) } catch {

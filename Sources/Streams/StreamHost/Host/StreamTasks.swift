@@ -64,9 +64,9 @@ struct StreamTasks {
 
     /// If a stream is behind, has the periodic checkpoint made when none is. The log must be truncated at some time,
     /// so after a while rows for those streams are held back until they have caught up.
-    @inline(never)  // Inlined, the optimiser takes the weak capture for the host's last reference.
-    func postponesCheckpoint() -> Bool {
-        guard let scheduler, !scheduler.isIdle else { return false }
+    /// Static, since a release build takes a temporary `StreamTasks` for the weak capture's last reference.
+    static func postponesCheckpoint(of host: StreamHost) -> Bool {
+        guard let scheduler = host.tasks.scheduler, !scheduler.isIdle else { return false }
         let shared = host.tasks
         if shared.isPostponing.exchange(true, ordering: .acquiringAndReleasing) { return true }
         shared.pool.start { [weak host] in
