@@ -97,11 +97,13 @@ def repeated_aggregate():
     run(admin, """CREATE TABLE sales (id int PRIMARY KEY, owner text, kind int, amount int);
         INSERT INTO sales SELECT i, CASE WHEN i % 3 = 0 THEN 'ana' ELSE 'bob' END, i % 5, i % 100
         FROM generate_series(1, 300000) i; GRANT SELECT ON sales TO PUBLIC""")
+    run(admin, "CREATE VIEW all_sales AS SELECT * FROM sales; GRANT SELECT ON all_sales TO PUBLIC")
 
     def expect(of_ana, of_bob):
-        for least in 0, 0, 0, 7, 0:
-            sql = f"SELECT kind, count(*), sum(amount) FROM sales WHERE amount >= {least} GROUP BY kind ORDER BY kind"
-            for session, keeps in (admin, lambda i: True), (ana, of_ana), (bob, of_bob):
+        readers = [(admin, "sales", lambda i: True), (ana, "sales", of_ana), (bob, "sales", of_bob)]
+        for least in 0, 0, 7, 9:
+            for session, name, keeps in [*readers, (ana, "all_sales", lambda i: True)]:
+                sql = f"SELECT kind, count(*), sum(amount) FROM {name} WHERE amount >= {least} GROUP BY 1 ORDER BY 1"
                 # The values repeat every 300 rows.
                 kept = [[i % 100 for i in range(kind, 300, 5) if keeps(i) and i % 100 >= least] for kind in range(5)]
                 equal(rows(session, sql), [(k, 1000 * len(v), 1000 * sum(v)) for k, v in enumerate(kept) if v])
