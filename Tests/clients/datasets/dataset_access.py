@@ -170,7 +170,7 @@ def other_readers():
     request = urllib.request.Request(f"http://127.0.0.1:{admin.http_port}/query", sql, login)
     assert b"n=20" in urllib.request.urlopen(request).read()
     equal(refusal(admin, "CREATE POLICY loop ON deals USING (id IN (SELECT id FROM deals))").sqlstate, "42P17")
-    equal(refusal(admin, "CREATE POLICY p ON allowed USING (true)").sqlstate, "0A000")
+    equal(refusal(admin, "CREATE POLICY p ON deals FOR DELETE USING (true)").sqlstate, "0A000")
     admin.execute("REVOKE SELECT ON deals FROM bob; REFRESH DATASET deals")
 
 
