@@ -49,8 +49,8 @@ with Cluster(program, folder, gateways=2) as cluster:
         """SIGTERM hands homes over while a long query runs"""
         a = cluster.tenant("a")
         a.execute("CREATE TABLE ledger AS SELECT 0 AS n")
-        a.execute("""CREATE TABLE guarded AS VALUES (1), (2); GRANT SELECT ON guarded TO PUBLIC;
-            CREATE POLICY even ON guarded USING (column1 = 2); ALTER TABLE guarded ENABLE ROW LEVEL SECURITY""")
+        a.execute("""CREATE TABLE guarded AS SELECT generate_series(1, 2) AS n; GRANT SELECT ON guarded TO PUBLIC;
+            CREATE POLICY even ON guarded USING (n = 2); ALTER TABLE guarded ENABLE ROW LEVEL SECURITY""")
         guest = cluster.user("guest", "TENANT a")
         home, standby = cluster.home("a")
         sleeper, sql = cluster.connect("a"), "SELECT pg_sleep(100)"
@@ -62,7 +62,7 @@ with Cluster(program, folder, gateways=2) as cluster:
         home.process.terminate()
         until(lambda: cluster.status()["homes"][0]["worker"] == standby.name)
         equal((one(a, "TABLE ledger"), home.process.poll()), (0, None))
-        equal(one(guest, "SELECT sum(column1) FROM guarded"), 2)
+        equal(one(guest, "SELECT sum(n) FROM guarded"), 2)
         cluster.gateways[0].kill()
         assert all(query.result() for query in running)
         home.process.wait()
