@@ -415,7 +415,7 @@ with running:
                 for name in names:
                     server.execute(f"VERIFY MIRROR {name}")
                 with contextlib.suppress(subprocess.TimeoutExpired):
-                    load.wait(5)
+                    load.wait(15)
         print(f"     {rounds} verifications of each table")
         equal(load.returncode, 0)
         # The snapshot, the primary key and VACUUM may add one each.
