@@ -134,6 +134,17 @@ struct PartitionMoves: StatementWork {
                 hint: "A partition has the policies of its table: drop its own, and disable row security.",
                 position: name.position)
         }
+        if let own = old.retention {
+            let column = table.retention.flatMap { table.position(ofAttribute: $0.column) }
+            guard own.duration == table.retention?.duration, let column,
+                old.position(ofColumn: table.columns[column].name) == old.position(ofAttribute: own.column)
+            else {
+                throw LeibrixError(
+                    .notSupported, "table \"\(old.name)\" would lose its retain as a partition",
+                    hint: "A partition has the retain of its table: RESET (retain), or give both the same.",
+                    position: name.position)
+            }
+        }
         try await remake(old, of: old, as: "PARTITION OF \(parent.sql) \(bound)")
     }
 
