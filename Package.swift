@@ -148,7 +148,7 @@ let rooms: [Room] = [
         "Connectors",
     ]),
     Room(3, "Streams/ObjectStore", uses: [
-        "Base", "Platform", "Columnar", "HTTPClient", "AWSSigning", "Catalog", "Connectors",
+        "Base", "Platform", "Columnar", "Reactor", "HTTPClient", "AWSSigning", "Catalog", "Connectors",
     ]),
     Room(3, "Streams/LakeConnector", uses: [
         "ObjectStore", "LakeFormats",
