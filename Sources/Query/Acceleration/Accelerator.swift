@@ -86,7 +86,8 @@ public final class Accelerator: Sendable {
     }
 
     /// Caches the steps that were computed to their end, and learns from the query.
-    package func finish(_ plan: AggregatePlan) {
+    /// `scannedRows` are those of the whole query.
+    package func finish(_ plan: AggregatePlan, scannedRows: Int? = nil) {
         let results = plan.aggregate.collect(steps: plan.steps.count)
         guard let dataset = dataset(plan.aggregate.dataset) else { return }
         let computed = plan.scans.compactMap { scan in results[scan.step].map { (scan.key, $0, scan.rows) } }
@@ -94,7 +95,10 @@ public final class Accelerator: Sendable {
         if let entry = plan.mergedEntry(results[plan.steps.count]) { dataset.state.withLock { $0.partials.add(entry) } }
         for use in plan.uses { dataset.noteUse(use, by: plan.aggregate) }
         if let hit = plan.cachedStep { dataset.noteUse(ofPartial: hit, by: plan.aggregate) }
-        if learns { dataset.noteDemand(plan) }
+        // An index has left fewer rows than a rollup would, so estimating one only takes processor time.
+        let rowsMax = min(AccelerationLimits.freeRows, plan.summary.rows / AccelerationLimits.rollupRowCost)
+        let isIndexed = scannedRows.map { $0 > 0 && $0 < rowsMax } == true && plan.aggregate.hasKernel
+        if learns, !isIndexed { dataset.noteDemand(plan) }
     }
 
     /// Tells all datasets that there are, after each change and several times a second. `spareBytes` is the memory that

@@ -221,7 +221,9 @@ package final class RoutedQuery: @unchecked Sendable {
         finishAggregates()
     }
 
-    private func finishAggregates() { for plan in exchange(&running, with: []) { accelerator?.finish(plan) } }
+    private func finishAggregates() {
+        for plan in exchange(&running, with: []) { accelerator?.finish(plan, scannedRows: scannedRows) }
+    }
 
     /// With the whole result.
     package func store(_ columns: [ResultColumn], _ batches: [Batch]) {
