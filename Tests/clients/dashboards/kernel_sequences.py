@@ -67,11 +67,19 @@ def keep_index(server):
     assert scanned_rows(server.connect(), 2010) < 5000
 
 
+def interpolate_decimals(server):
+    session = server.connect()
+    for value in "amount", "-amount", "(amount + 1234567890123456)::DECIMAL(18, 2)":
+        for measure in f"median({value})", f"quantile_cont({value}, 0.95)", f"quantile_cont({value}, -0.3)":
+            visits.judge(session, f"SELECT org, ({measure})::text FROM plain GROUP BY 1")
+
+
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
     check("a selective filter gets an index", lambda: learn_index(running))
 with Server(program, f"{folder}/server") as running:
     check("the index is there after a restart", lambda: keep_index(running))
+    check("quantiles between two decimals agree", lambda: interpolate_decimals(running))
     check(f"{count} tiles agree", lambda: run(running))
 done()

@@ -59,8 +59,8 @@ static void InterpolateAs(Vector &low, Vector &high, const double *weights, idx_
 #pragma clang fp contract(off)
 			results[i] = lows[i] * (1.0 - weights[i]) + highs[i] * weights[i];
 		} else {
-#pragma clang fp contract(off)
-			results[i] = T(double(lows[i]) + double(int64_t(highs[i]) - lows[i]) * weights[i]);
+			// As in DuckDB only the step is a double, and is truncated by itself.
+			results[i] = T(lows[i] + int64_t(double(int64_t(highs[i]) - lows[i]) * weights[i]));
 		}
 	}
 }
