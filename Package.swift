@@ -337,11 +337,14 @@ let rowLoops: Set<String> = ["ScanKernels", "ColumnStore", "CheckpointSegments"]
 let wholeModule: [SwiftSetting] = [
     .unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
 ]
-/// Release builds optimise these less, since no row and no query passes through them. `-Osize` saves a quarter
+/// Release builds optimise these less, since they do no work for each row or query. `-Osize` saves a quarter
 /// of the compiler's time, and `-Onone` four fifths.
 let coldTargets: [String: String] = [
     // A cluster's changes, leases and watches; a new leader reads all records through it.
-    "EtcdClient": "-Osize",
+    "EtcdClient": "-Osize", "ClusterStore": "-Osize", "Coordination": "-Osize",
+    // Definitions, refreshes and start-up. The engines below them read and write the rows.
+    "DatasetEngine": "-Osize", "ControlStore": "-Osize", "PostgresCatalog": "-Osize", "Workspace": "-Osize",
+    "LakeFormats": "-Osize", "LakeConnector": "-Osize", "Leibrix": "-Osize", "leibrix-cli": "-Osize",
     // The metadata of a commit to a lake. DuckDB writes the rows.
     "IcebergWriter": "-Onone",
     // Cgroups, when a process starts or a quota changes.
@@ -405,8 +408,8 @@ func target(_ room: Room) -> Target {
                 + releaseOptimization(room.name), linkerSettings: links)
     case .executable:
         return .executableTarget(
-            name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", swiftSettings: swiftSettings,
-            linkerSettings: links)
+            name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
+            swiftSettings: swiftSettings + releaseOptimization(room.name), linkerSettings: links)
     }
 }
 
