@@ -33,9 +33,11 @@ package struct SegmentWriter {
             needed[extent.checkpoint, default: 0] += extent.count
         }
         for segment in previous.segments where writesPatches || segment.patches.isEmpty {
-            // Segments move out of files that are mostly obsolete, so that those can be deleted.
+            // Without patches, segments move out of files that are mostly obsolete, so that those can be deleted. With
+            // them that would make the checkpoint after a large load nearly a full one: the bound above has to do.
             let home = segment.base.checkpoint
-            guard needed[home, default: 0] * 2 >= previous.written[home, default: 0] else { continue }
+            let isWorthKeeping = writesPatches || needed[home, default: 0] * 2 >= previous.written[home, default: 0]
+            guard isWorthKeeping else { continue }
             reusable[[segment.part, segment.key]] = segment
         }
     }

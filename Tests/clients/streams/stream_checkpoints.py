@@ -1,6 +1,7 @@
 """A checkpoint writes what changed. usage: stream_checkpoints.py LEIBRIX FOLDER [KEYS [ROUNDS]]
 
-Prints the bytes of each checkpoint, and the time of a restart. Those can be compared with an earlier release's.
+Prints the bytes of each checkpoint, and the time of a restart. From about 20 rounds on, state is written whole again
+and the check fails.
 """
 import subprocess
 import sys
