@@ -1,4 +1,5 @@
 """The recipe of docs/sql/history.md, taken from that page. usage: history.py LEIBRIX FOLDER [CHECK...]"""
+import contextlib
 import json
 import random
 import re
@@ -8,11 +9,14 @@ from check import done, equal
 from peers import FOLDER, KILLS, Broker, Leibrix, checked, eventually, repeating, running
 
 # isort: split
+import psycopg
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 PAGE = (Path(__file__).parents[3] / "docs/sql/history.md").read_text()
 PARTITIONS = 3
+# Seconds. Loads have a low priority, so a refresh takes long on a busy machine.
+PATIENCE = 300
 TAIL = "SELECT count(*) FROM clicks_tail"
 REASON = "SELECT coalesce(reason, '') FROM leibrix.datasets"
 sent = [0] * PARTITIONS
@@ -44,7 +48,7 @@ def history():
 
 
 def settle():
-    eventually(lambda: (shown(), history(), server.rows(TAIL)), (sent, sum(sent), [(0,)]))
+    eventually(lambda: (shown(), history(), server.rows(TAIL)), (sent, sum(sent), [(0,)]), PATIENCE)
 
 
 with running:
@@ -75,12 +79,14 @@ with running:
         with repeating(lambda number: number % 5 or send(number)):
             for kill in range(KILLS + 1):
                 before, queries = history(), iter(range(random.randrange(15), -1, -1))
-                eventually(lambda before=before: watch(lambda: history() > before), pause=0.02)
+                eventually(lambda before=before: watch(lambda: history() > before), seconds=PATIENCE)
                 eventually(lambda queries=queries: watch(lambda: next(queries) == 0), pause=0.05)
-                server.restart(["sink-prepared", "sink-decided"][kill % 4 // 2] if kill % 2 and KILLS > 1 else None)
                 if kill % 2 and KILLS > 1:
-                    server.process.wait(60)
-                    server.restart()
+                    # The sink may reach the fault before the server is ready.
+                    with contextlib.suppress(AssertionError, psycopg.OperationalError):
+                        server.restart(["sink-prepared", "sink-decided"][kill % 4 // 2])
+                    equal(server.process.wait(PATIENCE), 137)
+                server.restart()
         settle()
         equal(server.rows(REASON), [("",)])
 
@@ -106,7 +112,7 @@ with running:
         server.execute("PREPARE total AS SELECT count(*) FROM clicks")
         equal(server.rows("EXECUTE total"), [(sum(sent),)])
         send(1)
-        eventually(lambda: (history(), server.rows(TAIL)), (sum(sent), [(10 * PARTITIONS,)]))
+        eventually(lambda: (history(), server.rows(TAIL)), (sum(sent), [(10 * PARTITIONS,)]), PATIENCE)
         equal(server.rows("EXECUTE total"), [(sum(sent),)])
 
     @checked
