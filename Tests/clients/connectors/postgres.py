@@ -551,19 +551,19 @@ with running:
     @checked
     def policies():
         """a mirror's policy outlasts a new snapshot, follows a renamed column, and fails its users without it"""
-        mirror("guarded")
+        mirror("policed")
         server.execute("CREATE USER guest PASSWORD 'p'")
-        server.execute("""GRANT SELECT ON guarded TO guest; CREATE POLICY odd ON guarded USING (n % 2 = 1);
-            ALTER MIRROR guarded ENABLE ROW LEVEL SECURITY""")
-        server.execute("REFRESH MIRROR guarded")
-        source.execute("ALTER TABLE guarded RENAME n TO m; INSERT INTO guarded VALUES (3, 4), (4, 5)")
-        server.expect("SELECT count(*) FROM guarded", [(4,)])
+        server.execute("""GRANT SELECT ON policed TO guest; CREATE POLICY odd ON policed USING (n % 2 = 1);
+            ALTER MIRROR policed ENABLE ROW LEVEL SECURITY""")
+        server.execute("REFRESH MIRROR policed")
+        source.execute("ALTER TABLE policed RENAME n TO m; INSERT INTO policed VALUES (3, 4), (4, 5)")
+        server.expect("SELECT count(*) FROM policed", [(4,)])
         guest = server.connect("guest")
-        equal(guest.execute("SELECT id, m FROM guarded ORDER BY id").fetchall(), [(1, 1), (4, 5)])
-        source.execute("ALTER TABLE guarded DROP m; INSERT INTO guarded VALUES (5)")
-        server.expect("SELECT count(*) FROM guarded", [(5,)])
-        assert "policy_odd_lacks" in str(refusal(guest, "TABLE guarded"))
-        server.execute("DROP MIRROR guarded")
+        equal(guest.execute("SELECT id, m FROM policed ORDER BY id").fetchall(), [(1, 1), (4, 5)])
+        source.execute("ALTER TABLE policed DROP m; INSERT INTO policed VALUES (5)")
+        server.expect("SELECT count(*) FROM policed", [(5,)])
+        assert "policy_odd_lacks" in str(refusal(guest, "TABLE policed"))
+        server.execute("DROP MIRROR policed")
 
     @checked
     def tenants():
