@@ -123,6 +123,24 @@ with running:
         server.expect("SELECT count(*) FROM back_rows", [(count + 2,)])
 
     @checked
+    def delta_bounds():
+        """a reader that skips files by their statistics finds each row by each of its values"""
+        path = f"{FOLDER}/bounded"
+        server.run(f"""CREATE SOURCE bounded (id int, b boolean, r real, m numeric(20, 2), f float8, ts timestamp);
+            CREATE SINK bounds FROM bounded INTO DELTA (path = '{path}');
+            INSERT INTO bounded VALUES (1, true, 0.5, 123456789012345678.91, 1, '9999-12-31 23:59:59.999999');
+            CHECKPOINT;
+            INSERT INTO bounded VALUES (2, false, -2, -123456789012345678.91, NULL, '2026-01-01');\nCHECKPOINT;
+            INSERT INTO bounded VALUES (3, true, 1, 1, 'NaN', '2026-01-02'), (4, true, 1, 1, 2, '2026-01-02');
+            CHECKPOINT;\nDROP SOURCE bounded CASCADE""")
+        table = DeltaTable(path)
+        equal(pa.table(table.get_add_actions(flatten=True))["max.m"].null_count, 1)
+        for row in table.to_pyarrow_table(filters=[("id", "!=", 3)]).to_pylist():
+            for column, value in row.items():
+                if value is not None:
+                    assert row["id"] in table.to_pyarrow_table(filters=[(column, "=", value)])["id"].to_pylist(), column
+
+    @checked
     def iceberg():
         """an Iceberg sink writes each row once, with bounds that readers can prune by, and feeds a dataset"""
         path = f"{FOLDER}/iceberg/ns/t"
