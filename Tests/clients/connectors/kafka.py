@@ -250,6 +250,13 @@ with running:
         server.execute("ALTER SOURCE changes SET (on_data_loss = 'continue')")
         has("changes", 1, 2, 3)
         server.reports("source", "changes", "IDLE", "truncated")
+        mark = unchanged["note"]
+        spellings = [list(mark.encode()), {mark: mark}, f'{{"{mark}":"{mark}"}}',
+                     ["b68a35a7-17ad-35b3-af2a-ae46edb4545a"], [base64.b64encode(mark.encode()).decode()]]
+        source("large", topic("large") + ", envelope = 'debezium'", "(v json, _deleted boolean)")
+        updates = [{"op": "u", "before": {"v": [1]}, "after": {"v": value}} for value in spellings]
+        produce("large", [json.dumps(update, separators=(",", ":")) for update in updates])
+        server.expect("SELECT v FROM large_rows", [([1],)] * len(spellings))
 
     @story
     def references():

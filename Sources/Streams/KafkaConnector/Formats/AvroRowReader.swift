@@ -58,9 +58,10 @@ struct AvroRowReader {
 
     private static func isPlaceholder(_ value: Value) -> Bool {
         switch value {
-        case .string(let text): text == IncompleteEvent.placeholder
+        case .string(let text): IncompleteEvent.spellings.contains(text)
         case .blob(let bytes): bytes.elementsEqual(IncompleteEvent.placeholder.utf8)
-        case .list(let items): items.count == 1 && isPlaceholder(items[0])
+        case .list(let items) where items.count == 1: isPlaceholder(items[0])
+        case .list(let items): items.elementsEqual(IncompleteEvent.placeholder.utf8) { $0 == .integer(Int64($1)) }
         default: false
         }
     }

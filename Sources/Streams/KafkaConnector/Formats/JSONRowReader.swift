@@ -6,6 +6,10 @@ internal import Connectors
 struct IncompleteEvent: Error {
     /// What Debezium sends for a large value that an UPDATE has left unchanged, unless REPLICA IDENTITY is FULL.
     static let placeholder = "__debezium_unavailable_value"
+    /// Its spellings as text: also for an hstore, and as the only element of a uuid[].
+    static let spellings = [
+        placeholder, "{\"\(placeholder)\":\"\(placeholder)\"}", "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
+    ]
 
     var reason: String
 
@@ -18,10 +22,14 @@ struct IncompleteEvent: Error {
 
 /// Reads JSON and CSV messages, and the rows inside Debezium's JSON events.
 final class JSONRowReader {
-    private static let placeholders = [
-        Array(IncompleteEvent.placeholder.utf8), Array(Base64.encode(Array(IncompleteEvent.placeholder.utf8)).utf8),
-        Array("[\"\(IncompleteEvent.placeholder)\"]".utf8),
-    ]
+    private static let placeholders: [[UInt8]] = {
+        let bytes = Array(IncompleteEvent.placeholder.utf8)
+        let texts = IncompleteEvent.spellings + [Base64.encode(bytes)]
+        // An array of integers has the placeholder's bytes as its elements.
+        let numbers = bytes.map { String($0) }.joined(separator: ",")
+        let arrays = texts.map { "[\"\($0)\"]" } + ["[\(numbers)]"]
+        return (texts + arrays).map { Array($0.utf8) }
+    }()
 
     let text: RecordDecoder
     private let encodings: EncodedValues
