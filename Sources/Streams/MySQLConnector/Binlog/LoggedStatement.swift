@@ -106,7 +106,11 @@ private struct StatementParser {
         skip("column", "if", "exists")
         let column = tokens.popFirst()?.text.lowercased() ?? ""
         switch verb {
-        case "add": break
+        case "add":
+            // The stored rows get the default, which may be dropped again before the table is described.
+            if zip(tokens, tokens.dropFirst()).contains(where: { $0.0.word == "default" && $0.1.word != "null" }) {
+                alteration.mayChangeValues = true
+            }
         case "drop": alteration.dropped.insert(column)
         case "modify": alteration.mayChangeValues = true
         case "change":
