@@ -69,7 +69,8 @@ bool ScanBindData::IsTimeColumn(column_t column) const {
 	if (!IsAccelerated()) {
 		return false;
 	}
-	return facts ? column < facts->ColumnCount() && facts->types[column].IsTemporal() : Hold()->dataset.time_column == column;
+	return facts ? column < facts->ColumnCount() && facts->types[column].IsTemporal()
+	             : Hold()->dataset.time_column == column;
 }
 
 static shared_ptr<Snapshot> Materialize(const ScanBindData &bind) {
@@ -133,7 +134,8 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 		}
 	}
 	if (state->filters) {
-		state->found_rows = FindRowsByIndex(context, bind, state->snapshot, state->columns, *state->filters, state->groups);
+		state->found_rows =
+			FindRowsByIndex(context, bind, state->snapshot, state->columns, *state->filters, state->groups);
 	}
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();

@@ -27,7 +27,8 @@ struct ScanBindData final : public duckdb::TableFunctionData {
 	shared_ptr<Snapshot> Known() const;
 	// A dataset, or a table that is large enough.
 	bool IsAccelerated() const;
-	// Of such a relation: whether its rows lie about in the order of the column. A table names none, so any time counts.
+	// Of such a relation: whether its rows lie about in the order of the column. A table names none, so any time
+	// counts.
 	bool IsTimeColumn(column_t column) const;
 	// The rows of the executing statement. Throws as Hold does, and for a live relation that outgrew the plan's facts.
 	shared_ptr<Snapshot> Rows(ClientContext &context) const;

@@ -60,7 +60,8 @@ public:
 	bool IsOfTable() const { return statistics_version != 0; }
 	// Whether the group's statistics are those of exactly the rows that the snapshot sees.
 	bool HasExactStatistics(idx_t group) const {
-		return !groups[group]->visible && (!IsOfTable() || (group < dataset.epochs.size() && dataset.epochs[group].first));
+		return !groups[group]->visible &&
+		       (!IsOfTable() || (group < dataset.epochs.size() && dataset.epochs[group].first));
 	}
 	const lbx_row_group &Group(idx_t group) const {
 		return *groups[group];

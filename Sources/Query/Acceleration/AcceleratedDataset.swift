@@ -86,7 +86,8 @@ final class AcceleratedDataset: Sendable {
         // Compared outside the lock: the last reference to a snapshot runs its owner's callback.
         let (isReplaced, kernelBytes) = (old.snapshot !== new, kernels.bytes)
         let (isDue, kernelBudget) = state.withLock { state in
-            state.hasChanged = state.hasChanged || isReplaced || old.declared != status.declared
+            state.hasChanged =
+                state.hasChanged || isReplaced || old.declared != status.declared
                 || old.settledEpochs != status.settledEpochs
             state.status = status
             let budget = new == nil ? 0 : state.partialBudget(kernelBytes: kernelBytes)

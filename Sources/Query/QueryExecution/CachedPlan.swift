@@ -24,7 +24,8 @@ package final class CachedPlan: QueryPlan {
     package init(_ query: consuming PreparedQuery, part: PlanPart = .whole) {
         self.part = part
         numbers = query.parameterNames.map { Int($0) ?? 0 }
-        isOpen = (1...ExecutionLimits.openPlanParametersMax).contains(numbers.count) && query.kind == .select
+        isOpen =
+            (1...ExecutionLimits.openPlanParametersMax).contains(numbers.count) && query.kind == .select
             && part == .whole
         self.query = query
     }
@@ -68,7 +69,9 @@ package final class CachedPlan: QueryPlan {
         var fresh: QueryFacts?
         let isBound = try connection.noteFacts(in: &fresh) { () throws(LeibrixError) in
             // An open plan would keep the time of its first run.
-            isOpen = isOpen && !readsClock && !hasGrown && query.planOpen(rowsMax: ExecutionLimits.openPlanRowsMax, &openVersion)
+            isOpen =
+                isOpen && !readsClock && !hasGrown
+                && query.planOpen(rowsMax: ExecutionLimits.openPlanRowsMax, &openVersion)
             // Unless it is replaced below, a plan that holds values must not run with others.
             if readsClock || hasGrown || !isOpen && !isSame && (isRouted || boundValues != nil) { query.expire() }
             guard let known, isRouted else { return false }

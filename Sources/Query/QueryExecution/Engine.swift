@@ -28,7 +28,8 @@ package final class Engine: Sendable {
             database: database, executorsMax: limits.executors, admission: aggregates, binds: binds)
         admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
         planHits = metrics.counter("leibrix_plan_cache_hits_total", "Statements whose plan an executor had.")
-        replans = metrics.counter("leibrix_replans_total", "Statements planned again because a relation was published while they began.")
+        replans = metrics.counter(
+            "leibrix_replans_total", "Statements planned again because a relation was published while they began.")
         planMisses = metrics.counter("leibrix_plan_cache_misses_total", "Statements that an executor had to plan.")
     }
 
@@ -155,7 +156,9 @@ package final class Engine: Sendable {
         }
         if result != nil { executor.settleEarlier() }
         if executor.connection.takeCalls() { plan.prepared.callsSession = true }
-        return EngineStream(result, isPlanHit: isHit, callsSession: plan.prepared.callsSession, on: executor, damageBefore: damageBefore, giveBack: giveBack)
+        return EngineStream(
+            result, isPlanHit: isHit, callsSession: plan.prepared.callsSession, on: executor,
+            damageBefore: damageBefore, giveBack: giveBack)
     }
 
     /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.
@@ -204,17 +207,20 @@ package final class Engine: Sendable {
     package static func check(_ expected: [DataType.Field], _ columns: [DataType.Field]) throws(LeibrixError) {
         guard !describes(expected, columns) else { return }
         throw LeibrixError(
-            .notSupported, "cached plan must not change result type", hint: "A relation has changed its columns: prepare the statement again.")
+            .notSupported, "cached plan must not change result type",
+            hint: "A relation has changed its columns: prepare the statement again.")
     }
 
     /// Whether clients were told these columns: numeric is one type, whatever its digits.
     private static func describes(_ expected: [DataType.Field], _ columns: [DataType.Field]) -> Bool {
-        expected.count == columns.count && zip(expected, columns).allSatisfy { $0.type == $1.type || ($0.type.isDecimal && $1.type.isDecimal) }
+        expected.count == columns.count
+            && zip(expected, columns).allSatisfy { $0.type == $1.type || ($0.type.isDecimal && $1.type.isDecimal) }
     }
 
     /// Runs something on an executor of nobody's, for the server's own questions.
     package func withExecutor<T: Sendable>(
-        _ profile: ExecutionProfile, scanToken: UInt64 = 0, momentMicros: Int64 = 0, session: Int32 = 0, _ control: StatementControl,
+        _ profile: ExecutionProfile, scanToken: UInt64 = 0, momentMicros: Int64 = 0, session: Int32 = 0,
+        _ control: StatementControl,
         _ body: @escaping @Sendable (Executor) throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
         try await admission.run(control) { () throws(LeibrixError) -> T in
@@ -223,7 +229,8 @@ package final class Engine: Sendable {
     }
 
     private func borrow<T>(
-        _ profile: ExecutionProfile, _ scanToken: UInt64, _ momentMicros: Int64, _ session: Int32, _ control: StatementControl,
+        _ profile: ExecutionProfile, _ scanToken: UInt64, _ momentMicros: Int64, _ session: Int32,
+        _ control: StatementControl,
         _ body: (Executor) throws(LeibrixError) -> T
     ) throws(LeibrixError) -> T {
         let executor = try executors.checkOut(preferring: nil, profile)

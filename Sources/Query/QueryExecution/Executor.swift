@@ -52,7 +52,9 @@ package final class Executor: @unchecked Sendable {
             try connection.execute("SET TimeZone = \(Value.string(profile.timeZone).duckDBLiteral)")
         }
         if applied?.scanRowsMax != profile.scanRowsMax {
-            try connection.execute(profile.scanRowsMax.map { "SET VARIABLE lbx_scan_rows_max = \($0)::BIGINT" } ?? "RESET VARIABLE lbx_scan_rows_max")
+            try connection.execute(
+                profile.scanRowsMax.map { "SET VARIABLE lbx_scan_rows_max = \($0)::BIGINT" }
+                    ?? "RESET VARIABLE lbx_scan_rows_max")
         }
         connection.setDialect(profile.dialect, profile.dayOrder)
         connection.setLikeness(profile.likeness)
@@ -72,7 +74,8 @@ package final class Executor: @unchecked Sendable {
             forgetPlans()
             macroVersion = version
         }
-        let key = PlanKey(sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
+        let key = PlanKey(
+            sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
         let known = isAnew ? nil : plans.value(for: key).flatMap { Self.holds($0) ? $0 : nil }
         // A whole plan that would be bound again for each execution is worth replacing too.
         let whole = known as? CachedPlan

@@ -114,7 +114,8 @@ package final class RoutedQuery: @unchecked Sendable {
     /// Whether expressions may be computed for rows that the query as written would have dropped first.
     package var isRewritten: Bool {
         facts.accelerates
-            && query.map { $0.volatility != .volatile && ($0.isSharded || $0.hasTemplates || !$0.aggregates.isEmpty) } == true
+            && query.map { $0.volatility != .volatile && ($0.isSharded || $0.hasTemplates || !$0.aggregates.isEmpty) }
+                == true
     }
 
     private func disableCache(_ reason: String) { (caching, facts.cache) = (nil, .unusable(reason)) }

@@ -81,7 +81,8 @@ def other_filters():
 def joins():
     for where in "qty = 1", "qty = 2", "qty = 3", "kind = 'kind 1'", "kind IS NULL", "v.product = 3":
         for join in "JOIN", "LEFT JOIN", "RIGHT JOIN":
-            visits.judge(admin, f"SELECT kind, count(*) FROM visits v {join} products p ON p.product = v.product WHERE {where} GROUP BY 1")
+            joined = f"visits v {join} products p ON p.product = v.product"
+            visits.judge(admin, f"SELECT kind, count(*) FROM {joined} WHERE {where} GROUP BY 1")
 
 
 def changes():
@@ -120,13 +121,15 @@ def access():
 def known_bounds():
     for sql in [
         "SELECT count(*), sum(qty) FROM visits WHERE ts >= (SELECT max(ts) FROM visits) - interval '2 days'",
-        "WITH p AS (SELECT timestamp '2025-11-01' AS start) SELECT start, sum(qty) FROM visits, p WHERE ts >= start GROUP BY 1",
+        "WITH p AS (SELECT timestamp '2025-11-01' AS start) "
+        "SELECT start, sum(qty) FROM visits, p WHERE ts >= start GROUP BY 1",
         "SELECT sum(qty) FROM visits JOIN (SELECT min(d) + 2 AS stop FROM visits) p ON d < stop",
     ]:
         visits.judge(admin, sql)
         scanned = admin.execute("SELECT min(scanned_rows) FROM leibrix.queries WHERE query = %s", [sql]).fetchone()[0]
         assert scanned <= 4 * visits.DAY_ROWS, (scanned, sql)
-    visits.judge(admin, "SELECT x, count(*) FROM products LEFT JOIN (visits CROSS JOIN (SELECT 1 AS x) p) USING (product) GROUP BY 1")
+    joined = "products LEFT JOIN (visits CROSS JOIN (SELECT 1 AS x) p) USING (product)"
+    visits.judge(admin, f"SELECT x, count(*) FROM {joined} GROUP BY 1")
 
 
 with Server(program, f"{folder}/server") as server:

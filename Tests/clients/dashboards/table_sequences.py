@@ -53,7 +53,10 @@ def redefine(writer):
             [f"ALTER TABLE live RENAME COLUMN {old} TO {new}" for old, new in swapped],
             ["ALTER TABLE live ADD COLUMN extra int", "ALTER TABLE live DROP COLUMN extra"],
             # More than half of a row group goes, so the rest of it is moved.
-            ["DELETE FROM live WHERE d = '2025-10-26' AND account > 100", "UPDATE live SET qty = 1 WHERE d = '2025-10-24'"],
+            [
+                "DELETE FROM live WHERE d = '2025-10-26' AND account > 100",
+                "UPDATE live SET qty = 1 WHERE d = '2025-10-24'",
+            ],
         ]
     ):
         writer.execute(sql)
@@ -103,11 +106,13 @@ def reuse(server):
     visits.judge(session, fixed, "cache")
     session.execute("DELETE FROM live WHERE d = '2025-10-24' AND phrase LIKE '%17/_'")
     visits.judge(session, fixed, "partials")
-    scanned = visits.value(session, "SELECT max(scanned_rows) FROM leibrix.queries WHERE route = 'partials' AND query LIKE '%+ -1%'")
+    latest = "route = 'partials' AND query LIKE '%+ -1%'"
+    scanned = visits.value(session, f"SELECT max(scanned_rows) FROM leibrix.queries WHERE {latest}")
     assert scanned < visits.value(session, "SELECT count(*) FROM live") - 100_000, scanned
     takes(session, "SELECT country, count(*) + ? FROM live WHERE paid GROUP BY 1", "rollup")
     assert visits.value(session, "SELECT count(*) FROM leibrix.rollups WHERE dataset = 'live'")
-    takes(session, f"SELECT country, avg(amount) + ? FROM {BOTH} WHERE tz >= '2025-10-25' AND amount > 1 GROUP BY 1", "partials")
+    where = "tz >= '2025-10-25' AND amount > 1"
+    takes(session, f"SELECT country, avg(amount) + ? FROM {BOTH} WHERE {where} GROUP BY 1", "partials")
 
 
 def indexes(server):
@@ -131,7 +136,8 @@ def growth(server):
     session.execute("TRUNCATE grown")
     equal(session.execute(sql).fetchall(), [])
     session.execute("DROP TABLE grown")
-    visits.wait_until(lambda: not visits.value(session, "SELECT count(*) FROM leibrix.rollups WHERE dataset = 'grown'"), "its end")
+    rollups = "SELECT count(*) FROM leibrix.rollups WHERE dataset = 'grown'"
+    visits.wait_until(lambda: not visits.value(session, rollups), "its end")
 
 
 def write_skew(server):

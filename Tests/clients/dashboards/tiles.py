@@ -209,7 +209,8 @@ def create_lake(admin, lake):
     visits.write(f"{lake}/events/timeless.parquet", f"{timeless} FROM ({day_rows(0, 2)}) LIMIT 70")
     # Some facts have no owner, and some owners no id or plan. The keys of `twice` repeat.
     dimensions = {
-        "owners": """SELECT nullif(i - 20, 77)::INT AS id, ['free', 'pro', NULL, 'a plan with a long name'][1 + i % 4] AS plan,
+        "owners": """SELECT nullif(i - 20, 77)::INT AS id,
+            ['free', 'pro', NULL, 'a plan with a long name'][1 + i % 4] AS plan,
             'owner ' || i AS name, nullif(i % 9, 8)::SMALLINT AS seats FROM range(50000) r(i) WHERE i % 11 > 0""",
         "sizes": "SELECT i AS size, 'size ' || i // 2 AS label FROM range(7) r(i)",
         "twice": "SELECT (i // 2)::INT AS doubled FROM range(4000) r(i)",

@@ -1,4 +1,5 @@
-// A join with one row that is known at the bind becomes constants, so that a bound on the time is a range like any other:
+// A join with one row that is known at the bind becomes constants, so that a bound on the time is a range like any
+// other:
 //
 //   WITH period AS (SELECT DATE '2026-01-01' AS start) SELECT … FROM events, period WHERE t >= start
 //   SELECT … FROM events WHERE t >= (SELECT max(t) FROM events) - INTERVAL '7 days'
@@ -32,7 +33,8 @@ std::optional<Value> ExtremeOf(const BoundAggregateExpression &call, LogicalGet 
 	}
 	auto &type = column->return_type;
 	auto index = get.GetColumnIds()[column->binding.column_index].GetPrimaryIndex();
-	if (index >= snapshot->ColumnCount() || KindOf(type) != LBX_VALUE_INTEGER || !(type.IsIntegral() || TicksPerDay(type))) {
+	if (index >= snapshot->ColumnCount() || KindOf(type) != LBX_VALUE_INTEGER ||
+	    !(type.IsIntegral() || TicksPerDay(type))) {
 		return std::nullopt;
 	}
 	Value extreme(type);
@@ -84,7 +86,8 @@ KnownRow RowOf(ClientContext &context, LogicalOperator &op) {
 	auto &child = *op.children[0];
 	auto input = RowOf(context, child);
 	auto bindings = op.GetColumnBindings();
-	bool has_one_row = !input.empty() || (is_total ? ScanOf(child) != nullptr : child.type == LogicalOperatorType::LOGICAL_DUMMY_SCAN);
+	bool has_one_row =
+		!input.empty() || (is_total ? ScanOf(child) != nullptr : child.type == LogicalOperatorType::LOGICAL_DUMMY_SCAN);
 	if (!has_one_row || bindings.size() != op.expressions.size()) {
 		return {};
 	}

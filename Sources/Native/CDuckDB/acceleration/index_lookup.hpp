@@ -12,7 +12,7 @@ struct ScanBindData;
 using FoundRows = std::unordered_map<idx_t, std::vector<uint32_t>>;
 
 FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
-                          const vector<column_t> &columns,
-                          const duckdb::TableFilterSet &filters, const vector<idx_t> &groups);
+                          const vector<column_t> &columns, const duckdb::TableFilterSet &filters,
+                          const vector<idx_t> &groups);
 
 } // namespace lbx

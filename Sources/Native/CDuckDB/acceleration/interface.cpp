@@ -42,10 +42,18 @@ void lbx_connection_set_kernels(duckdb_connection connection, const lbx_kernels 
 lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *handle) {
 	auto &own = *handle->aggregate;
 	auto day = own.time_term < 0 ? 0 : TicksPerDay(own.terms[own.time_term].Type());
-	return {own.dataset.c_str(), own.relation.c_str(),  own.settings_text.c_str(),
-	        own.terms.size(),    own.time_term,         day,
-	        own.range,           own.slices.data(),     own.slices.size(),
-	        own.has_joins,       own.kernel != nullptr, own.slice_groups,
+	return {own.dataset.c_str(),
+	        own.relation.c_str(),
+	        own.settings_text.c_str(),
+	        own.terms.size(),
+	        own.time_term,
+	        day,
+	        own.range,
+	        own.slices.data(),
+	        own.slices.size(),
+	        own.has_joins,
+	        own.kernel != nullptr,
+	        own.slice_groups,
 	        own.held_table ? own.held_table->Context() : nullptr};
 }
 

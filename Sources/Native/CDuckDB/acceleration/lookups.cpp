@@ -170,7 +170,8 @@ Bound Lookup::Call(ClientContext &context, Bound fact_key) const {
 
 const Lookup *LookupOf(const Expression &expression) {
 	bool is_lookup = FunctionName(expression) == LOOKUP;
-	return is_lookup ? dynamic_cast<const Lookup *>(expression.Cast<BoundFunctionExpression>().bind_info.get()) : nullptr;
+	return is_lookup ? dynamic_cast<const Lookup *>(expression.Cast<BoundFunctionExpression>().bind_info.get())
+	                 : nullptr;
 }
 
 bool HasLookup(const Expression &expression) {

@@ -58,8 +58,8 @@ void ListScans(ClientContext &context, LogicalOperator &op, std::multimap<string
 	}
 }
 
-// With a second scan the two parts of a statement could mean different ones. And the policy of another relation, or of a
-// view, would stay in a template that other users share.
+// With a second scan the two parts of a statement could mean different ones. And the policy of another relation, or of
+// a view, would stay in a template that other users share.
 bool IsReusable(ClientContext &context, const FactsState &state, const std::multimap<string, bool> &scans) {
 	auto &aggregates = state.facts->aggregates;
 	if (aggregates.size() != 1 || !aggregates[0]->lacks_filter || scans.count(aggregates[0]->relation) != 1 ||

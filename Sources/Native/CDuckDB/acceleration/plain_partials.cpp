@@ -48,8 +48,9 @@ idx_t DistinctValues(LogicalOperator &op, ColumnBinding binding) {
 		if (op.type == LogicalOperatorType::LOGICAL_PROJECTION) {
 			auto &expression = *op.expressions[binding.column_index];
 			idx_t values = ConstantOf(expression) ? 1 : 0;
-			EachColumn(expression,
-			           [&](auto &column) { values = MaxValue(values, DistinctValues(*op.children[0], column.binding)); });
+			EachColumn(expression, [&](auto &column) {
+				values = MaxValue(values, DistinctValues(*op.children[0], column.binding));
+			});
 			return values;
 		}
 		if (IsUnionAll(op)) {

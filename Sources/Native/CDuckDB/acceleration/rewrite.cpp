@@ -417,7 +417,8 @@ private:
 	}
 
 	bool IsLookup(const LogicalOperator &op) const {
-		return std::any_of(dimensions.begin(), dimensions.end(), [&](auto &dimension) { return dimension.join == &op; });
+		return std::any_of(dimensions.begin(), dimensions.end(),
+		                   [&](auto &dimension) { return dimension.join == &op; });
 	}
 
 	void DeclineLookup() { splitter.declined = "it reads a nested column of a dimension"; }

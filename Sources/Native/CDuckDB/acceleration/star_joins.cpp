@@ -101,8 +101,10 @@ Bound Dimension::OverScan(const Expression &expression) const {
 			}
 		}
 		auto id = table == get.table_index ? &get.GetColumnIds()[index] : nullptr;
-		is_own &= id && id->GetPrimaryIndex() < rows->ColumnCount() && !id->HasChildren() && !column.return_type.IsNested();
-		return make_uniq<BoundColumnRefExpression>(column.return_type, ColumnBinding(0, id ? id->GetPrimaryIndex() : 0));
+		is_own &=
+			id && id->GetPrimaryIndex() < rows->ColumnCount() && !id->HasChildren() && !column.return_type.IsNested();
+		return make_uniq<BoundColumnRefExpression>(column.return_type,
+		                                           ColumnBinding(0, id ? id->GetPrimaryIndex() : 0));
 	});
 	return is_own ? std::move(copy) : nullptr;
 }
@@ -121,9 +123,8 @@ Bound Dimension::Column(ClientContext &context, const BoundColumnRefExpression &
 }
 
 bool Dimension::Provides(const BoundColumnRefExpression &column) const {
-	return std::any_of(chain.begin(), chain.end(), [&](auto op) {
-		return op->GetTableIndex() == vector<idx_t>{column.binding.table_index};
-	});
+	return std::any_of(chain.begin(), chain.end(),
+	                   [&](auto op) { return op->GetTableIndex() == vector<idx_t>{column.binding.table_index}; });
 }
 
 vector<Bound> Dimension::Conditions(ClientContext &context, const Snapshot &fact) const {

@@ -1,5 +1,5 @@
-// What lies above a per-epoch aggregate depends neither on its filters nor on its rows. So a plan can hold a template of
-// the aggregate, with keys and measures alone, and each execution makes an instance of it:
+// What lies above a per-epoch aggregate depends neither on its filters nor on its rows. So a plan can hold a template
+// of the aggregate, with keys and measures alone, and each execution makes an instance of it:
 //
 // - over a table, with the row groups that its snapshot sees;
 // - for statements that differ in their WHERE clauses, with the conditions of each (lbx_plan_part in lbx_facts.h).

@@ -12,7 +12,9 @@ final class Grouping {
 
     init(_ part: Part) throws(KernelError) {
         var keys: [Numbering] = []
-        for key in part.run.request.keys { keys.append(try Numbering(key.input, steps: key.steps, lookup: key.lookup, part)) }
+        for key in part.run.request.keys {
+            keys.append(try Numbering(key.input, steps: key.steps, lookup: key.lookup, part))
+        }
         self.keys = keys
         let possible = keys.reduce(1) { min($0 * $1.count, KernelLimits.directGroupsMax + 1) }
         let limit = max(KernelLimits.directGroupsMin, part.rowCount * KernelLimits.directGroupsPerRow)

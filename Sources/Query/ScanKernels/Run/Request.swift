@@ -87,7 +87,8 @@ struct Request {
             let steps = unsafe TimeSteps(
                 starts: Buffer(key.starts, count: key.interval_count), ids: Buffer(key.ids, count: key.interval_count))
             let lookup = unsafe Lookup(
-                ids: Buffer(key.by_value, count: key.by_value_count), firstKey: key.first_value, nullId: key.value_count)
+                ids: Buffer(key.by_value, count: key.by_value_count), firstKey: key.first_value, nullId: key.value_count
+            )
             return unsafe Key(
                 input: Input(key.input, columns), steps: steps.starts.count > 0 ? steps : nil,
                 lookup: lookup.ids.count > 0 ? lookup : nil)

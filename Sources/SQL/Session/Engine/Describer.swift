@@ -81,7 +81,8 @@ struct Describer {
             uniqueKeysWithValues: numbers.compactMap { number in (types[number].flatMap { $0 } ?? casts[number]).map { (number, $0) } })
         let description = Description(
             parameterTypes: parameterTypes(bindTypes.merging(documents.map { ($0, .jsonb) }) { $1 }), bindTypes: bindTypes, columns: columns ?? [],
-            casts: arrays.merging(casts) { $1 }, relations: [], named: plan.named, isCacheable: false, readsTables: false)
+            casts: arrays.merging(casts) { $1 }, relations: [], named: plan.named, isCacheable: false,
+            readsTables: false)
         return (description, plan.facts)
     }
 
@@ -182,8 +183,10 @@ struct Describer {
         let text = text(casts)
         // What is wrong with it is told of the whole text.
         if let short = AbridgedText(text.sql), let plan = try? executor.plan(short.sql, isAnew: true).plan { return plan }
-        let parameters: QueryParameters? = rewritten.parameters.isEmpty && executor.profile?.accelerates == true ? [:] : nil
-        do throws(LeibrixError) { return try executor.plan(text.sql, isAnew: true, parameters: parameters).plan } catch {
+        let parameters: QueryParameters? =
+            rewritten.parameters.isEmpty && executor.profile?.accelerates == true ? [:] : nil
+        do throws(LeibrixError) { return try executor.plan(text.sql, isAnew: true, parameters: parameters).plan } catch
+        {
             throw text.located(error)
         }
     }

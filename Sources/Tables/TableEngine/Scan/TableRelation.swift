@@ -71,7 +71,8 @@ final class TableRelation: AcceleratedRelation {
         }
         transaction.reads?.add(seen)
         return try seen.snapshot(
-            transaction.scannedView, columns: TableRelation.columns(table, transaction.catalog.twins), horizon: engine.snapshots.horizon(newest: engine.snapshot),
+            transaction.scannedView, columns: TableRelation.columns(table, transaction.catalog.twins),
+            horizon: engine.snapshots.horizon(newest: engine.snapshot),
             accelerationID: seen === store ? accelerationID : nil)
     }
 

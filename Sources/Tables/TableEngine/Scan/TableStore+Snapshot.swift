@@ -52,13 +52,18 @@ extension TableStore {
     {
         let glance = locked { state -> (kept: RelationSnapshot?, groups: [GroupGlance], changes: UInt64?, version: UInt64) in
             let isQuiet = state.writers.isEmpty && view.snapshot >= state.newestCommit
-            if isQuiet, let kept = state.kept, kept.changes == state.changes, kept.names == columns, kept.accelerationID == accelerationID { return (kept.snapshot, [], nil, 0) }
+            if isQuiet, let kept = state.kept, kept.changes == state.changes, kept.names == columns,
+                kept.accelerationID == accelerationID
+            {
+                return (kept.snapshot, [], nil, 0)
+            }
             let groups = state.groups.compactMap { $0.glance(view, horizon) }
             return (nil, groups, isQuiet ? state.changes : nil, state.bounds.version)
         }
         if let kept = glance.kept { return kept }
         let groups = glance.groups.compactMap { scan($0, view, horizon) }
-        let snapshot = try RelationSnapshot(columns: columns, rowGroups: groups.map(\.rows), statisticsVersion: glance.version)
+        let snapshot = try RelationSnapshot(
+            columns: columns, rowGroups: groups.map(\.rows), statisticsVersion: glance.version)
         if let accelerationID, snapshot.rowCount >= QueryFacts.tableRowsMin {
             var identity = DatasetIdentity(id: accelerationID, timeColumn: nil)
             identity.epochs = groups.map { ($0.epoch, 1) }
@@ -66,7 +71,10 @@ extension TableStore {
         }
         if let changes = glance.changes {
             locked { state in
-                if state.changes == changes { state.kept = KeptSnapshot(changes: changes, names: columns, accelerationID: accelerationID, snapshot: snapshot) }
+                if state.changes == changes {
+                    state.kept = KeptSnapshot(
+                        changes: changes, names: columns, accelerationID: accelerationID, snapshot: snapshot)
+                }
             }
         }
         return snapshot
@@ -107,7 +115,8 @@ extension RowGroupStore {
             known = ScannedGroup(rows: wholeRowGroup(rows), epoch: epoch)
         }
         return GroupGlance(
-            group: self, rows: rows, known: known, isFrozen: frozen != nil, layouts: known == nil ? layouts : [], owner: cellsOwner,
+            group: self, rows: rows, known: known, isFrozen: frozen != nil, layouts: known == nil ? layouts : [],
+            owner: cellsOwner,
             settled: isSettled ? rows : min(settledRows, rows), endedSlots: endedSlots, isSettled: isSettled)
     }
 
@@ -134,7 +143,9 @@ extension RowGroupStore {
 
 extension GroupGlance {
     /// Which rows the view sees, and how many it does not. `isFinal`: every row that was ended is so for all views.
-    func visible(_ view: ReadView, _ horizon: UInt64) -> (rows: VisibleRows, hidden: Int, hasOwnDelete: Bool, isFinal: Bool) {
+    func visible(_ view: ReadView, _ horizon: UInt64) -> (
+        rows: VisibleRows, hidden: Int, hasOwnDelete: Bool, isFinal: Bool
+    ) {
         let bitmap = VisibleRows(rows: rows, owner: owner)
         let reader = unsafe group.access
         var hidden = 0

@@ -14,6 +14,7 @@ extension TableTransaction {
 
     /// The committed rows of a table, or 0 if there is none of that name.
     package func liveRows(schema: String, engineName: String) -> Int {
-        catalog.lookup(schema: schema, engineName: engineName).flatMap { current.stores[$0.id] }?.locked { $0.liveRows } ?? 0
+        catalog.lookup(schema: schema, engineName: engineName).flatMap { current.stores[$0.id] }?.locked { $0.liveRows }
+            ?? 0
     }
 }
