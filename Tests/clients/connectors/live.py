@@ -11,6 +11,7 @@ import subprocess
 from pathlib import Path
 
 from check import done, equal
+from own_cluster import Cluster, failure
 from peers import FOLDER, PROGRAM, Leibrix, Postgres, checked, eventually, repeating, running
 
 # isort: split
@@ -226,5 +227,19 @@ with running:
         add_column(4)
         assert b"cached plan" in wire.exchange(execute, b"Z")[b"E"][0]
         connection.close()
+
+    @checked
+    def home():
+        """a mirror gives its tenant a home in a cluster, where every session finds it"""
+        source.execute("CREATE SCHEMA far; CREATE TABLE far.t (id int PRIMARY KEY); INSERT INTO far.t VALUES (1)")
+        with Cluster(PROGRAM, f"{FOLDER}/cluster") as cluster:
+            admin = cluster.connect()
+            admin.execute(f"CREATE CATALOG distant WITH (type = 'postgres', {source.options})")
+            assert failure(admin.execute, "CREATE MIRROR t FROM nowhere.far.t")
+            equal(cluster.status()["homes"], [])
+            admin.execute("CREATE MIRROR t FROM distant.far.t")
+            cluster.home("default")
+            for reader in cluster.connect(), cluster.connect():
+                equal(reader.execute("TABLE t").fetchall(), [(1,)])
 
 done()

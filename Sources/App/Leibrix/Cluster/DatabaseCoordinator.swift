@@ -68,11 +68,16 @@ final class DatabaseCoordinator: ClusterCoordinator {
         try await pool.run { () throws(LeibrixError) in try views.prepareStatement() }
     }
 
+    func requireHome() async throws(LeibrixError) {
+        guard !copy.isClaimed else { return }
+        try await pool.run { [self] () throws(LeibrixError) in try claimHome() }
+    }
+
     func willCommit(_ transaction: TableTransaction?, needsStandby: Bool) async throws(LeibrixError) {
         if let transaction, transaction.hasDefined, !copy.isClaimed,
             views == nil || !SharedViews.canHold(transaction.catalog)
         {
-            try await pool.run { [self] () throws(LeibrixError) in try claimHome() }
+            try await requireHome()
         }
         guard needsStandby else { return }
         // A new home, or one that has just taken over, is about to get one.

@@ -10,6 +10,8 @@ public protocol ClusterCoordinator: Sendable {
     func willDefine() async throws(LeibrixError)
     /// Makes this worker the tenant's home if the transaction needs one. Throws if it must not commit here.
     func willCommit(_ transaction: TableTransaction?, needsStandby: Bool) async throws(LeibrixError)
+    /// Makes this worker the tenant's home, before a table is created outside the session's transaction.
+    func requireHome() async throws(LeibrixError)
     /// Commits definitions that all workers share, or rolls back and throws. False for any other transaction.
     func commitShared(_ transaction: TableTransaction) async throws(LeibrixError) -> Bool
     /// After a commit: throws 08007 if a required standby was lost meanwhile.

@@ -48,6 +48,9 @@ struct MirrorHandler: StatementWork {
             guard new.schema != context.names.temporarySchema else {
                 throw LeibrixError(.notSupported, "a mirror cannot be temporary", hint: "Name another schema.")
             }
+            if (context.server.datasets as? any DatasetDefinitions)?.catalog(source.parts[0].name) != nil {
+                try await context.server.configuration.cluster?.requireHome()
+            }
             return try await context.tracked { (control) async throws(LeibrixError) in
                 try await mirrors.create(
                     schema: new.schema, name: new.name, owner: context.user.name, source: source.parts.map(\.name),

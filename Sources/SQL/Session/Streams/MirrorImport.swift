@@ -33,6 +33,7 @@ struct MirrorImport {
         let existing = Dictionary(listed.compactMap { table in table.mirror.map { (table.path, $0) } }) { $1 }
         var failures: [[String]: LeibrixError] = [:]
         var wanted: [ImportPlan.Item] = []
+        if !items.isEmpty { try await context.server.configuration.cluster?.requireHome() }
         for item in items where existing[item.table] == nil {
             try control.check()
             do throws(LeibrixError) {
