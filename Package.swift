@@ -239,7 +239,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),
     ("Core/ResourceControlTests", ["ResourceControl", "Base", "Platform"]),
     ("Storage/WriteAheadLogTests", ["WriteAheadLog", "Base", "Platform"]),
-    ("Core/ReactorTests", ["Reactor", "Base", "Platform"]),
+    ("Core/ReactorTests", ["Reactor", "HTTPClient", "Base", "Platform"]),
     ("SQL/SQLSyntaxTests", ["SQLSyntax", "Base"]),
     ("Tables/LearnedIndexTests", ["LearnedIndex", "Columnar", "Base", "Platform"]),
     ("Query/DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),

@@ -1,4 +1,5 @@
 internal import Base
+internal import Glibc
 
 /// The proxies and certificate authorities that environment variables name, read as curl reads them.
 package struct HTTPEnvironment: Sendable {
@@ -22,7 +23,8 @@ package struct HTTPEnvironment: Sendable {
         let exempt = (value("no_proxy") ?? "").lowercased().split { $0 == "," || $0 == " " }
         let host = "." + target.host.lowercased()
         guard let address = value(target.isSecure ? "https_proxy" : "http_proxy") ?? value("all_proxy"),
-            !exempt.contains(where: { $0 == "*" || host.hasSuffix("." + $0.drop { $0 == "." }) })
+            !exempt.contains(where: { $0 == "*" || host.hasSuffix("." + $0.drop { $0 == "." }) }),
+            !exempt.contains(where: { Self.isInRange(target.host, $0) })
         else { return nil }
         let rest = address.hasPrefix("http://") ? address.dropFirst("http://".count) : address[...]
         guard rest.firstRange(of: "://") == nil else {
@@ -33,6 +35,21 @@ package struct HTTPEnvironment: Sendable {
         guard let at = rest.lastIndex(of: "@") else { return (try HTTPService("http://" + rest), []) }
         let login = Base64.encode(Self.unescaped(rest[..<at]))
         return (try HTTPService("http://" + rest[at...].dropFirst()), ["Proxy-Authorization: Basic " + login])
+    }
+
+    /// Whether the host is an address in a range such as 10.0.0.0/8.
+    private static func isInRange(_ host: String, _ range: Substring) -> Bool {
+        let parts = range.split(separator: "/")
+        guard parts.count == 2, let length = Int(parts[1]), let first = bytes(ofAddress: String(parts[0])),
+            let own = bytes(ofAddress: host), own.count == first.count, (0...8 * own.count).contains(length)
+        else { return false }
+        return (0..<length).allSatisfy { (own[$0 / 8] ^ first[$0 / 8]) & (0x80 >> ($0 % 8)) == 0 }
+    }
+
+    private static func bytes(ofAddress text: String) -> [UInt8]? {
+        let isVersion6 = text.contains(":")
+        var bytes = [UInt8](repeating: 0, count: isVersion6 ? 16 : 4)
+        return unsafe inet_pton(isVersion6 ? AF_INET6 : AF_INET, text, &bytes) == 1 ? bytes : nil
     }
 
     private static func unescaped(_ text: Substring) -> [UInt8] {
