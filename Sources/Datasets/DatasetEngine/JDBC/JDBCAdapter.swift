@@ -90,7 +90,7 @@ final class JDBCAdapter: SourceAdapter {
         let (folded, filter) = (Set(names.map(ColumnDefinition.folded)), spec.selection.filter?.lowercased() ?? "")
         let found = columns.filter {
             folded.contains(ColumnDefinition.folded($0.name))
-                || filter.contains($0.name.lowercased().replacing("\"", with: "\"\""))
+                || filter.contains(sqlIdentifier($0.name.lowercased()).dropFirst().dropLast())
         }
         // The error for an unknown name lists all columns.
         return folded.isSubset(of: found.map { ColumnDefinition.folded($0.name) }) ? found : columns
