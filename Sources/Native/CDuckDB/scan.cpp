@@ -6,6 +6,7 @@
 #include "scanning_session.hpp"
 
 #include "postgres/dialect.hpp"
+#include "postgres/passes/row_policies.hpp"
 
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
@@ -306,6 +307,10 @@ static void Scan(ClientContext &context, TableFunctionInput &input, DataChunk &o
 static unique_ptr<BaseStatistics> Statistics(ClientContext &context, TableFunctionGetStatisticsInput &input) {
 	auto &bind = input.bind_data->Cast<ScanBindData>();
 	if (bind.is_virtual || input.column_index.IsVirtualColumn() || input.column_index.HasChildren() || DialectState::Of(context)->hides_statistics) {
+		return nullptr;
+	}
+	// EXPLAIN shows the conditions that the optimizer derives from a column's range, which includes hidden rows.
+	if (bind.facts && HasRowPolicy(context, bind)) {
 		return nullptr;
 	}
 	return bind.Known()->ColumnStatistics(input.column_index.GetPrimaryIndex());

@@ -188,6 +188,23 @@ def errors():
     assert "777" not in str(error), error
 
 
+def optimized():
+    """no condition that the optimizer moves or derives shows a hidden value"""
+    policy = "USING (EXISTS (SELECT 1 FROM people WHERE name = owner AND name = current_user) OR n = 30)"
+    table("planned", policy, ", day date DEFAULT '2020-01-01'")
+    admin.execute("UPDATE planned SET day = '777000-01-01' WHERE id = 2")
+    equal(ids(ana, "planned WHERE day IN (timestamp '2020-01-01', timestamp '2020-01-01 10:00')"), [1, 3])
+    run(ana, "CREATE TABLE bait AS SELECT i::int AS n FROM generate_series(1, 1000) i")
+    for sql in "EXPLAIN SELECT * FROM bait JOIN planned USING (n)", "EXPLAIN ANALYZE SELECT * FROM planned":
+        plan = str(rows(ana, sql))
+        assert "=777" not in plan and "bob" not in plan, plan
+    run(ana, """DELETE FROM bait WHERE n NOT IN (10, 20, 900);
+        CREATE POLICY trap ON bait USING (CASE WHEN n = 777 THEN error('saw ' || n) ELSE true END);
+        ALTER TABLE bait ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY""")
+    for operator, wanted in ("INTERSECT", [(10,)]), ("EXCEPT", [(20,), (900,)]):
+        equal(rows(ana, f"SELECT n FROM bait {operator} SELECT n FROM planned ORDER BY 1"), wanted)
+
+
 def functions():
     """policies hold in functions, triggers and cursors, and may call functions"""
     admin.execute("""CREATE FUNCTION is_mine(who text) RETURNS boolean LANGUAGE plpgsql STABLE SECURITY DEFINER
@@ -387,8 +404,8 @@ with Server(program, f"{folder}/first") as server:
     ana, bob = server.connect("ana"), server.connect("bob")
     run(bob, """CREATE TABLE people (name text, note text); INSERT INTO people VALUES ('ana'), ('bob');
         GRANT SELECT ON people TO ana""")
-    for function in (repeated_aggregate, by_key, copying, errors, functions, settings, views, materialized_views,
-                     streams, definitions, forced_owner, old_snapshots):
+    for function in (repeated_aggregate, by_key, copying, errors, optimized, functions, settings, views,
+                     materialized_views, streams, definitions, forced_owner, old_snapshots):
         checked(function)
     subprocess.run([program, "backup", f"{folder}/backup", "--data", f"{folder}/first/data"], check=True)
 Path(folder, "restored").mkdir()

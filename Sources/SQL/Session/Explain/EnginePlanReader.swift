@@ -5,6 +5,8 @@ internal import Base
 
 struct EnginePlanReader {
     let isVerbose: Bool
+    /// Under row policies. A join's dynamic filters list values of its input, and a policy's join reads hidden rows.
+    let hidesValues: Bool
 
     /// A node, and what its columns are, where that is known.
     private typealias Read = (node: PlanNode, columns: [String]?)
@@ -21,7 +23,7 @@ struct EnginePlanReader {
         let children = (json["children"]?.array ?? []).map(read)
         let below = children.count == 1 ? children[0].columns : nil
         var facts: [(name: String, values: [String])] = []
-        for member in json["extra_info"]?.members ?? [] {
+        for member in json["extra_info"]?.members ?? [] where !hidesValues || member.name != "Dynamic Filters" {
             let values = member.value.array?.compactMap(\.string) ?? [member.value.string ?? ""]
             facts.append((member.name, values.map { Self.resolved($0, below) }))
         }

@@ -17,11 +17,18 @@ struct ExplainHandler: StatementWork {
         _ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement, isInner: Bool = false
     ) async throws(LeibrixError) -> ExplainReport {
         let text = try await planText(plan, parameters, isInner: isInner)
+        let hidesValues = !context.profile.rowPolicies.isEmpty
         guard let json = try? JSON.parse(text) else {
+            guard !hidesValues || !text.contains("Dynamic Filters") else {
+                throw LeibrixError(
+                    .notSupported, "this plan is too deep for EXPLAIN ANALYZE under row policies",
+                    hint: "Leave out ANALYZE, or explain a part of the query.")
+            }
             // Deeper than is read: as the engine has it.
             return ExplainReport(roots: [PlanNode(name: "Engine Plan", details: [.init("Plan", text)])], options: options)
         }
-        var report = ExplainReport(roots: EnginePlanReader(isVerbose: options.verbose).nodes(json), options: options)
+        let reader = EnginePlanReader(isVerbose: options.verbose, hidesValues: hidesValues)
+        var report = ExplainReport(roots: reader.nodes(json), options: options)
         report.executionMS = json["latency"]?.double.map { $0 * 1_000 }
         report.memory = (json["system_peak_buffer_memory"]?.integer ?? 0, json["system_peak_temp_dir_size"]?.integer ?? 0)
         return report

@@ -23,6 +23,7 @@
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
 #include "duckdb/planner/operator/logical_get.hpp"
+#include "duckdb/planner/operator/logical_limit.hpp"
 #include "duckdb/planner/operator/logical_projection.hpp"
 
 namespace lbx {
@@ -220,7 +221,8 @@ void DeclareFailures(ClientContext &context, Bound &expression, bool is_policy) 
 	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_CAST && !is_policy) {
 		auto &cast = expression->Cast<BoundCastExpression>();
 		const auto &from = cast.child->return_type, &to = cast.return_type;
-		bool is_plain = !to.HasAlias() && (to.IsIntegral() || to.IsFloating() || to.IsTemporal());
+		// Not times: a finer unit has a narrower range.
+		bool is_plain = !to.HasAlias() && (to.IsIntegral() || to.IsFloating());
 		bool widens = is_plain && CastRules::ImplicitCast(from, to) >= 0;
 		if (!widens && !cast.IsScalar() && !cast.child->CanThrow()) {
 			cast.child = OwnCall(context, "lbx_fallible", Arguments(std::move(cast.child)));
@@ -232,7 +234,16 @@ void DeclareFailures(ClientContext &context, LogicalOperator &plan) {
 	bool is_policy = IsPolicy(plan) && ReadsOneScan(plan);
 	LogicalOperatorVisitor::EnumerateExpressions(plan,
 	                                             [&](Bound *part) { DeclareFailures(context, *part, is_policy); });
+	bool shares_conditions =
+		plan.type == LogicalOperatorType::LOGICAL_INTERSECT || plan.type == LogicalOperatorType::LOGICAL_EXCEPT;
 	for (auto &child : plan.children) {
+		// The optimizer would copy one side's policy, which is declared safe and may be the user's own work, onto the
+		// other side's hidden rows. No condition passes OFFSET 0.
+		if (shares_conditions && HasPolicy(*child)) {
+			auto barrier = make_uniq<LogicalLimit>(BoundLimitNode(), BoundLimitNode::ConstantValue(0));
+			barrier->children.push_back(std::move(child));
+			child = std::move(barrier);
+		}
 		DeclareFailures(context, *child);
 	}
 }
