@@ -18,7 +18,8 @@ import Waiting
     private let gate = Flag()
 
     private func open() async throws -> Leibrix {
-        let db = try await Leibrix.builder().function("held", [.bigInt], returns: .bigInt) { [gate] values in
+        let builder = Leibrix.builder().streamTimeSlice(.milliseconds(20))
+        let db = try await builder.function("held", [.bigInt], returns: .bigInt) { [gate] values in
             while !gate.isSet { Pause.milliseconds(1) }
             return values[0]
         }.checkpoints(every: .milliseconds(50)).build()

@@ -16,7 +16,11 @@ public struct LeibrixBuilder: Sendable {
     /// Connectors of the program's own, to be added to those there are.
     var connectors: [@Sendable (ConnectorRegistry) -> Void] = []
 
-    init() { configuration.logLevel = .warning }
+    init() {
+        configuration.logLevel = .warning
+        // Programs poll for a push's rows as soon as it returns.
+        configuration.features.streamTimeSliceMS = 0
+    }
 
     private func with(_ change: (inout LeibrixBuilder) -> Void) -> LeibrixBuilder {
         var copy = self
@@ -114,7 +118,8 @@ public struct LeibrixBuilder: Sendable {
     /// Processors that streams with a key are spread over; one unless said otherwise.
     public func streamCores(_ count: Int) -> LeibrixBuilder { with { $0.configuration.streamCores = max(count, 1) } }
 
-    /// How long a stream may work on one push before it yields to the others: 20 ms. With zero none ever yields.
+    /// How long a stream may work on one push before it yields to the others, and its rows come later.
+    /// Without this call, or with zero, none ever yields.
     public func streamTimeSlice(_ slice: Duration) -> LeibrixBuilder {
         with { $0.configuration.features.streamTimeSliceMS = slice > .zero ? max(slice.clampedMilliseconds, 1) : 0 }
     }
