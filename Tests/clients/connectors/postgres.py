@@ -262,6 +262,23 @@ with running:
         server.reports("mirror", "levels", "STOPPED", "has other labels")
 
     @checked
+    def policies():
+        """a mirror's policy outlasts a new snapshot, follows a renamed column, and fails its users without it"""
+        mirror("policed")
+        server.execute("CREATE USER guest PASSWORD 'p'")
+        server.execute("""GRANT SELECT ON policed TO guest; CREATE POLICY odd ON policed USING (n % 2 = 1);
+            ALTER MIRROR policed ENABLE ROW LEVEL SECURITY""")
+        server.execute("REFRESH MIRROR policed")
+        source.execute("ALTER TABLE policed RENAME n TO m; INSERT INTO policed VALUES (3, 4), (4, 5)")
+        server.expect("SELECT count(*) FROM policed", [(4,)])
+        guest = server.connect("guest")
+        equal(guest.execute("SELECT id, m FROM policed ORDER BY id").fetchall(), [(1, 1), (4, 5)])
+        source.execute("ALTER TABLE policed DROP m; INSERT INTO policed VALUES (5)")
+        server.expect("SELECT count(*) FROM policed", [(5,)])
+        assert "policy_odd_lacks" in str(refusal(guest, "TABLE policed"))
+        server.execute("DROP MIRROR policed")
+
+    @checked
     def selections():
         """a column list and a row filter hold for the snapshot and the log, whose updates move rows in and out"""
         source.execute(f"""CREATE TABLE wide (id int PRIMARY KEY, secret int[], region text, body text);
@@ -547,23 +564,6 @@ with running:
             server.execute(sql)
             query = "SELECT * FROM stock ORDER BY 1"
             eventually(lambda: source.rows(query), server.rows(query))
-
-    @checked
-    def policies():
-        """a mirror's policy outlasts a new snapshot, follows a renamed column, and fails its users without it"""
-        mirror("policed")
-        server.execute("CREATE USER guest PASSWORD 'p'")
-        server.execute("""GRANT SELECT ON policed TO guest; CREATE POLICY odd ON policed USING (n % 2 = 1);
-            ALTER MIRROR policed ENABLE ROW LEVEL SECURITY""")
-        server.execute("REFRESH MIRROR policed")
-        source.execute("ALTER TABLE policed RENAME n TO m; INSERT INTO policed VALUES (3, 4), (4, 5)")
-        server.expect("SELECT count(*) FROM policed", [(4,)])
-        guest = server.connect("guest")
-        equal(guest.execute("SELECT id, m FROM policed ORDER BY id").fetchall(), [(1, 1), (4, 5)])
-        source.execute("ALTER TABLE policed DROP m; INSERT INTO policed VALUES (5)")
-        server.expect("SELECT count(*) FROM policed", [(5,)])
-        assert "policy_odd_lacks" in str(refusal(guest, "TABLE policed"))
-        server.execute("DROP MIRROR policed")
 
     @checked
     def tenants():

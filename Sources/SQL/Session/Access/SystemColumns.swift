@@ -139,7 +139,8 @@ struct SystemColumns: Sendable {
             all: """
                 schema table table_id rows row_groups encoded_row_groups versions ended_versions bytes writers
                 oldest_snapshot_lag checked_at check_rows check time_column retain expired_rows retain_checked_at
-                """),
+                """,
+            administrators: "retain_error"),
         "tenants": .init(
             .tenant,
             all: """
