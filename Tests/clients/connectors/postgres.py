@@ -363,7 +363,8 @@ with running:
         """a snapshot larger than table_memory loads, and binary COPY gives the values that the log does"""
         columns = {name: sql for name, sql in ORDERS.items() if "[]" not in name}
         columns |= {"big numeric(38,10)": "g * -98765432109876543210.0123456789", "tiny numeric(4,4)": "g / 10000.0",
-                    "whole numeric(9)": "g * 10000", "host inet": "'10.0.0.1'", "doc json": "'{ }'", "blank bpchar": "'a '",
+                    "whole numeric(9)": "g * 10000", "host inet": "'10.0.0.1'", "doc json": "'{ }'",
+                    "blank bpchar": "'a '",
                     "until timestamp": "(ARRAY['infinity', '-infinity', '0044-03-15 BC', NULL])[g % 4 + 1]::timestamp",
                     "since date": "(ARRAY['infinity', '-infinity', '0044-03-15 BC', NULL])[g % 4 + 1]::date",
                     "body text": "CASE WHEN g > 8 THEN repeat(md5(g::text), 250) ELSE repeat('x', g + 7) END"}
@@ -376,7 +377,8 @@ with running:
         small.restart()
         # This reads the source as text, as the log does.
         small.execute("VERIFY MIRROR bulk")
-        equal(small.rows("SELECT count(*), sum(length(body)) FROM bulk"), source.rows("SELECT count(*), sum(length(body)) FROM bulk"))
+        totals = "SELECT count(*), sum(length(body)) FROM bulk"
+        equal(small.rows(totals), source.rows(totals))
         source.execute("CREATE TABLE unfit (id int PRIMARY KEY, n numeric(5,2)); INSERT INTO unfit VALUES (1, 'NaN')")
         small.refuses("CREATE MIRROR unfit FROM shop.unfit", "cannot be mirrored")
         small.run("DROP MIRROR bulk;\nDROP MIRROR hollow;\nDROP CATALOG shop")
