@@ -59,7 +59,7 @@ struct LoadWork {
     private static func resources(columns: Int, _ usual: (threads: Int, bytes: Int)) -> (threads: Int, bytes: Int) {
         let needed = max(columns, 1) * DatasetLimits.threadBytesPerColumn
         return (max(1, min(usual.threads, usual.bytes / needed)), max(usual.bytes, min(needed, 2 * usual.bytes)))
-    },
+    }
 
     private func setResources(threads: Int, bytes: Int) throws(LeibrixError) {
         try connection.execute("SET threads = \(threads); SET memory_limit = '\(bytes)B'")
