@@ -42,7 +42,10 @@ struct IcebergExtract: Sendable {
     /// Returns the metadata file's path.
     private func write(where condition: String) throws(LeibrixError) -> String {
         let path = try manifests.write(where: condition, connection)
-        let history = ["snapshots", "snapshot-log", "metadata-log", "refs", "statistics", "partition-statistics", "current-snapshot-id"]
+        let history = [
+            "snapshots", "snapshot-log", "metadata-log", "refs", "statistics", "partition-statistics",
+            "current-snapshot-id",
+        ]
         var members = (metadata.members ?? []).filter { !history.contains($0.name) }
         let own = (snapshot.members ?? []).map { $0.name == "manifest-list" ? JSON.Member($0.name, .string(path)) : $0 }
         members += [JSON.Member("current-snapshot-id", snapshot["snapshot-id"] ?? .null), JSON.Member("snapshots", .array([.object(own)]))]

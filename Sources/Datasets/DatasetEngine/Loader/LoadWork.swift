@@ -51,7 +51,10 @@ struct LoadWork {
         try recheck(found, poll, record)
         let reason = try disagreement(plan, files)
         if adapter.readsInTransaction { try connection.execute("COMMIT") }
-        return ["written": .array(files.map { .array([.integer($0.key), .array($0.value.map(Self.json))]) }), "disagreement": .optional(reason)]
+        return [
+            "written": .array(files.map { .array([.integer($0.key), .array($0.value.map(Self.json))]) }),
+            "disagreement": .optional(reason),
+        ]
     }
 
     /// Each thread has vectors of all columns, however few rows there are. So a wide table gets fewer threads, and up to
