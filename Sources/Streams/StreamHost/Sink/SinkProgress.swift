@@ -38,10 +38,12 @@ struct SinkProgress {
     {
         let deadline = Clock.system.monotonicNanos() &+ UInt64(milliseconds) * 1_000_000
         for sink in sinks.values { sink.flush() }
+        host.wakeSinks()
         while true {
-            host.wakeSinks()
             let late = sinks.filter { !$0.value.flush(through: position) }
             if late.allSatisfy(isHopeless) || Clock.system.monotonicNanos() >= deadline { return late }
+            // Before the pause: a sink that was just woken is not idle, even with nothing to write.
+            host.wakeSinks()
             Pause.milliseconds(2)
         }
     }
