@@ -185,11 +185,12 @@ class Cluster:
         connection.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{self.lake}')")
         return connection
 
-    def home(self, tenant):
+    def home(self, tenant, database=None):
         """Its primary and its standby, once it has both."""
 
         def pair():
             homes = [home for home in self.status()["homes"] if home["tenant"] == tenant]
+            homes = [home for home in homes if home.get("database") == database and not home.get("task")]
             return [(h["worker"], h["standby"]) for h in homes if h["state"] == "serving" and h["standby"]]
 
         return [self.nodes[name] for name in until(pair)[0]]

@@ -38,10 +38,15 @@ extension ClusterReport {
     private static func homes(_ cluster: HomeKeeper) -> SystemTable {
         let columns: [DataType.Field] = [
             .init("tenant", .varchar), .init("state", .varchar), .init("worker", .varchar), .init("standby", .varchar), .init("term", .bigInt),
+            .init("database", .varchar), .init("task", .varchar), .init("moving_to", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "homes", columns: columns) {
-            ClusterReport(cluster.view, members: []).homes.map { tenant, state, record -> [Value] in
-                [.string(tenant), .string(state), .string(record.workers[0]), record.standby.map { .string($0.worker) } ?? .null, .integer(record.term)]
+            func text(_ text: String?) -> Value { text.map { .string($0) } ?? .null }
+            return HomeStatus.all(in: cluster.view).map { home -> [Value] in
+                [
+                    .string(home.tenant), .string(home.state), text(home.worker), text(home.standby), .integer(home.term),
+                    text(home.database), text(home.task), text(home.destination),
+                ]
             }
         }
     }

@@ -36,10 +36,11 @@ public struct ClusterReport: Sendable {
                 }),
             "datasets": .integer(Int64(view.datasets.count)),
             "homes": .array(
-                homes.map { tenant, state, record in
+                homes.map { home in
                     [
-                        "tenant": .string(tenant), "state": .string(state), "worker": .optional(record.primary?.worker),
-                        "standby": .optional(record.standby?.worker), "term": .integer(record.term),
+                        "tenant": .string(home.tenant), "state": .string(home.state), "worker": .optional(home.worker),
+                        "standby": .optional(home.standby), "term": .integer(home.term), "database": .optional(home.database),
+                        "task": .optional(home.task), "moving_to": .optional(home.destination),
                     ]
                 }),
         ]
@@ -79,17 +80,14 @@ public struct ClusterReport: Sendable {
                 }
             ),
             (
-                "homes", ["tenant", "state", "worker", "standby", "term"],
-                homes.map { [$0.tenant, $0.state, $0.record.workers[0], $0.record.standby?.worker ?? "none", String($0.record.term)] }
+                "homes", ["tenant", "state", "worker", "standby", "term", "database or task", "moving to"],
+                homes.map { home -> [String] in
+                    let place = [home.worker ?? "none", home.standby ?? "none", String(home.term)]
+                    return [home.tenant, home.state] + place + [home.database ?? home.task ?? "", home.destination ?? ""]
+                }
             ),
         ]
     }
 
-    var homes: [(tenant: String, state: String, record: HomeRecord)] {
-        view.map.homes.sorted { $0.key < $1.key }.compactMap { tenant, record in
-            guard let primary = record.primary else { return nil }
-            guard let worker = view.map.workers[primary.worker] else { return (tenant, "away", record) }
-            return (tenant, worker.homes.contains(tenant) ? "serving" : worker.copies[tenant] == primary.id ? "opening" : "lost", record)
-        }
-    }
+    var homes: [HomeStatus] { HomeStatus.all(in: view) }
 }

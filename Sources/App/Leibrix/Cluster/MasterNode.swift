@@ -64,7 +64,7 @@ public final class MasterNode: Sendable {
                 ("leibrix_copies_missing", "Assigned copies that lack the READY set.", { watched.view.missingCopies }),
                 (
                     "leibrix_homes_without_standby", "Tenants whose tables and streams are on one worker alone.",
-                    { watched.view.map.homes.values.count { $0.workers.count == 1 } }
+                    { watched.view.homes.count { $0.record.workers.count == 1 } }
                 ),
             ])
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)

@@ -3,6 +3,7 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import ControlStore
+internal import Coordination
 
 /// What one process contributes to its worker's report.
 struct Holdings: Sendable, Equatable {
@@ -10,19 +11,21 @@ struct Holdings: Sendable, Equatable {
     var published: [TenantName: String?] = [:]
     var homes: Set<String> = []
     var copies: [String: String] = [:]
+    var parts: [HomeID: PartStatus] = [:]
 }
 
 extension Holdings {
     var json: JSON {
         [
             "published": .object(published.map { JSON.Member($0.name, .optional($1)) }),
-            "home": .bool(!homes.isEmpty), "copy": .optional(copies.values.first),
+            "home": .bool(!homes.isEmpty), "copy": .optional(copies.values.first), "parts": PartStatus.json(parts),
         ]
     }
 
     init(json: JSON, of tenant: String) {
         self.init(homes: json["home"]?.bool == true ? [tenant] : [])
         copies[tenant] = json["copy"]?.string
+        parts = PartStatus.all(in: json["parts"]).filter { $0.key.tenant == tenant }
         for member in json["published"]?.members ?? [] {
             published[TenantName(tenant, member.name)] = .some(member.value.string)
         }

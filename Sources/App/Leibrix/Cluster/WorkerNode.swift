@@ -59,6 +59,7 @@ public final class WorkerNode: Sendable {
             report.link = link
             report.homes = Set(holdings.flatMap(\.homes))
             report.copies = holdings.reduce([:]) { $0.merging($1.copies) { own, _ in own } }
+            report.parts = holdings.reduce([:]) { $0.merging($1.parts) { own, _ in own } }
             // In steps: a report that differs is a write.
             report.usedBytes = parts.residentBytes & ~0xF_FFFF
             store.report(report, published: holdings.flatMap(\.published).map { (dataset: $0, mark: $1) })

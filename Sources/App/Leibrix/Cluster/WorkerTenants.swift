@@ -29,7 +29,13 @@ final class WorkerTenants: Sendable {
         self.feed = feed
         for folder in try HomeFolder.all(in: directory) where isolation.applies(to: folder.tenant) {
             let copy = try folder.newestCopy()
-            entries.withLock { $0[folder.tenant, default: Entry()].holdings.copies[folder.tenant] = copy }
+            entries.withLock { entries in
+                if folder.home.part == nil {
+                    entries[folder.tenant, default: Entry()].holdings.copies[folder.tenant] = copy
+                } else {
+                    entries[folder.tenant, default: Entry()].holdings.parts[folder.home] = copy.map { PartStatus(copy: $0) }
+                }
+            }
         }
     }
 
@@ -50,7 +56,8 @@ final class WorkerTenants: Sendable {
     func detach(_ process: TenantProcess) {
         entries.withLock { entries in
             guard let entry = entries[process.tenant], entry.process === process else { return }
-            entries[process.tenant] = Entry(holdings: Holdings(copies: entry.holdings.copies))
+            let parts = entry.holdings.parts.mapValues { PartStatus(copy: $0.copy) }
+            entries[process.tenant] = Entry(holdings: Holdings(copies: entry.holdings.copies, parts: parts))
             feed.unsubscribe(process.tenant)
         }
     }
@@ -97,7 +104,10 @@ final class WorkerTenants: Sendable {
         var tenants = Set(store.assignments.filter { $1.values.contains(where: \.isHeld) }.keys)
         tenants.formUnion(holdings.flatMap(\.copies.keys))
         tenants.formUnion(processes.resources.datasetBytesHeld.keys)
-        tenants.formUnion(feed.view.map.homes.filter { $1.workers.contains(store.name) }.keys)
+        tenants.formUnion(holdings.flatMap(\.parts.keys).map(\.tenant))
+        let view = feed.view
+        tenants.formUnion(view.homes.filter { $0.record.workers.contains(store.name) }.map(\.home.tenant))
+        tenants.formUnion(view.map.wanted.filter { $0.value == store.name }.keys.map(\.tenant))
         needed.withLock { $0 = tenants }
         for tenant in tenants { processes.keepRunning(tenant) }
     }

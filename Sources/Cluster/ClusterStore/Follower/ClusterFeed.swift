@@ -67,9 +67,10 @@ public final class ClusterFeed: Sendable {
 
     private func message(_ changed: some Sequence<String>, isAll: Bool, _ tenant: String, _ state: State) -> JSON? {
         let name = ControlKey.part(tenant)
-        let exact = [keys.replicas, keys.home(tenant), keys.assignments + name]
+        let exact = [keys.replicas, keys.home(tenant), keys.assignments + name, keys.leader, keys.partPlacer]
         let prefixes = [
             keys.workers, keys.drained, "\(keys.assignments)\(name)/", "\(keys.sets)\(name)/",
+            "\(keys.parts)\(name)/", "\(keys.wanted)\(name)/",
             "\(keys.records)tenants/\(name)/datasets/",
         ]
         let visible = Set(changed.filter { exact.contains($0) || prefixes.contains(where: $0.hasPrefix) }).sorted()

@@ -12,6 +12,8 @@ public struct ClusterView: Sendable {
     /// Datasets that are defined, and what is READY of them.
     public private(set) var datasets: [TenantName: ReadySummary] = [:]
     public private(set) var leader: String?
+    /// The last leader that placed parts.
+    private(set) var partPlacer: String?
     private var assignments: [String: [String]] = [:]
     /// Copies of a dataset that is made without `replicas`.
     public private(set) var replicas = 1
@@ -83,6 +85,12 @@ public struct ClusterView: Sendable {
             let (tenant, record) = (ClusterKeys.name(tenant), value.map { HomeRecord($0) })
             map.homes[tenant] = record
             viewNames[tenant] = (try? record?.sharedCatalog()).map { Set($0.views.map { $0.name.lowercased() }) }
+        } else if let home = ClusterKeys.part(key, after: keys.parts) {
+            map.parts[home] = value.map { HomeRecord($0) }
+        } else if let home = ClusterKeys.part(key, after: keys.wanted) {
+            map.wanted[home] = value
+        } else if key == keys.partPlacer {
+            partPlacer = value
         } else if key == keys.replicas {
             replicas = value.flatMap { Int($0) } ?? 1
         } else if key == keys.leader {
@@ -181,7 +189,7 @@ extension ClusterView {
     /// Tenants of which a worker is to hold anything.
     public func tenants(at worker: String) -> [String] {
         let placed = assignments.filter { $0.value.contains(worker) }.keys.map { ClusterKeys.name($0.prefix { $0 != "/" }) }
-        return Set(placed + map.homes.filter { $0.value.workers.contains(worker) }.keys).sorted()
+        return Set(placed + homes.filter { $0.record.workers.contains(worker) }.map(\.home.tenant)).sorted()
     }
 
     /// Workers that are to hold a dataset.
@@ -214,6 +222,11 @@ extension ClusterKeys {
         let next = (try client.get(.key(generation)).entries.first.flatMap { Int64($0.value) } ?? 0) + 1
         _ = try client.transact([.put(generation, String(next)), .delete(.key(leader))])
         return next
+    }
+
+    /// Asks for a part to be served by a worker, or by `PartPlacement.anyWorker`.
+    public func move(_ home: HomeID, to worker: String, _ client: EtcdClient) throws(EtcdError) {
+        _ = try client.transact([.put(wanted(home), worker)])
     }
 
     /// Takes a worker's tenants away, or lets it have some again.

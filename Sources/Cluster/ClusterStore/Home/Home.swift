@@ -1,4 +1,4 @@
-// One tenant's tables and streams on one worker: performs what HomeState decides. News of the store only say when to look; each step is decided
+// One home, a tenant's or a part's, on one worker: performs what HomeState decides. News of the store only say when to look; each step is decided
 // again by the record as it is read then, and written by compare-and-set.
 //
 // Locks, outermost first: working, the disk's or a standby's own, recording, state.
@@ -17,7 +17,13 @@ final class Home: Sendable {
         var isChanging = false
         /// The standby that the store was last known to name.
         var recordedStandby: HomeRecord.Copy?
+        /// After a failed copy to the wanted worker the home gets an ordinary standby, and tries again later.
+        var moveRetry = (nanos: UInt64(0), pauseMS: 0)
+        /// The part was dropped, and nothing of it is left here.
+        var isRemoved = false
     }
+
+    private static let movePauseMS = 2_000...60_000
 
     private let folder: HomeFolder
     private let context: HomeContext
@@ -29,13 +35,15 @@ final class Home: Sendable {
     init(_ folder: HomeFolder, _ found: (copies: [String: HomeRecord], blank: String?), _ context: HomeContext) {
         self.folder = folder
         self.context = context
-        var machine = HomeState(worker: context.worker, wantsStandby: context.wantsStandby)
+        var machine = HomeState(worker: context.worker, part: folder.home.part, wantsStandby: context.wantsStandby)
         (machine.copies, machine.blank) = found
         state = Lock(State(machine: machine))
     }
 
     private var tenant: String { folder.tenant }
-    func read() throws(LeibrixError) -> StoredHome { try StoredHome(tenant, context.client, keys: context.keys) }
+    private var partField: LogField { .text("part", folder.home.part.map { "\($0.kind.rawValue):\($0.name):\($0.index)" } ?? "main") }
+    var isRemoved: Bool { state.withLock { $0.isRemoved } }
+    func read() throws(LeibrixError) -> StoredHome { try StoredHome(folder.home, context.client, keys: context.keys) }
     var isServing: Bool { state.withLock { $0.isServing } }
     var hasStandby: Bool { state.withLock { $0.recordedStandby != nil } }
 
@@ -54,9 +62,9 @@ final class Home: Sendable {
     func storage(_ heard: HomeRecord?) throws(LeibrixError) -> TenantStorage {
         let disk = try state.withLock { (state) throws(LeibrixError) in
             if let disk = state.disk { return disk }
-            guard !state.isChanging, heard.map({ $0.primary == nil }) ?? state.machine.copies.isEmpty else {
+            guard folder.home.part == nil, !state.isChanging, heard.map({ $0.primary == nil }) ?? state.machine.copies.isEmpty else {
                 throw LeibrixError(
-                    .notReady, "worker \(context.worker) does not serve the tables and streams of tenant \"\(tenant)\"", hint: "leibrix status tells where they are.")
+                    .notReady, "worker \(context.worker) does not serve the tables and streams of \(folder.home)", hint: "leibrix status tells where they are.")
             }
             let id = if let blank = state.machine.blank { blank } else { try folder.create(nil) }
             let disk = makeDisk(id)
@@ -65,7 +73,30 @@ final class Home: Sendable {
         }
         // Engines would make the folder anew, and the standby would get its emptiness.
         guard Files.exists(disk.folder) else { throw LeibrixError(.notReady, "\(disk.folder) is gone", hint: "Restart worker \(context.worker).") }
-        return TenantStorage(folder: disk.folder, disk: disk, home: HomeCopy(home: self, disk: disk))
+        return storage(on: disk)
+    }
+
+    private func storage(on disk: MirroredDisk) -> TenantStorage {
+        let term = state.withLock { $0.machine.copies[$0.machine.opened ?? ""]?.term } ?? 0
+        return TenantStorage(folder: disk.folder, disk: disk, home: HomeCopy(home: self, disk: disk, term: term))
+    }
+
+    /// Makes a part's first copy from the files that `fill` writes. Until its marker names it, it counts as incomplete.
+    /// From then on it is a primary without a standby, which writes its record to a store that has none.
+    func seed(origin: String, fill: (String) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        try working.withLock { (_) throws(LeibrixError) in
+            guard machine.undisputed == nil, try read().record == nil else { return }
+            var record = HomeRecord(origin: origin, primary: nil)
+            record.term = 0
+            let id = try folder.create(record)
+            do throws(LeibrixError) {
+                try fill(folder.path(id))
+                try remember(record.with(primary: HomeRecord.Copy(worker: context.worker, id: id)))
+            } catch {
+                try? folder.delete(id)
+                throw error
+            }
+        }
     }
 
     private func makeDisk(_ id: String) -> MirroredDisk { MirroredDisk(folder.path(id)) { [weak self] in self?.releaseStandby($0) ?? false } }
@@ -80,12 +111,12 @@ final class Home: Sendable {
             try remember(next)
             disk.isPrimary.withLock { $0 = true }
             state.withLock { $0.isServing = $0.disk === disk }
-            Log.info("home.claimed", .text("tenant", tenant))
+            Log.info("home.claimed", .text("tenant", tenant), partField)
         }
     }
 
     /// For a tenant that is dropped: all copies go.
-    func dissolve(_ engines: any HomeEngines) throws(LeibrixError) {
+    func dissolve(_ engines: EngineControl) throws(LeibrixError) {
         try working.withLock { (_) throws(LeibrixError) in
             var stored = try read()
             guard let alone = machine.release(stored.record) else { throw StoredHome.moved }
@@ -98,12 +129,18 @@ final class Home: Sendable {
     // MARK: - Steps
 
     /// Takes the next step, if one is due. Blocks, for as long as a whole copy takes.
-    func advance(_ heard: HomeRecord?, _ workers: [String: WorkerReport], _ engines: any HomeEngines) throws(LeibrixError) {
+    func advance(_ heard: HomeRecord?, wanted: String?, _ workers: [String: WorkerReport], _ engines: EngineControl) throws(LeibrixError) {
         try working.withLock { (_) throws(LeibrixError) in
             state.withLock { $0.disk }?.heartbeat()
             if machine.isFenced { return close(engines) }
-            guard machine.step(heard, tenant: tenant, workers: workers) != nil else { return }
+            let now = Clock.system.monotonicNanos()
+            state.withLock { $0.machine.wanted = now < $0.moveRetry.nanos ? nil : wanted }
             do throws(LeibrixError) {
+                if machine.isToStart(heard), machine.blank == nil {
+                    let id = try folder.create(nil)
+                    state.withLock { $0.machine.blank = id }
+                }
+                guard machine.step(heard, tenant: tenant, workers: workers) != nil else { return try removeIfDropped(heard, engines) }
                 // A claim or a release that is under way has written the store, and not yet the state.
                 var (stored, step) = try recording.withLock { (_) throws(LeibrixError) in
                     let stored = try read()
@@ -118,8 +155,15 @@ final class Home: Sendable {
         }
     }
 
+    private func removeIfDropped(_ record: HomeRecord?, _ engines: EngineControl) throws(LeibrixError) {
+        guard record?.isDropped == true, !isRemoved else { return }
+        try folder.deleteAll()
+        state.withLock { $0.isRemoved = true }
+        engines.removed()
+    }
+
     /// For a worker that stops: lets the standby take over now. A home without one stays.
-    func handOver(_ workers: [String: WorkerReport], _ engines: any HomeEngines) throws(LeibrixError) {
+    func handOver(_ workers: [String: WorkerReport], _ engines: EngineControl) throws(LeibrixError) {
         var workers = workers
         workers[context.worker]?.isDraining = true
         try working.withLock { (_) throws(LeibrixError) in
@@ -133,23 +177,31 @@ final class Home: Sendable {
         }
     }
 
+    /// For a part of a tenant that was dropped.
+    func shutDown(_ engines: EngineControl) { working.withLock { _ in close(engines) } }
+
+    func logFailure(_ error: LeibrixError) {
+        Log.warning("home.step", .text("tenant", tenant), partField, .text("error", error.description))
+    }
+
     /// For a tenant that was dropped: deletes the copies that its record has given up.
-    func discardCopies(_ engines: any HomeEngines) throws(LeibrixError) {
+    func discardCopies(_ engines: EngineControl) throws(LeibrixError) {
         guard !machine.copies.isEmpty else { return }
         try working.withLock { (_) throws(LeibrixError) in
             var stored = try read()
             while let step = machine.step(stored.record, tenant: tenant, workers: [:]), case .discard = step {
                 try perform(step, &stored, [:], engines)
             }
+            if machine.opened == nil { try removeIfDropped(stored.record, engines) }
         }
     }
 
     /// For a start while the store is away.
-    func openIfUndisputed(_ engines: any HomeEngines) throws(LeibrixError) {
+    func openIfUndisputed(_ engines: EngineControl) throws(LeibrixError) {
         if let record = machine.undisputed { try serve(record, engines) }
     }
 
-    private func perform(_ step: HomeState.Step, _ stored: inout StoredHome, _ workers: [String: WorkerReport], _ engines: any HomeEngines) throws(LeibrixError) {
+    private func perform(_ step: HomeState.Step, _ stored: inout StoredHome, _ workers: [String: WorkerReport], _ engines: EngineControl) throws(LeibrixError) {
         switch step {
         case .open(let record):
             close(engines, isFinal: false)
@@ -157,47 +209,64 @@ final class Home: Sendable {
             for standby in state.withLock({ $0.standbys }).values { standby.seal() }
             let isTakeover = stored.record?.standby == record.primary
             try write(record, &stored)
-            if isTakeover { Log.warning("home.taken-over", .text("tenant", tenant), .number("local_commits_lost_ms_max", Int64(MirroredDisk.lagMSMax))) }
+            if isTakeover { Log.warning("home.taken-over", .text("tenant", tenant), partField, .number("local_commits_lost_ms_max", Int64(MirroredDisk.lagMSMax))) }
             try serve(record, engines)
         case .close: close(engines)
         case .write(let record):
             try write(record, &stored)
             detach()
         case .handOver(let record):
-            close(engines)
+            close(engines, isHandingOver: true)
             try write(record, &stored)
         case .copy(let record, let name):
             try write(record, &stored)
-            if let worker = workers[name] { try attach(worker, record, &stored) }
+            guard let worker = workers[name] else { return }
+            do throws(LeibrixError) { try attach(worker, record, &stored) } catch {
+                if name == machine.wanted { postponeMove() }
+                throw error
+            }
         case .discard(let id):
             state.withLock { $0.standbys[id] }?.seal()
             try folder.delete(id)
-            state.withLock { $0.machine.copies[id] = nil }
+            state.withLock { state in
+                state.machine.copies[id] = nil
+                if state.machine.blank == id { state.machine.blank = nil }
+            }
         }
     }
 
-    private func serve(_ record: HomeRecord, _ engines: any HomeEngines) throws(LeibrixError) {
+    private func postponeMove() {
+        let now = Clock.system.monotonicNanos()
+        state.withLock { state in
+            let pauseMS = min(max(state.moveRetry.pauseMS * 2, Self.movePauseMS.lowerBound), Self.movePauseMS.upperBound)
+            state.moveRetry = (now + UInt64(pauseMS) * 1_000_000, pauseMS)
+        }
+    }
+
+    private func serve(_ record: HomeRecord, _ engines: EngineControl) throws(LeibrixError) {
         guard let id = record.primary?.id else { return }
         let disk = makeDisk(id)
         disk.isPrimary.withLock { $0 = true }
         state.withLock { ($0.machine.opened, $0.disk) = (id, disk) }
-        do throws(LeibrixError) { try engines.openEngines(of: tenant) } catch {
+        do throws(LeibrixError) { try engines.open(storage(on: disk)) } catch {
             close(engines)
             throw error
         }
-        state.withLock { $0.isServing = true }
-        Log.info("home.opened", .text("tenant", tenant), .number("term", record.term))
+        state.withLock { ($0.isServing, $0.moveRetry) = (true, (0, 0)) }
+        Log.info("home.opened", .text("tenant", tenant), partField, .number("term", record.term))
     }
 
-    private func close(_ engines: any HomeEngines, isFinal: Bool = true) {
+    private func close(_ engines: EngineControl, isFinal: Bool = true, isHandingOver: Bool = false) {
         let (disk, wasServing) = state.withLock { state in
             defer { (state.disk, state.isServing, state.isChanging) = (nil, false, true) }
             return (state.disk, state.isServing)
         }
-        engines.closeEngines(of: tenant)
+        engines.close()
+        // A standby that was lost meanwhile leaves the record here, and the hand-over fails.
+        if isHandingOver { disk?.heartbeat() }
         disk?.fence()
         state.withLock { ($0.machine.opened, $0.machine.feeding, $0.machine.isFenced, $0.isChanging) = (nil, nil, false, !isFinal) }
-        if wasServing { Log.info("home.closed", .text("tenant", tenant)) }
+        if wasServing { Log.info("home.closed", .text("tenant", tenant), partField) }
     }
 
     private func write(_ record: HomeRecord, _ stored: inout StoredHome) throws(LeibrixError) {
@@ -225,13 +294,16 @@ final class Home: Sendable {
     // MARK: - The primary's standby
 
     private func attach(_ worker: WorkerReport, _ record: HomeRecord, _ stored: inout StoredHome) throws(LeibrixError) {
-        let link = try context.link(to: worker, ["kind": "standby", "tenant": .string(tenant), "record": .string(record.text)], timeoutMS: context.leaseMS)
+        let request: JSON = [
+            "kind": "standby", "tenant": .string(tenant), "part": .optional(folder.home.part?.text), "record": .string(record.text),
+        ]
+        let link = try context.link(to: worker, request, timeoutMS: context.leaseMS)
         guard let id = try link.answer().string, let disk = state.withLock({ $0.disk }) else { throw StoredHome.moved }
         let copy = HomeRecord.Copy(worker: worker.name, id: id)
         try disk.attach { (frame) throws(LeibrixError) in try link.answer(to: frame) }
         state.withLock { $0.machine.feeding = copy }
         try write(record.with(standby: copy), &stored)
-        Log.info("home.standby", .text("tenant", tenant), .text("worker", worker.name))
+        Log.info("home.standby", .text("tenant", tenant), partField, .text("worker", worker.name))
     }
 
     private func detach() {
@@ -241,7 +313,7 @@ final class Home: Sendable {
 
     /// Takes a standby that does not answer out of the record. False when it has taken over, or the store cannot tell for as long as a lease.
     private func releaseStandby(_ reason: LeibrixError) -> Bool {
-        Log.warning("home.standby-lost", .text("tenant", tenant), .text("reason", reason.message))
+        Log.warning("home.standby-lost", .text("tenant", tenant), partField, .text("reason", reason.message))
         let deadline = Clock.system.monotonicNanos() + UInt64(context.leaseMS) * 1_000_000
         repeat {
             do throws(LeibrixError) {
@@ -252,7 +324,7 @@ final class Home: Sendable {
                 return true
             } catch { Pause.milliseconds(100) }
         } while Clock.system.monotonicNanos() < deadline
-        Log.warning("home.fenced", .text("tenant", tenant))
+        Log.warning("home.fenced", .text("tenant", tenant), partField)
         state.withLock { $0.machine.isFenced = true }
         return false
     }
@@ -263,7 +335,7 @@ final class Home: Sendable {
     func follow(_ link: Link, _ record: HomeRecord, _ pool: BlockingPool) async throws(LeibrixError) {
         let id = try await pool.run { [folder] () throws(LeibrixError) in try folder.create(record) }
         let standby = Standby(folder.path(id), link)
-        state.withLock { ($0.machine.copies[id], $0.standbys[id]) = (record, standby) }
+        state.withLock { ($0.machine.copies[id], $0.standbys[id], $0.isRemoved) = (record, standby, false) }
         defer { state.withLock { $0.standbys[id] = nil } }
         try await link.reply(.string(id))
         let whole = record.with(standby: HomeRecord.Copy(worker: context.worker, id: id))

@@ -1,5 +1,5 @@
 public import Base
-internal import Coordination
+public import Coordination
 internal import EtcdClient
 public import Platform
 internal import Reactor
@@ -20,6 +20,8 @@ public struct TenantStorage: Sendable {
 public struct HomeCopy: Sendable {
     let home: Home
     let disk: MirroredDisk
+    /// The fencing token under which the copy was opened; 0 if it was blank then.
+    public let term: Int64
 
     /// False while it is blank.
     public var isClaimed: Bool { disk.isPrimary.withLock { $0 } }
@@ -42,6 +44,28 @@ public protocol HomeEngines: Sendable {
     func openEngines(of tenant: String) throws(LeibrixError)
     /// Ends the tenant's sessions first.
     func closeEngines(of tenant: String)
+}
+
+/// The engines of one kind of part. All calls block, and those for one part never overlap.
+public protocol PartEngines: Sendable {
+    /// Recovers from `storage.folder`, which is empty at the first start, and writes only through `storage.disk`.
+    /// After an error `close` is called, and later `open` again.
+    func open(_ home: HomeID, _ storage: TenantStorage) throws(LeibrixError)
+    /// Also called for a part that is not open. Afterwards its disk refuses writes.
+    func close(_ home: HomeID)
+    /// The part was dropped, and its files at this worker are deleted.
+    func removed(_ home: HomeID)
+}
+
+extension PartEngines {
+    public func removed(_ home: HomeID) {}
+}
+
+/// The engines of one home.
+struct EngineControl: Sendable {
+    var open: @Sendable (TenantStorage) throws(LeibrixError) -> Void
+    var close: @Sendable () -> Void
+    var removed: @Sendable () -> Void = {}
 }
 
 /// What all homes of a worker share.

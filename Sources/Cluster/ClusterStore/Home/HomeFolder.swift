@@ -1,36 +1,47 @@
-// A tenant's copies in a worker's data directory. T is the tenant's name in hexadecimal.
+// A home's copies in a worker's data directory. T is the tenant's name in hexadecimal.
 //
 //   homes/T/ID/        tables, streams and databases, laid out as a single server has them
 //   homes/T/ID.json    the last record that the worker knew for this copy. Without it the copy is blank; if it does not name the copy, incomplete
 //   homes/T/trash/     a copy while it is deleted
+//   parts/T/PART/…     the same for a database or a stream task with a home of its own
 public import Base
-internal import Coordination
+public import Coordination
 internal import Platform
 
 public struct HomeFolder: Sendable {
-    public let tenant: String
+    public let home: HomeID
     private let directory: String
 
-    public init(_ tenant: String, in directory: String) {
-        self.tenant = tenant
+    public init(_ tenant: String, in directory: String) { self.init(HomeID(tenant), in: directory) }
+
+    public init(_ home: HomeID, in directory: String) {
+        self.home = home
         self.directory = directory
     }
 
-    /// Those that a data directory has.
+    public var tenant: String { home.tenant }
+
+    /// Those that a data directory has: of tenants, then of parts.
     public static func all(in directory: String) throws(LeibrixError) -> [HomeFolder] {
-        guard Files.exists(directory + "/homes") else { return [] }
-        return try Files.list(directory + "/homes").compactMap { entry in
-            let digits = entry.name.compactMap(\.hexDigitValue)
-            let bytes = stride(from: 1, to: digits.count, by: 2).map { UInt8(digits[$0 - 1] * 16 + digits[$0]) }
-            return hexadecimal(bytes) == entry.name ? HomeFolder(String(decoding: bytes, as: UTF8.self), in: directory) : nil
+        func names(_ folder: String) throws(LeibrixError) -> [String] {
+            Files.exists("\(directory)/\(folder)") ? try Files.list("\(directory)/\(folder)").map(\.name) : []
         }
+        var homes = try names("homes").compactMap(Hexadecimal.decode).map { HomeID($0) }
+        for name in try names("parts") {
+            guard let tenant = Hexadecimal.decode(name) else { continue }
+            homes += try names("parts/" + name).compactMap { HomePart($0) }.map { HomeID(tenant, $0) }
+        }
+        return homes.map { HomeFolder($0, in: directory) }
     }
 
-    public static func makeID() -> String { hexadecimal(Random.bytes(8)) }
-    private static func hexadecimal(_ bytes: some Sequence<UInt8>) -> String { bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
+    public static func makeID() -> String { Hexadecimal.encode(Random.bytes(8)) }
 
     /// Below the data directory.
-    public func relativePath(_ id: String) -> String { "homes/\(Self.hexadecimal(tenant.utf8))/\(id)" }
+    public func relativePath(_ id: String) -> String {
+        let tenant = Hexadecimal.encode(tenant.utf8)
+        return home.part.map { "parts/\(tenant)/\($0.text)/\(id)" } ?? "homes/\(tenant)/\(id)"
+    }
+
     func path(_ id: String) -> String { directory + "/" + relativePath(id) }
 
     func read() throws(LeibrixError) -> (copies: [String: HomeRecord], blank: String?) {
@@ -61,7 +72,11 @@ public struct HomeFolder: Sendable {
         try Files.createDirectory(path(""))
         if let record { try mark(id, record) }
         try Files.createDirectory(path(id))
-        for made in [path(id), directory + "/homes/.", directory + "/."] { try Files.syncDirectory(of: made) }
+        var parent = directory
+        for name in relativePath(id).split(separator: "/") {
+            parent += "/" + name
+            try Files.syncDirectory(of: parent)
+        }
         return id
     }
 
@@ -74,6 +89,9 @@ public struct HomeFolder: Sendable {
         try Files.remove(path(id) + ".json")
         try Files.removeTree(path("trash"))
     }
+
+    /// For a dropped part.
+    func deleteAll() throws(LeibrixError) { try Files.removeTree(String(path("").dropLast())) }
 
     /// A copy from a backup lacks the commits since, so it gets an id that no record names: it is served when an operator says so.
     public func setRestoredCopyApart() throws(LeibrixError) {

@@ -1,4 +1,4 @@
-// All tenants' homes and standbys on one worker. Each is looked at in turn, on threads that a long copy of one does not take from the others.
+// All homes and standbys on one worker. Each is looked at in turn, on threads that a long copy of one does not take from the others.
 public import Base
 public import Catalog
 public import Coordination
@@ -13,9 +13,10 @@ public final class HomeKeeper: Sendable {
     private static let broadcastNanos: UInt64 = 3_000_000_000
 
     private struct State {
-        var homes: [String: Home] = [:]
+        var homes: [HomeID: Home] = [:]
+        var partEngines: [HomePart.Kind: any PartEngines] = [:]
         /// When each may be looked at again; never while it is.
-        var dueNanos: [String: UInt64] = [:]
+        var dueNanos: [HomeID: UInt64] = [:]
         var ticker: Ticker?
     }
 
@@ -43,16 +44,24 @@ public final class HomeKeeper: Sendable {
         context = HomeContext(
             worker: store.name, client: store.client, keys: store.keys, secret: store.secret, tls: tls, loop: group.loops[0], leaseMS: leaseMS,
             wantsStandby: wantsStandby)
-        for folder in try HomeFolder.all(in: directory) where manages(folder.tenant) { _ = try home(folder.tenant) }
+        for folder in try HomeFolder.all(in: directory) where manages(folder.tenant) { _ = try home(folder.home) }
     }
 
     /// The cluster as it was last heard of.
     public var view: ClusterView { feed.view }
 
+    /// To be called before `start`.
+    public func register(_ engines: any PartEngines, for kind: HomePart.Kind) {
+        state.withLock { $0.partEngines[kind] = engines }
+    }
+
     /// Opens and closes tenants' engines from now on.
     public func start(_ engines: any HomeEngines) {
         if !view.isKnown {
-            for (tenant, home) in state.withLock({ $0.homes }) { run(tenant, home) { () throws(LeibrixError) in try home.openIfUndisputed(engines) } }
+            for (id, home) in state.withLock({ $0.homes }) {
+                let control = control(id, engines)
+                run(id, home) { () throws(LeibrixError) in try home.openIfUndisputed(control) }
+            }
         }
         let ticker = Ticker(name: "homes-tick", milliseconds: Self.tickMS) { [weak self] in self?.tick(engines) }
         state.withLock { $0.ticker = ticker }
@@ -61,81 +70,116 @@ public final class HomeKeeper: Sendable {
     /// Hands every home that has a standby over to it, and opens no more. Blocks.
     public func stop(_ engines: any HomeEngines) {
         state.withLock { $0.ticker }?.stop()
-        let handovers = state.withLock { $0.homes }.map { tenant, home in
+        let handovers = state.withLock { $0.homes }.map { id, home in
             let done = Doorbell()
-            run(tenant, home) { [self] () throws(LeibrixError) in
+            run(id, home) { [self] () throws(LeibrixError) in
                 defer { done.ring() }
-                try home.handOver(view.map.workers, engines)
+                try home.handOver(view.map.workers, control(id, engines))
             }
             return done
         }
         for done in handovers { done.wait() }
     }
 
-    private func home(_ tenant: String) throws(LeibrixError) -> Home {
-        guard manages(tenant) else {
+    private func control(_ id: HomeID, _ tenants: any HomeEngines) -> EngineControl {
+        guard let kind = id.part?.kind else {
+            return EngineControl(
+                open: { (_) throws(LeibrixError) in try tenants.openEngines(of: id.tenant) },
+                close: { tenants.closeEngines(of: id.tenant) })
+        }
+        let engines = state.withLock { $0.partEngines[kind] }
+        return EngineControl(
+            open: { (storage) throws(LeibrixError) in
+                guard let engines else { throw LeibrixError(.internal, "no engines are registered for \(id)") }
+                try engines.open(id, storage)
+            }, close: { engines?.close(id) }, removed: { engines?.removed(id) })
+    }
+
+    func home(_ id: HomeID) throws(LeibrixError) -> Home {
+        guard manages(id.tenant) else {
             throw LeibrixError(
-                .notReady, "worker \(context.worker) does not know tenant \"\(tenant)\"", hint: "Try again.")
+                .notReady, "worker \(context.worker) does not know tenant \"\(id.tenant)\"", hint: "Try again.")
         }
         return try state.withLock { (state) throws(LeibrixError) in
-            if let home = state.homes[tenant] { return home }
-            let folder = HomeFolder(tenant, in: directory)
+            if let home = state.homes[id] { return home }
+            let folder = HomeFolder(id, in: directory)
             let home = Home(folder, try folder.read(), context)
-            state.homes[tenant] = home
+            state.homes[id] = home
             return home
         }
     }
 
     /// For a tenant that is gone, and whose engines are closed. Blocks.
     public func forget(_ tenant: String, _ engines: any HomeEngines) {
-        let folder = HomeFolder(tenant, in: directory)
-        let known = state.withLock { $0.homes.removeValue(forKey: tenant) }
-        do throws(LeibrixError) {
-            let home = if let known { known } else { Home(folder, try folder.read(), context) }
-            try home.discardCopies(engines)
-        } catch { Log.warning("home.step", .text("tenant", tenant), .text("error", error.description)) }
+        let parts = ((try? HomeFolder.all(in: directory)) ?? []).map(\.home).filter { $0.tenant == tenant }
+        for id in Set(parts + [HomeID(tenant)]) {
+            let (folder, control) = (HomeFolder(id, in: directory), control(id, engines))
+            let known = state.withLock { $0.homes.removeValue(forKey: id) }
+            do throws(LeibrixError) {
+                let home = if let known { known } else { Home(folder, try folder.read(), context) }
+                if id.part != nil { home.shutDown(control) }
+                try home.discardCopies(control)
+            } catch { Log.warning("home.step", .text("tenant", tenant), .text("error", error.description)) }
+        }
     }
 
     private func tick(_ engines: any HomeEngines) {
-        guard view.isKnown else { return }
-        for (tenant, record) in view.map.homes where record.primary?.worker == context.worker { _ = try? home(tenant) }
+        let heard = view
+        guard heard.isKnown else { return }
+        for (id, record) in heard.homes where record.primary?.worker ?? heard.map.wanted[id] == context.worker {
+            _ = try? home(id)
+        }
         let now = Clock.system.monotonicNanos()
-        for (tenant, home) in state.withLock({ state in state.homes.filter { state.dueNanos[$0.key, default: 0] <= now } }) {
-            run(tenant, home) { [self] () throws(LeibrixError) in
+        for (id, home) in state.withLock({ state in state.homes.filter { state.dueNanos[$0.key, default: 0] <= now } }) {
+            if home.isRemoved {
+                if heard.map.parts[id] == nil { state.withLock { ($0.homes[id], $0.dueNanos[id]) = (nil, nil) } }
+                continue
+            }
+            run(id, home) { [self] () throws(LeibrixError) in
                 let map = view.map
-                try home.advance(map.homes[tenant], map.workers, engines)
+                let record = id.part == nil ? map.homes[id.tenant] : map.parts[id]
+                try home.advance(record, wanted: map.wanted[id], map.workers, control(id, engines))
             }
         }
     }
 
-    private func run(_ tenant: String, _ home: Home, _ body: @escaping @Sendable () throws(LeibrixError) -> Void) {
-        state.withLock { $0.dueNanos[tenant] = .max }
+    private func run(_ id: HomeID, _ home: Home, _ body: @escaping @Sendable () throws(LeibrixError) -> Void) {
+        state.withLock { $0.dueNanos[id] = .max }
         pool.start { [self] in
             var pauseMS = 0
             do throws(LeibrixError) { try body() } catch {
-                Log.warning("home.step", .text("tenant", tenant), .text("error", error.description))
+                home.logFailure(error)
                 pauseMS = min(home.machine.failures * Self.tickMS, Self.pauseMSMax)
             }
-            state.withLock { $0.dueNanos[tenant] = Clock.system.monotonicNanos() + UInt64(pauseMS) * 1_000_000 }
+            state.withLock { $0.dueNanos[id] = Clock.system.monotonicNanos() + UInt64(pauseMS) * 1_000_000 }
         }
     }
 
     // MARK: - For the worker's other parts
 
     /// Throws `notReady` for a tenant whose home is not open here. Blocks.
-    public func storage(of tenant: String) throws(LeibrixError) -> TenantStorage { try home(tenant).storage(view.map.homes[tenant]) }
+    public func storage(of tenant: String) throws(LeibrixError) -> TenantStorage { try storage(of: HomeID(tenant)) }
 
-    public func serves(_ tenant: String) -> Bool { state.withLock { $0.homes[tenant] }?.isServing ?? false }
+    /// Throws `notReady` for a home that is not open here. Blocks.
+    public func storage(of id: HomeID) throws(LeibrixError) -> TenantStorage { try home(id).storage(view.record(of: id)) }
+
+    public func serves(_ tenant: String) -> Bool { serves(HomeID(tenant)) }
+    public func serves(_ home: HomeID) -> Bool { state.withLock { $0.homes[home] }?.isServing ?? false }
 
     /// Gives up a home that is served here, with all its copies. Blocks.
-    public func dissolve(_ tenant: String, _ engines: any HomeEngines) throws(LeibrixError) { try home(tenant).dissolve(engines) }
+    public func dissolve(_ tenant: String, _ engines: any HomeEngines) throws(LeibrixError) {
+        try home(HomeID(tenant)).dissolve(control(HomeID(tenant), engines))
+    }
 
     /// Whether this process has no copy of any home, not even an incomplete one.
     public var isEmpty: Bool { state.withLock { $0.homes }.values.allSatisfy { $0.machine.copies.isEmpty } }
 
     /// Blocks.
-    public func stored(_ tenant: String) throws(LeibrixError) -> StoredHome {
-        try StoredHome(tenant, context.client, keys: context.keys)
+    public func stored(_ tenant: String) throws(LeibrixError) -> StoredHome { try stored(HomeID(tenant)) }
+
+    /// Blocks.
+    public func stored(_ home: HomeID) throws(LeibrixError) -> StoredHome {
+        try StoredHome(home, context.client, keys: context.keys)
     }
 
     /// Returns once every worker knows of the dataset's READY set, and so answers from no older one, or after a lease.
@@ -173,8 +217,15 @@ public final class HomeKeeper: Sendable {
 
     public func describe(in report: inout WorkerReport) {
         let homes = state.withLock { $0.homes }
-        report.homes = Set(homes.filter(\.value.isServing).keys)
-        report.copies = homes.compactMapValues(\.newestCopy)
+        (report.homes, report.copies, report.parts) = ([], [:], [:])
+        for (id, home) in homes {
+            if id.part == nil {
+                if home.isServing { report.homes.insert(id.tenant) }
+                report.copies[id.tenant] = home.newestCopy
+            } else {
+                report.parts[id] = home.newestCopy.map { PartStatus(copy: $0, isServing: home.isServing) }
+            }
+        }
     }
 
     /// What the tenant's home, here or elsewhere, answers over a link; nil for a tenant without one. Throws `notReady` while it is away. Blocks.
@@ -184,11 +235,20 @@ public final class HomeKeeper: Sendable {
         return try context.link(to: worker, request, timeoutMS: Self.questionMS).answer()
     }
 
+    /// What the primary of a home, here or elsewhere, answers over a link. Throws `notReady` while there is none. Blocks.
+    public func ask(_ home: HomeID, _ request: JSON, timeoutMS: Int? = nil) throws(LeibrixError) -> JSON {
+        guard let record = try stored(home).record, !record.isDropped,
+            let worker = record.primary.flatMap({ view.map.workers[$0.worker] })
+        else { throw view.unavailability(of: home) }
+        return try context.link(to: worker, request, timeoutMS: timeoutMS ?? Self.questionMS).answer()
+    }
+
     /// Serves a request of kind "standby" until its link ends.
     public func follow(_ link: Link, _ request: JSON) async throws(LeibrixError) {
-        guard let tenant = request["tenant"]?.string, let record = request["record"]?.string else {
+        let part = request["part"]?.string.map { HomePart($0) }
+        guard let tenant = request["tenant"]?.string, let record = request["record"]?.string, part != .some(nil) else {
             throw LeibrixError(.protocolViolation, "a standby needs a tenant and its record", hint: "Bring all workers to one release.")
         }
-        try await home(tenant).follow(link, HomeRecord(record), arrivals)
+        try await home(HomeID(tenant, part ?? nil)).follow(link, HomeRecord(record), arrivals)
     }
 }

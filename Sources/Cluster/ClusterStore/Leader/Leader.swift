@@ -16,6 +16,7 @@ final class Leader: Sendable {
         /// Requests by the revision that made them, which is their order.
         var requests: [Int64: EtcdEntry] = [:]
         var homes: [String: HomeRecord] = [:]
+        var parts = PartRecords()
         var replicas: String?
         var isKnown = false
     }
@@ -78,6 +79,7 @@ final class Leader: Sendable {
     /// Records are not heard of: the leader wrote them.
     private static func apply(_ change: EtcdChange, to state: inout State, _ keys: ClusterKeys, _ nowMS: Int64) {
         let value: String? = if case .put(let entry) = change { entry.value } else { nil }
+        state.parts.apply(change.key, value, keys)
         if let name = ClusterKeys.tail(change.key, after: keys.workers) {
             if let report = value.flatMap({ try? JSON.parse($0) }).flatMap({ WorkerReport(json: $0) }) {
                 state.reports[name] = report
@@ -120,6 +122,7 @@ final class Leader: Sendable {
                 try answer(request)
             }
             try place()
+            try placeParts()
         } catch {
             if error.code == .directoryLocked { return onLost() }
             // What was not done is still in the store: it is heard of again, or asked for again.
@@ -202,6 +205,24 @@ final class Leader: Sendable {
             _ = try store.commit([], operations)
             state.withLock { for change in part { $0.machine.handle(.assigned(change.unit, change.workers), nowMS: now) } }
             for change in part { Log.info("leader.assigned", .text("unit", change.unit), .text("workers", Assignments.text(change.workers))) }
+        }
+    }
+
+    private func placeParts() throws(LeibrixError) {
+        let (keys, now) = (store.keys, nowMS)
+        let writes = state.withLock { state in
+            var workers = state.reports
+            for name in state.drained { workers[name]?.isDraining = true }
+            return state.parts.decide(homes: state.homes, workers: workers, keys, nowMS: now)
+        }
+        for start in stride(from: 0, to: writes.count, by: 100) {
+            let batch = writes[start..<min(start + 100, writes.count)]
+            do throws(LeibrixError) { _ = try store.commit([], batch.map(\.operation), given: batch.map(\.condition)) } catch {
+                // A key has changed. The news of that brings the next round.
+                if error.code == .cancelled { return }
+                throw error
+            }
+            state.withLock { for write in batch { $0.parts.apply(write.key, write.new, keys) } }
         }
     }
 }

@@ -1,6 +1,6 @@
 // A cluster's definitions as a file: what cannot be loaded again from a source. READY sets are left out, for workers tell them anew.
 //
-//   {"leibrix_cluster": 1, "secret": "…", "records": {"users/ana": "…", …}, "homes": {"acme": "…", …}}
+//   {"leibrix_cluster": 1, "secret": "…", "records": {"users/ana": "…", …}, "homes": {"acme": "…", …}, "parts": {"acme/database.…": "…", …}}
 internal import Base
 internal import Coordination
 public import EtcdClient
@@ -13,15 +13,21 @@ extension ClusterKeys {
         let (entries, _) = try client.get(.prefix(prefix))
         let found = entries.compactMap { entry in ClusterKeys.tail(entry.key, after: records).map { JSON.Member($0, .string(entry.value)) } }
         let shared = entries.first { $0.key == secret }?.value
-        let placed = entries.compactMap { entry in
-            ClusterKeys.tail(entry.key, after: homes).map { tenant in
-                // By the time the file is loaded, the standby may have fallen behind.
-                var home = HomeRecord(entry.value)
-                home.standby = nil
-                return JSON.Member(tenant, .string(home.text))
+        func placed(below prefix: String) -> JSON {
+            let members = entries.compactMap { entry in
+                ClusterKeys.tail(entry.key, after: prefix).map { path in
+                    // By the time the file is loaded, the standby may have fallen behind.
+                    var home = HomeRecord(entry.value)
+                    home.standby = nil
+                    return JSON.Member(path, .string(home.text))
+                }
             }
+            return .object(members)
         }
-        let copy: JSON = ["leibrix_cluster": .integer(Self.format), "secret": .optional(shared), "records": .object(found), "homes": .object(placed)]
+        let copy: JSON = [
+            "leibrix_cluster": .integer(Self.format), "secret": .optional(shared), "records": .object(found),
+            "homes": placed(below: homes), "parts": placed(below: parts),
+        ]
         return (copy.text(indent: true), found.count)
     }
 
@@ -31,9 +37,12 @@ extension ClusterKeys {
         let view = try ClusterView(client, keys: self)
         let catalogs = try client.get(.prefix(records + "tenants/")).entries.contains { $0.key.contains("/catalogs/") }
         guard view.datasets.isEmpty, !catalogs else { return nil }
-        for home in copy["homes"]?.members ?? [] {
-            // What a running worker has written there is newer.
-            if let text = home.value.string { _ = try client.transact(if: [.createRevision(homes + home.name, 0)], [.put(homes + home.name, text)]) }
+        for (member, prefix) in [("homes", homes), ("parts", parts)] {
+            for home in copy[member]?.members ?? [] {
+                // What a running worker has written there is newer.
+                let key = prefix + home.name
+                if let text = home.value.string { _ = try client.transact(if: [.createRevision(key, 0)], [.put(key, text)]) }
+            }
         }
         for start in stride(from: 0, to: found.count, by: Self.putsAtOnce) {
             let puts = found[start..<min(start + Self.putsAtOnce, found.count)].compactMap { member in

@@ -13,10 +13,14 @@
 //   assignments/{tenant}/{dataset}   who is to hold a dataset
 //   replicas                         the leader's cluster.replicas, for datasets that are made without a number of their own
 //   homes/{tenant}                   where its tables and streams are; workers change it by compare-and-set
+//   parts/{tenant}/{part}            the same for a database or a stream task with a home of its own
+//   wanted/{tenant}/{part}           the worker that is to serve it; written by the leader, or for an administrator's move
+//   part-placer                      the last value of `leader` whose master places parts; older releases do not
 //   requests/{worker}/{number}       what a worker asks the leader for, under the worker's lease
 //   answers/{worker}/{number}        the leader's answer, under the same
 internal import Catalog
 internal import ControlStore
+internal import Coordination
 
 public struct ClusterKeys: Sendable, Hashable {
     public let prefix: String
@@ -36,6 +40,9 @@ public struct ClusterKeys: Sendable, Hashable {
     var assignments: String { prefix + "assignments/" }
     var replicas: String { prefix + "replicas" }
     var homes: String { prefix + "homes/" }
+    var parts: String { prefix + "parts/" }
+    var wanted: String { prefix + "wanted/" }
+    var partPlacer: String { prefix + "part-placer" }
     var requests: String { prefix + "requests/" }
     var answers: String { prefix + "answers/" }
     /// Beside the prefix, not below it: no follower needs to hear of every login.
@@ -45,6 +52,15 @@ public struct ClusterKeys: Sendable, Hashable {
     func set(_ dataset: TenantName) -> String { "\(sets)\(ControlKey.part(dataset.tenant))/\(ControlKey.part(dataset.name))" }
     func worker(_ name: String) -> String { workers + name }
     func home(_ tenant: String) -> String { homes + ControlKey.part(tenant) }
+    func home(_ home: HomeID) -> String { home.part == nil ? self.home(home.tenant) : parts + Self.path(home) }
+    func wanted(_ home: HomeID) -> String { wanted + Self.path(home) }
+    private static func path(_ home: HomeID) -> String { "\(ControlKey.part(home.tenant))/\(home.part?.text ?? "")" }
+
+    /// The part that a key below `prefix` is about; nil for another key, and for an unknown kind of part.
+    static func part(_ key: String, after prefix: String) -> HomeID? {
+        guard let fields = tail(key, after: prefix)?.split(separator: "/"), fields.count == 2 else { return nil }
+        return HomePart(String(fields[1])).map { HomeID(name(fields[0]), $0) }
+    }
 
     /// What follows a prefix of a key; nil for another's.
     static func tail(_ key: String, after prefix: String) -> String? {

@@ -1,6 +1,6 @@
 internal import Base
 
-/// Where a tenant's tables and streams are. It changes by compare-and-set alone.
+/// Where a tenant's tables and streams are, or one of its parts. It changes by compare-and-set alone.
 public struct HomeRecord: Sendable, Hashable {
     /// A folder on a worker. A worker that lost its disk still has its name, but not the folder's random `id`.
     public struct Copy: Sendable, Hashable {
@@ -27,6 +27,8 @@ public struct HomeRecord: Sendable, Hashable {
     public var views: String?
     /// Until there is a primary: the first object id that no worker has reserved.
     public var nextID: Int64?
+    /// Of a part: it is gone for good, and the copies that the record names are to be deleted like any other.
+    public var isDropped = false
 
     public init(origin: String, primary: Copy?, standby: Copy? = nil) {
         self.origin = origin
@@ -62,7 +64,7 @@ public struct HomeRecord: Sendable, Hashable {
         let record: JSON = [
             "format": 1, "origin": .string(origin), "term": .integer(term), "version": .integer(version), "primary": json(primary), "standby": json(standby),
         ]
-        let shared: JSON = ["views": .optional(views), "next_id": .optional(nextID)]
+        let shared: JSON = ["views": .optional(views), "next_id": .optional(nextID), "dropped": isDropped ? .bool(true) : .null]
         return JSON.object((record.members ?? []) + (shared.members ?? []).filter { !$0.value.isNull }).text()
     }
 
@@ -78,5 +80,6 @@ public struct HomeRecord: Sendable, Hashable {
         }
         (self.origin, self.term, self.version, primary, standby) = (origin, term, version, copy("primary"), copy("standby"))
         (views, nextID) = (json["views"]?.string, json["next_id"]?.integer)
+        isDropped = json["dropped"]?.bool ?? false
     }
 }

@@ -5,6 +5,10 @@ public struct RoutingMap: Sendable {
     private(set) public var workers: [String: WorkerReport] = [:]
     /// By tenant.
     public var homes: [String: HomeRecord] = [:]
+    /// The homes of databases and stream tasks, with those that were dropped lately.
+    public var parts: [HomeID: HomeRecord] = [:]
+    /// The workers at which parts are to be served.
+    public var wanted: [HomeID: String] = [:]
     private var ready: [String: [String: Int64]] = [:]
     private var assigned: [String: [String]] = [:]
     /// By dataset and worker, the last set that it was heard to serve. A new set is READY a moment before anybody reports it: then this tells a worker that

@@ -17,6 +17,10 @@ public struct WorkerReport: Sendable, Hashable {
     public var homes: Set<String> = []
     /// By tenant, the newest whole copy of tables and streams on its disk, served or not.
     public var copies: [String: String] = [:]
+    /// The parts of which it has a whole copy.
+    public var parts: [HomeID: PartStatus] = [:]
+    /// False for a release in which only tenants have homes.
+    public var hostsParts = true
 
     public init(
         name: String, address: String, capacityBytes: Int64 = 1, usedBytes: Int64 = 0, isDraining: Bool = false, version: String = "",
@@ -30,6 +34,13 @@ public struct WorkerReport: Sendable, Hashable {
         self.version = version
         self.serving = serving
     }
+
+    public func serves(_ home: HomeID) -> Bool {
+        home.part == nil ? homes.contains(home.tenant) : parts[home]?.isServing ?? false
+    }
+
+    /// The id of its newest whole copy.
+    public func copy(of home: HomeID) -> String? { home.part == nil ? copies[home.tenant] : parts[home]?.copy }
 
     /// `HOST:PORT` or `[HOST]:PORT` in its parts.
     public static func endpoint(_ address: String) -> (host: String, port: UInt16)? {
@@ -46,6 +57,7 @@ public struct WorkerReport: Sendable, Hashable {
             "name": .string(name), "address": .string(address), "capacity_bytes": .integer(capacityBytes), "used_bytes": .integer(usedBytes),
             "draining": .bool(isDraining), "version": .string(version), "link": .optional(link), "homes": .array(homes.sorted().map { .string($0) }),
             "copies": .object(copies.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
+            "parts": hostsParts ? PartStatus.json(parts) : .null,
             "serving": .object(serving.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .integer($0.value)) }),
         ]
     }
@@ -59,5 +71,7 @@ public struct WorkerReport: Sendable, Hashable {
         link = json["link"]?.string
         homes = Set(json["homes"]?.array?.compactMap(\.string) ?? [])
         for member in json["copies"]?.members ?? [] { copies[member.name] = member.value.string }
+        hostsParts = json["parts"]?.array != nil
+        parts = PartStatus.all(in: json["parts"])
     }
 }

@@ -66,7 +66,7 @@ struct SystemColumns: Sendable {
             owner: "reason dimension_values"),
         "file_notes": .init(.dataset, all: "tenant dataset kind", owner: "file line column_name message option"),
         "grants": .init(all: "tenant dataset role by_default granted columns"),
-        "homes": .init(all: "tenant state worker standby term"),
+        "homes": .init(all: "tenant state worker standby term database task moving_to"),
         "imports": .init(all: "tenant catalog dataset state tried_at", administrators: "source error hint"),
         "indexes": .init(
             all: """

@@ -65,7 +65,10 @@ extension TenantRecord: ControlRecordCoding {
 
     package var json: JSON {
         let bounds = Self.counts.map { JSON.Member($0.0, .optional(self[keyPath: $0.1])) }
-        let databases = databases.map { JSON.object([JSON.Member("name", .string($0.name)), JSON.Member("owner", .string($0.owner))]) }
+        let databases = databases.map { database in
+            let members = [JSON.Member("name", .string(database.name)), JSON.Member("owner", .string(database.owner))]
+            return JSON.object(members + (database.homeID.map { [JSON.Member("home", .string($0))] } ?? []))
+        }
         var members = [JSON.Member("name", .string(name))] + bounds
         if let places {
             let lists = TenantPlaces.members.map { name, path in JSON.Member(name, .array(places[keyPath: path].map { .string($0) })) }
@@ -92,7 +95,10 @@ extension TenantRecord: ControlRecordCoding {
             places = known
         }
         databases = (json["databases"]?.array ?? []).compactMap { json in
-            json["name"]?.string.map { DatabaseRecord(name: $0, owner: json["owner"]?.string ?? UserRecord.adminName) }
+            guard let name = json["name"]?.string else { return nil }
+            var database = DatabaseRecord(name: name, owner: json["owner"]?.string ?? UserRecord.adminName)
+            database.homeID = json["home"]?.string
+            return database
         }
     }
 }

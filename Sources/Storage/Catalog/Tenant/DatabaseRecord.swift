@@ -6,6 +6,8 @@ public struct DatabaseRecord: Sendable, Hashable {
 
     public var name: String
     public var owner: String
+    /// In a cluster, the id of the database's own home; nil while it is stored in its tenant's.
+    public var homeID: String?
 
     public init(name: String, owner: String) {
         self.name = name

@@ -1,5 +1,6 @@
 // One tenant's home among three workers. Clients write wherever a worker believes that it is the primary. Workers crash, are drained, lose disks, are cut
 // off from the store and from each other; leases end though their workers live, and writes to the store arrive after they were given up.
+// A part's home is also wanted at ever other workers, and each worker hears of that late.
 import Coordination
 import Foundation
 import Testing
@@ -13,8 +14,14 @@ private final class HomeCluster {
     var numbers = 0
     var fenced = 0
 
-    init(seed: UInt64) {
+    let part: HomePart?
+    var wanted: String?
+    var handOvers = 0
+
+    init(seed: UInt64, part: HomePart? = nil) {
         world = World(seed: seed)
+        self.part = part
+        if part != nil { (record, wanted) = (HomeRecord(origin: "o", primary: nil), "w0") }
         workers = (0..<3).map { HomeWorker("w\($0)", self) }
     }
 
@@ -48,7 +55,7 @@ private final class HomeWorker {
 
     init(_ name: String, _ cluster: HomeCluster) {
         self.cluster = cluster
-        state = HomeState(worker: name, wantsStandby: true)
+        state = HomeState(worker: name, part: cluster.part, wantsStandby: true)
         tick()
     }
 
@@ -59,6 +66,7 @@ private final class HomeWorker {
     var report: WorkerReport? {
         var report = WorkerReport(name: state.worker, address: "", isDraining: world.nowMS < until.draining)
         (report.link, report.homes) = ("", state.isPrimary ? ["t"] : [])
+        if let part = cluster.part, state.isPrimary { report.parts[HomeID("t", part)] = PartStatus(copy: "", isServing: true) }
         return hasStore && !world.strikes(oneIn: 40) ? report : nil
     }
 
@@ -69,6 +77,7 @@ private final class HomeWorker {
             commit()
             if !hasStore, state.opened == nil { state.opened = state.undisputed?.primary?.id }
             let read = cluster.record
+            if cluster.part != nil { hearOfMoves(read) }
             guard hasStore, let step = state.step(read, tenant: "t", workers: cluster.reports) else { return tick() }
             // Others go on between the reading and the step.
             world.after(world.below(400)) { [unowned self] in
@@ -76,6 +85,14 @@ private final class HomeWorker {
                 tick()
             }
         }
+    }
+
+    private func hearOfMoves(_ record: HomeRecord?) {
+        if world.strikes(oneIn: 30) { cluster.wanted = "w\(world.below(3))" }
+        if !world.strikes(oneIn: 3) { state.wanted = cluster.wanted }
+        guard state.isToStart(record), state.blank == nil else { return }
+        cluster.numbers += 1
+        state.blank = "c\(cluster.numbers)"
     }
 
     private func suffer() {
@@ -90,7 +107,7 @@ private final class HomeWorker {
         guard world.strikes(oneIn: 2), let record = cluster.record, let primary = record.primary, let standby = record.standby,
             [primary, standby].allSatisfy({ cluster.worker($0.worker)?.logs[$0.id] != nil }), cluster.replace(record, record.with(standby: standby))
         else { return }
-        (state, logs) = (HomeState(worker: state.worker, wantsStandby: true), [:])
+        (state, logs) = (HomeState(worker: state.worker, part: cluster.part, wantsStandby: true), [:])
     }
 
     private func commit() {
@@ -137,7 +154,7 @@ private final class HomeWorker {
         case .write(let record): if write(record, read) { state.feeding = nil }
         case .handOver(let record):
             close()
-            _ = write(record, read)
+            if write(record, read), record.standby != nil { cluster.handOvers += 1 }
         case .copy(let record, let name):
             guard write(record, read), hasPeers, let standby = cluster.worker(name), standby.hasPeers else {
                 state.failures += 1
@@ -151,6 +168,7 @@ private final class HomeWorker {
         case .discard(let id):
             following.remove(id)
             (state.copies[id], logs[id]) = (nil, nil)
+            if state.blank == id { state.blank = nil }
         }
     }
 }
@@ -172,5 +190,29 @@ private final class HomeWorker {
             fenced += cluster.fenced
         }
         #expect(takeovers > count && fenced > count)
+    }
+
+    @Test func aPartThatKeepsMovingLosesNoCommitAndArrives() {
+        var handOvers = 0
+        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 150 : 10_000
+        for seed in 0..<count {
+            let cluster = HomeCluster(seed: seed, part: .task("s", id: "1", index: 0))
+            cluster.world.run(until: 25_000)
+            cluster.world.isHostile = false
+            cluster.world.run(until: 40_000)
+            let logs = cluster.workers.flatMap(\.logs.values)
+            for log in logs { cluster.check(log, "a copy") }
+            #expect(cluster.breaches.isEmpty, "seed \(seed)")
+            #expect(cluster.workers.filter(\.state.isPrimary).map(\.state.worker) == [cluster.wanted], "seed \(seed) does not arrive")
+            #expect(cluster.record?.standby != nil && logs.count == 2, "seed \(seed) does not heal")
+            handOvers += cluster.handOvers
+
+            var dropped = cluster.record ?? HomeRecord("")
+            dropped.isDropped = true
+            #expect(cluster.replace(cluster.record, HomeRecord(dropped.text)))
+            cluster.world.run(until: 45_000)
+            #expect(cluster.workers.allSatisfy { $0.logs.isEmpty && $0.state.opened == nil && $0.state.blank == nil }, "seed \(seed) keeps a copy")
+        }
+        #expect(handOvers > count / 2)
     }
 }

@@ -1,0 +1,68 @@
+public import Base
+internal import Catalog
+public import Coordination
+
+extension ClusterView {
+    /// The home that serves logins to a database. Names other than those of CREATE DATABASE mean the first one.
+    public func homeID(tenant: String, database: String) -> HomeID {
+        HomeID(tenant, tenants[tenant]?.database(database)?.homeID.map { HomePart.database(database, id: $0) })
+    }
+
+    /// nil for a part that was dropped.
+    public func record(of home: HomeID) -> HomeRecord? {
+        guard home.part != nil else { return map.homes[home.tenant] }
+        return map.parts[home].flatMap { $0.isDropped ? nil : $0 }
+    }
+
+    /// A tenant's parts of one kind, in order, without those that were dropped.
+    public func parts(of tenant: String, kind: HomePart.Kind) -> [(home: HomeID, record: HomeRecord)] {
+        map.parts.filter { $0.key.tenant == tenant && $0.key.part?.kind == kind && !$0.value.isDropped }
+            .sorted { $0.key < $1.key }.map { (home: $0.key, record: $0.value) }
+    }
+
+    /// The homes of all tenants and parts, in order.
+    public var homes: [(home: HomeID, record: HomeRecord)] {
+        let own = map.homes.filter { $0.value.primary != nil }.map { (home: HomeID($0.key), record: $0.value) }
+        let parts = map.parts.filter { !$0.value.isDropped }.map { (home: $0.key, record: $0.value) }
+        return (own + parts).sorted { $0.home < $1.home }
+    }
+
+    /// The worker that a home is on its way to.
+    public func destination(of home: HomeID) -> String? {
+        map.wanted[home].flatMap { [PartPlacement.anyWorker, record(of: home)?.primary?.worker].contains($0) ? nil : $0 }
+    }
+
+    /// `placing`, `opening`, `serving`, `moving`, `away` or `lost`.
+    public func state(of home: HomeID) -> String {
+        guard let primary = record(of: home)?.primary else { return "placing" }
+        guard let worker = map.workers[primary.worker] else { return "away" }
+        if worker.serves(home) { return destination(of: home) == nil ? "serving" : "moving" }
+        return worker.copy(of: home) == primary.id ? "opening" : "lost"
+    }
+
+    /// Who may answer a statement of a session in this home: a part's primary alone.
+    public func rank(_ home: HomeID, datasets: [String]) -> (best: [WorkerReport], others: [WorkerReport]) {
+        guard home.part != nil else { return rank(home.tenant, datasets: datasets) }
+        return (record(of: home)?.primary.flatMap { map.workers[$0.worker] }.map { [$0] } ?? [], [])
+    }
+
+    /// Why parts cannot have homes of their own yet, during an upgrade; nil when they can.
+    public var obstacleToParts: String? {
+        if let old = workers.first(where: { !$0.hostsParts }) { return "worker \(old.name) runs an older release" }
+        // Without a leader the last one counts: an election is no reason to refuse.
+        return partPlacer == nil || leader ?? partPlacer != partPlacer ? "the leading master runs an older release" : nil
+    }
+
+    /// Why a home does not answer.
+    public func unavailability(of home: HomeID, detail: String? = nil) -> LeibrixError {
+        guard let worker = record(of: home)?.primary?.worker else {
+            return LeibrixError(
+                .notReady, "\(home) has no home", detail: detail,
+                hint: "Try again. If its creation or its drop was interrupted, drop it.")
+        }
+        guard home.part != nil else { return Self.homeIsAway(home.tenant, worker, detail: detail) }
+        return LeibrixError(
+            .notReady, "worker \(worker), which has \(home), does not serve it", detail: detail,
+            hint: "Try again; leibrix status tells whether a standby takes over. If there is none, start the worker.")
+    }
+}
