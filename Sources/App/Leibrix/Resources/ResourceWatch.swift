@@ -1,9 +1,11 @@
 internal import ControlStore
+internal import DatasetEngine
+internal import Glibc
 internal import Platform
 internal import Session
 
-/// Keeps a process alive when memory or disk run out: it ends the largest statement before the kernel ends the process,
-/// and refills the disk reserve when there is room again.
+/// Keeps a process alive when memory or disk run out: it ends the largest statement or loader before the kernel ends
+/// the process (under Kubernetes, all processes of the container), and refills the disk reserve when there is room again.
 final class ResourceWatch: Sendable {
     private static let memoryMS = 50
     /// While memory is short: a statement can take a gigabyte a second.
@@ -13,8 +15,8 @@ final class ResourceWatch: Sendable {
     private let tickers: [Ticker]
 
     /// `reserve` is nil where there is none, or another process refills it.
-    init(_ sql: SQLServer, reserve: DiskReserve?) {
-        let memory = Ticker(name: "memory-watch", milliseconds: Self.memoryMS) { Self.watchMemory(sql) }
+    init(_ sql: SQLServer, _ datasets: DatasetEngine, reserve: DiskReserve?) {
+        let memory = Ticker(name: "memory-watch", milliseconds: Self.memoryMS) { Self.watchMemory(sql, datasets) }
         guard let reserve else {
             tickers = [memory]
             return
@@ -32,16 +34,31 @@ final class ResourceWatch: Sendable {
         tickers = [memory, disk]
     }
 
-    /// Returns when no statement runs, memory is plenty, or a statement was stopped.
-    private static func watchMemory(_ sql: SQLServer) {
-        while sql.hasStatementInEngine {
+    /// Returns when nothing runs, memory is plenty, or a statement was stopped.
+    private static func watchMemory(_ sql: SQLServer, _ datasets: DatasetEngine) {
+        while sql.hasStatementInEngine || !datasets.busyLoaders.isEmpty {
             let available = FreeMemory.available
             guard available < 4 * FreeMemory.marginBytes else { return }
             // Below the margin of writes to tables, which fail by themselves.
             let least = FreeMemory.marginBytes / 4 * 3
-            if available < least, !FreeMemory.has(least) { return sql.stopLargestStatement() }
+            if available < least, !FreeMemory.has(least) {
+                if let loader = loaderToStop(sql, datasets) {
+                    Log.warning("loader.out-of-memory", .number("process", loader))
+                    datasets.stopLoaderForMemory(loader)
+                } else {
+                    return sql.stopLargestStatement()
+                }
+            }
             Pause.milliseconds(shortMemoryMS)
         }
+    }
+
+    /// The largest, unless it is too small to matter, or statements run here and this process holds more.
+    private static func loaderToStop(_ sql: SQLServer, _ datasets: DatasetEngine) -> Int32? {
+        let loaders = datasets.busyLoaders.map { (process: $0, bytes: MemoryBound.held(by: $0) ?? 0) }
+        guard let largest = loaders.max(by: { $0.bytes < $1.bytes }) else { return nil }
+        let own = sql.hasStatementInEngine ? MemoryBound.held(by: getpid()) ?? 0 : 0
+        return largest.bytes > max(own, FreeMemory.marginBytes / 2) ? largest.process : nil
     }
 
     func stop() { for ticker in tickers { ticker.stop() } }

@@ -61,7 +61,8 @@ final class ServerParts: Sendable {
         remote?.start(metrics)
         loan?.end()
         // A database without a stream log is a temporary one, which is never started again.
-        let watch = ResourceWatch(sql, reserve: configuration.keepsStreamLog ? DiskReserve(directory) : nil)
+        let watch = ResourceWatch(
+            sql, datasets, reserve: configuration.keepsStreamLog ? DiskReserve(directory) : nil)
         resourceWatch.withLock { $0 = watch }
     }
 
@@ -73,7 +74,7 @@ final class ServerParts: Sendable {
         let loan = DiskReserve(directory).borrow()
         try self.init(start.configuration, directory, store, server, cluster, start.tenant)
         loan?.end()
-        let watch = ResourceWatch(sql, reserve: nil)
+        let watch = ResourceWatch(sql, datasets, reserve: nil)
         resourceWatch.withLock { $0 = watch }
     }
 

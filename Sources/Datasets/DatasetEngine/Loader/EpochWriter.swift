@@ -8,6 +8,8 @@ internal import DuckDBKit
 struct EpochWriter {
     let plan: LoadPlan
     let threads: Int
+    /// Unsealed rows may take as much as DuckDB.
+    let memoryBytes: Int
     let directory: String
     let isConfined: Bool
     let engine: EngineLine
@@ -15,7 +17,7 @@ struct EpochWriter {
     /// Files by the key of their epoch.
     func write(_ connection: Connection) throws(LeibrixError) -> [Int64: [SegmentSummary]] {
         var files: [Int64: [SegmentSummary]] = [:]
-        for group in plan.groups(threads: threads) { try write(group, connection, &files) }
+        for group in plan.groups(threads: threads, memoryBytes: memoryBytes) { try write(group, connection, &files) }
         return files
     }
 

@@ -45,7 +45,7 @@ struct LoadWork {
             (plan.loads, plan.kept, plan.isPartial) = (plan.loads.filter { only.contains($0.key) }, [], true)
         }
         let writer = EpochWriter(
-            plan: plan, threads: threads, directory: folder, isConfined: isConfined,
+            plan: plan, threads: threads, memoryBytes: bytes, directory: folder, isConfined: isConfined,
             engine: EngineLine(service.link))
         let files = try writer.write(connection)
         try recheck(found, poll, record)

@@ -55,6 +55,9 @@ final class Loader: Sendable {
         }
     }
 
+    /// Those that serve a request now.
+    var busyWorkers: [LoaderWorker] { watches.withLock { Array($0.values) } }
+
     /// For tests.
     var idleProcesses: [Int32] { state.withLock { $0.idle.compactMap(\.worker.processID) } }
 

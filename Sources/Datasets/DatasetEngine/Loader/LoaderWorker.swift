@@ -22,6 +22,7 @@ final class LoaderWorker: Sendable {
     private let configuration: DatasetEngineConfiguration
     /// How long its source had been silent when it was ended for that; otherwise 0.
     private let silenceMS = Atomic(0)
+    private let wasStoppedForMemory = Atomic<Bool>(false)
     private let requestCount = Atomic<Int>(0)
     /// When it last had done anything, by its processor time.
     private let seen = Lock<(atMS: Int64, ticks: Int)?>(nil)
@@ -122,6 +123,11 @@ final class LoaderWorker: Sendable {
         interrupt()
     }
 
+    func stopForMemory() {
+        wasStoppedForMemory.store(true, ordering: .relaxed)
+        interrupt()
+    }
+
     /// Ends it, whatever it does.
     func interrupt() {
         switch place {
@@ -134,6 +140,12 @@ final class LoaderWorker: Sendable {
 
     private func ended() -> LeibrixError {
         let hint = "Epochs that are READY keep serving; the source is asked again by itself, later and later."
+        if wasStoppedForMemory.load(ordering: .relaxed) {
+            return LeibrixError(
+                .sourceUnavailable, "reading the source was stopped: the machine or container is out of memory",
+                hint: "Give it more memory, lower threads, or load fewer columns. READY epochs keep serving.",
+                sqlState: "53200")
+        }
         if case let waitedMS = silenceMS.load(ordering: .relaxed), waitedMS > 0 {
             return LeibrixError(.sourceUnavailable, "the source did not answer within \(waitedMS / 1_000) seconds", hint: hint)
         }

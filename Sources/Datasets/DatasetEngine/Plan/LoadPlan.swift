@@ -63,7 +63,8 @@ extension LoadPlan {
 
     /// Loads put together so that each group is one statement over the source: small neighbours share a scan, and no
     /// group holds more unsealed rows than memory allows.
-    func groups(threads: Int, rowGroupRows: Int64 = Int64(rowGroupRowsMax)) -> [[PlannedEpoch]] {
+    func groups(threads: Int, memoryBytes: Int, rowGroupRows: Int64 = Int64(rowGroupRowsMax)) -> [[PlannedEpoch]] {
+        let stagedBytesMax = min(DatasetLimits.stagedBytesMax, Int64(memoryBytes))
         let width = max(Self.estimatedBytes(rows: 1, columns: columns), 1)
         var groups: [[PlannedEpoch]] = []
         var rows: Int64 = 0
@@ -71,7 +72,7 @@ extension LoadPlan {
         for epoch in loads.sorted(by: { $0.key < $1.key }) where epoch.expected.rows > 0 {
             let own = min(epoch.expected.rows, Int64(threads) * rowGroupRows) * width
             let isFull = rows >= DatasetLimits.groupRowsMin && !sharesFiles(groups.last?.last, epoch)
-            if groups.isEmpty || isFull || staged + own > DatasetLimits.stagedBytesMax
+            if groups.isEmpty || isFull || staged + own > stagedBytesMax
                 || groups[groups.count - 1].count >= DatasetLimits.groupEpochsMax
             {
                 groups.append([])
