@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 typedef struct {
@@ -12,10 +13,15 @@ typedef struct {
     uint8_t names[];
 } alpn_names;
 
+static void free_alpn(void *context, void *names, CRYPTO_EX_DATA *data, int slot, long number, void *argument) {
+	OPENSSL_free(names);
+}
+
 static int alpn_slot(void) {
     static int slot = -1;
-    if (slot < 0) slot = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL, NULL);
-    return slot;
+	if (slot < 0)
+		slot = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL, free_alpn);
+	return slot;
 }
 
 static int choose_alpn(SSL *ssl, const unsigned char **out, unsigned char *out_count, const unsigned char *in, unsigned in_count, void *context) {
@@ -48,7 +54,6 @@ SSL_CTX *lbx_tls_server(const char *certificate, const char *key, const uint8_t 
         return NULL;
     }
     if (alpn_bytes) {
-        // Lives as long as the process's context; contexts are made once a listener.
         alpn_names *names = OPENSSL_malloc(sizeof *names + alpn_bytes);
         names->count = alpn_bytes;
         memcpy(names->names, alpn, alpn_bytes);
@@ -67,8 +72,11 @@ SSL_CTX *lbx_tls_client(void) {
 SSL_CTX *lbx_tls_client_context(const char *roots, const char *certificate, const char *key, char *error, int error_bytes) {
 	ERR_clear_error();
 	SSL_CTX *context = lbx_tls_client();
-	if (context)
+	if (context) {
 		SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+		// An encrypted key fails; without this OpenSSL would wait for a passphrase from the terminal.
+		SSL_CTX_set_default_passwd_cb_userdata(context, (void *)"");
+	}
 	int is_ready = context && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
 	               (roots ? SSL_CTX_load_verify_locations(context, roots, NULL) : SSL_CTX_set_default_verify_paths(context)) == 1 &&
 	               (!certificate || (SSL_CTX_use_certificate_chain_file(context, certificate) == 1 && SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) == 1));
@@ -77,6 +85,30 @@ SSL_CTX *lbx_tls_client_context(const char *roots, const char *certificate, cons
 	lbx_tls_error(error, error_bytes);
 	SSL_CTX_free(context);
 	return NULL;
+}
+
+const char *lbx_tls_inspect(SSL_CTX *context, int verify, int64_t *expires) {
+	// With a key of another algorithm than the certificate's, loading succeeds and leaves no current certificate.
+	X509 *certificate = SSL_CTX_get0_certificate(context);
+	struct tm until;
+	if (!certificate || !ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &until))
+		return "the key is not the certificate's";
+	*expires = timegm(&until);
+	if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0)
+		return "the certificate has expired";
+	if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0)
+		return "the certificate is not valid yet";
+	if (!verify)
+		return NULL;
+	STACK_OF(X509) *chain = NULL;
+	SSL_CTX_get0_chain_certs(context, &chain);
+	X509_STORE_CTX *check = X509_STORE_CTX_new();
+	const char *problem = "out of memory";
+	if (check && X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context), certificate, chain) == 1)
+		problem = X509_verify_cert(check) == 1 ? NULL : X509_verify_cert_error_string(X509_STORE_CTX_get_error(check));
+	X509_STORE_CTX_free(check);
+	ERR_clear_error();
+	return problem;
 }
 
 SSL *lbx_tls_client_session(SSL_CTX *context, int descriptor, const char *host, const uint8_t *alpn, unsigned alpn_bytes) {

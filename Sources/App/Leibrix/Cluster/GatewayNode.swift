@@ -13,6 +13,7 @@ internal import Reactor
 public final class GatewayNode: Sendable {
     private let configuration: Configuration
     private let gateway: Gateway
+    private let readiness = GatewayReadiness()
     private let http: HTTPServer<RoleState>
     private let flight: RPCServer?
     private let mysql: MySQLListener?
@@ -29,15 +30,12 @@ public final class GatewayNode: Sendable {
         let client = try configuration.cluster.client()
         if !configuration.postgres.isLoopback {
             // Who listens to strangers must know the users first.
-            let view = try ClusterReport.read(client)
+            let view = try Self.awaitCluster(client, waitMS: configuration.cluster.waitMS)
             try ListenPolicy.check(
                 configuration, usersHavePasswords: ListenPolicy.adminHasPassword(among: view.users.values))
         }
         let group = try EventLoopGroup(loops: configuration.reactors)
-        var tls: TLSContext?
-        if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
-            tls = try TLSContext(certificateFile: certificate, keyFile: key, applicationProtocols: [PostgresDoorConfiguration.applicationProtocol])
-        }
+        let tls = try configuration.listenerTLS(applicationProtocols: [PostgresDoorConfiguration.applicationProtocol])
         var settings = GatewayConfiguration(
             host: configuration.postgres.host, port: UInt16(configuration.postgres.port), connectionsMax: configuration.maxConnections, tls: tls,
             workers: try configuration.cluster.tls())
@@ -47,7 +45,8 @@ public final class GatewayNode: Sendable {
         self.gateway = gateway
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(gateway.localPort))
         let state = RoleState(
-            reasons: { gateway.view.workers.isEmpty ? ["no worker is known"] : [] }, status: { ClusterReport(gateway.view, members: []).json },
+            reasons: { [readiness] in readiness.reasons(gateway.view) },
+            status: { ClusterReport(gateway.view, members: []).json },
             metrics: [
                 ("leibrix_connections", "Clients that are connected.", { gateway.connections }),
                 (
@@ -70,8 +69,22 @@ public final class GatewayNode: Sendable {
         Log.info("gateway.ready", .text("pg", postgres.description), .text("http", web.description), .text("version", Version.current))
     }
 
+    /// An orchestrator starts gateways together with the masters. Blocks.
+    private static func awaitCluster(_ client: EtcdClient, waitMS: Int) throws(LeibrixError) -> ClusterView {
+        let deadline = Clock.system.monotonicNanos() + UInt64(waitMS) * 1_000_000
+        var hasWaited = false
+        while Clock.system.monotonicNanos() < deadline {
+            if let view = try? ClusterReport.read(client), !view.users.isEmpty { return view }
+            if !hasWaited { Log.info("gateway.waiting", .text("for", "a master that leads")) }
+            hasWaited = true
+            Pause.milliseconds(200)
+        }
+        return try ClusterReport.read(client)
+    }
+
     /// No new clients; running statements finish until `drain_timeout`.
     public func stop() async {
+        readiness.drain()
         async let mysqlClients: Void? = mysql?.shutdown(deadlineMS: configuration.drainTimeoutMS)
         await gateway.shutdown(deadlineMS: configuration.drainTimeoutMS)
         await mysqlClients

@@ -1,6 +1,7 @@
 // `leibrix master`: a candidate for the lead, and where it is told so a member of etcd, which it starts, brings into its cluster and keeps from
 // filling up.
 public import Base
+internal import Catalog
 internal import ClusterStore
 internal import Coordination
 internal import EtcdClient
@@ -39,15 +40,18 @@ public final class MasterNode: Sendable {
                 .configuration, "--force-new-cluster is for masters with an etcd of their own", hint: "Bring back the quorum of the etcd that cluster.store names.")
         }
         own?.isAlone = isAlone
-        member = if let own { try EtcdMember(own) } else { nil }
+        let password = try cluster.adminPasswordFile.map(AdminPassword.verifier(file:))
+        member = if let own { try Self.startMember(own, configuration) } else { nil }
+        let health = own.map(MemberHealth.init)
         if isAlone { try ClusterRepair.beginGeneration(client) }
         guard let strategy = PlacementStrategies.named(cluster.placement) else {
             throw LeibrixError(.configuration, "cluster.placement cannot be '\(cluster.placement)'", hint: "Choose \(PlacementStrategies.names.joined(separator: ", ")).")
         }
-        let master = Master(
-            MasterConfiguration(
-                name: cluster.name ?? "", leaseSeconds: cluster.leaseSeconds, replicas: cluster.replicas, strategy: strategy, patienceMS: Int64(cluster.patienceMS)),
-            client)
+        var settings = MasterConfiguration(
+            name: cluster.name ?? "", leaseSeconds: cluster.leaseSeconds, replicas: cluster.replicas,
+            strategy: strategy, patienceMS: Int64(cluster.patienceMS))
+        settings.firstPassword = password
+        let master = Master(settings, client)
         self.master = master
         let watched = ViewBox()
         follower = ClusterFollower(client, keys: ClusterKeys()) { watched.hear($0) }
@@ -57,7 +61,8 @@ public final class MasterNode: Sendable {
         }
         let group = try EventLoopGroup(loops: configuration.reactors)
         let state = RoleState(
-            reasons: { watched.view.leader == nil ? ["no master leads"] : [] }, status: { ClusterReport(watched.view, members: []).json },
+            reasons: { (watched.view.leader == nil ? ["no master leads"] : []) + (health?.reasons ?? []) },
+            status: { ClusterReport(watched.view, members: []).json },
             metrics: [
                 ("leibrix_master_leads", "Whether this master leads.", { master.isLeading ? 1 : 0 }),
                 ("leibrix_workers", "Workers that are registered.", { watched.view.workers.count }),
@@ -83,6 +88,21 @@ public final class MasterNode: Sendable {
         addresses += RPCListener.member("rpc", rpc, configuration.rpc)
         try ReadyFile.write(configuration, .object(addresses))
         Log.info("master.ready", .text("name", cluster.name ?? ""), .text("version", Version.current))
+    }
+
+    /// etcd reads its certificate for each connection, so it gets a copy that is never bad.
+    private static func startMember(_ own: EtcdMemberConfiguration, _ configuration: Configuration)
+        throws(LeibrixError) -> EtcdMember
+    {
+        let started = Lock<EtcdMember?>(nil)
+        if let files = configuration.cluster.certificateFiles {
+            try Certificates.shared.keepCopy(of: files, in: configuration.dataDirectory ?? "") {
+                started.withLock { $0 }?.restart()
+            }
+        }
+        let member = try EtcdMember(own)
+        started.withLock { $0 = member }
+        return member
     }
 
     private static func keepUp(_ client: EtcdClient) {

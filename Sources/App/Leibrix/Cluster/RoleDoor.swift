@@ -23,6 +23,7 @@ final class RoleState: HTTPService {
         self.reasons = reasons
         told = status
         numbers = registry
+        Certificates.shared.publish(to: registry)
         for (name, help, value) in metrics { numbers.computed(name, help, value) }
     }
 

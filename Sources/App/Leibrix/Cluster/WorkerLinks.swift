@@ -31,7 +31,8 @@ final class WorkerLinks: Sendable {
         let cluster = configuration.cluster
         let address = cluster.link ?? ListenAddress(host: configuration.postgres.host, port: 0)
         try ListenPolicy.checkEncryption(address, configuration)
-        let tls: TLSContext? = if let certificate = cluster.certificate, let key = cluster.key { try TLSContext(certificateFile: certificate, keyFile: key) } else { nil }
+        let tls: TLSContext? =
+            if let files = cluster.certificateFiles { try Certificates.shared.server(files) } else { nil }
         return try Listener(host: address.host, port: UInt16(address.port), group: try EventLoopGroup(loops: configuration.reactors)) { socket in
             Task(executorPreference: socket.loop) {
                 defer { socket.close() }

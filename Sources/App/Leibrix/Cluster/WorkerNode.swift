@@ -25,6 +25,9 @@ public final class WorkerNode: Sendable {
             try WorkerStore(
                 directory: Files.absolute(configuration.dataDirectory ?? ""), name: cluster.name ?? "", try cluster.client(), leaseSeconds: cluster.leaseSeconds)
         }
+        if let files = cluster.certificateFiles {
+            try Certificates.shared.keepCopy(of: files, in: configuration.dataDirectory ?? "")
+        }
         var configuration = configuration
         if configuration.tlsCertificate == nil { (configuration.tlsCertificate, configuration.tlsKey) = (cluster.certificate, cluster.key) }
         // The secret is as long as a hash: more rounds would make it no harder to guess.

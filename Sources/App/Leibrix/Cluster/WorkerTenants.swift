@@ -14,11 +14,13 @@ final class WorkerTenants: Sendable {
     private struct Entry {
         var process: TenantProcess?
         var holdings = Holdings()
+        var hasReported = false
         var sentAssignments: [String: DatasetAssignment] = [:]
     }
 
     private let store: WorkerStore
     private let feed: ClusterFeed
+    private let isolation: TenantIsolation
     private let entries = Lock<[String: Entry]>([:])
     private let needed = Lock<Set<String>>([])
 
@@ -27,6 +29,7 @@ final class WorkerTenants: Sendable {
     {
         self.store = store
         self.feed = feed
+        self.isolation = isolation
         for folder in try HomeFolder.all(in: directory) where isolation.applies(to: folder.tenant) {
             let copy = try folder.newestCopy()
             entries.withLock { entries in
@@ -70,7 +73,11 @@ final class WorkerTenants: Sendable {
     func hear(_ name: String, _ argument: JSON, from process: TenantProcess) {
         guard name == "cluster.holdings" else { return }
         let holdings = Holdings(json: argument, of: process.tenant)
-        entries.withLock { if $0[process.tenant]?.process === process { $0[process.tenant]?.holdings = holdings } }
+        entries.withLock { entries in
+            guard entries[process.tenant]?.process === process else { return }
+            entries[process.tenant]?.holdings = holdings
+            entries[process.tenant]?.hasReported = true
+        }
     }
 
     func willRefresh(_ dataset: TenantName) { store.willRefresh(dataset) }
@@ -110,6 +117,14 @@ final class WorkerTenants: Sendable {
         tenants.formUnion(view.map.wanted.filter { $0.value == store.name }.keys.map(\.tenant))
         needed.withLock { $0 = tenants }
         for tenant in tenants { processes.keepRunning(tenant) }
+    }
+
+    /// How many of those that `startNeeded` found have not reported yet.
+    var startingCount: Int {
+        let tenants = needed.withLock { $0 }
+        return entries.withLock { entries in
+            tenants.count { isolation.applies(to: $0) && entries[$0]?.hasReported != true }
+        }
     }
 
     func needs(_ tenant: String) -> Bool { needed.withLock { $0.contains(tenant) } }

@@ -30,6 +30,7 @@ public struct ClusterSettings: Sendable {
     public var authority: String?
     public var certificate: String?
     public var key: String?
+    public var adminPasswordFile: String?
 }
 
 /// What a process of a cluster is.
@@ -47,6 +48,7 @@ public enum ClusterRole: String, Sendable, CaseIterable {
     private func refuses(_ name: String) -> Bool {
         switch self {
         case _ where name == "mysql": self != .gateway
+        case _ where name == "cluster.admin_password_file": self != .master
         case .master:
             !(Self.common + [
                 "data", "rpc", "tls.cert", "tls.key", "tls.allow_plaintext", "cluster.name", "cluster.lease", "cluster.replicas", "cluster.placement", "cluster.patience",
@@ -108,7 +110,10 @@ extension ClusterSettings {
 
     /// What this process shows the others, and wants to see of them; nil: nothing.
     func tls() throws(LeibrixError) -> TLSClientContext? {
-        try authority.map { (authority) throws(LeibrixError) in try TLSClientContext(roots: authority, certificateFile: certificate, keyFile: key) }
+        if let certificateFiles { return try Certificates.shared.client(certificateFiles) }
+        return try authority.map { (authority) throws(LeibrixError) in
+            try TLSClientContext(roots: authority, certificateFile: certificate, keyFile: key)
+        }
     }
 
     func client() throws(LeibrixError) -> EtcdClient { EtcdClient(try addresses(), timeoutMS: min(5_000, max(500, leaseMS / 4)), tls: try tls()) }
@@ -132,8 +137,9 @@ extension ClusterSettings {
         var member = EtcdMemberConfiguration(
             name: members[own].name, directory: directory + "/etcd", client: clients[own], peers: members,
             others: clients.indices.filter { $0 != own }.map { clients[$0] }, program: program, quotaBytes: quota)
-        if let authority, let certificate, let key, let context = try tls() {
-            member.tls = EtcdCertificates(roots: Files.absolute(authority), certificate: Files.absolute(certificate), key: Files.absolute(key), context)
+        let files = CertificateFiles.lastGood(in: directory)
+        if let roots = files.authority, let context = try tls() {
+            member.tls = EtcdCertificates(roots: roots, certificate: files.certificate, key: files.key, context)
         }
         return member
     }

@@ -108,6 +108,9 @@ extension Setting {
         Setting("cluster.ca", \.cluster.authority, .path, "Certificates (PEM) of who signs for the cluster's processes: they speak TLS among each other, and with etcd."),
         Setting("cluster.cert", \.cluster.certificate, .path, "Certificate (PEM) that this process shows the others, for servers and clients, with its address."),
         Setting("cluster.key", \.cluster.key, .path, "Private key (PEM) of cluster.cert."),
+        Setting(
+            "cluster.admin_password_file", \.cluster.adminPasswordFile, .path,
+            "File with the password that masters give admin when they create the cluster."),
         Setting("cluster.name", \.cluster.name, .text("NAME"), "This master's or worker's own name, which it keeps."),
         Setting("cluster.advertise", \.cluster.advertise, .text("HOST:PORT"), default: "pg", "Where gateways reach this worker, if not where it listens."),
         Setting(

@@ -57,6 +57,7 @@ final class TenantProcesses: Sendable {
     /// nil outside a cluster.
     let worker: WorkerTenants?
     private let crashes: Counter
+    let startup = StartupQueue()
     private let slots = Lock<[String: Slot]>([:])
     private let isClosed = Lock(false)
     private let ticker = Lock<Ticker?>(nil)
@@ -195,12 +196,20 @@ final class TenantProcesses: Sendable {
     }
 
     /// Starts one that nobody waits for.
-    func begin(_ tenant: String) {
+    func begin(_ tenant: String, ended: @escaping @Sendable () -> Void = {}) {
         let slot = slot(tenant)
         slot.starts.start { [self] in
+            defer { ended() }
             do throws(LeibrixError) { _ = try start(tenant, slot) } catch {
                 Log.error("tenant.open", .text("tenant", tenant), .text("error", error.description))
             }
+        }
+    }
+
+    /// As `begin`, when it is its turn. A client of the tenant does not wait for that.
+    func beginInTurn(_ tenant: String) {
+        startup.add { [self] ended in
+            if isClosed.withLock({ $0 }) { ended() } else { begin(tenant, ended: ended) }
         }
     }
 

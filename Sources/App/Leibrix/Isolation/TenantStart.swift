@@ -19,6 +19,11 @@ struct TenantStart {
         self.tenant = tenant
         self.configuration = configuration
         self.grants = grants
+        guard configuration.cluster.certificateFiles != nil else { return }
+        let files = CertificateFiles.lastGood(in: configuration.dataDirectory ?? "")
+        self.configuration.cluster.authority = files.authority
+        self.configuration.cluster.certificate = files.certificate
+        self.configuration.cluster.key = files.key
     }
 
     var json: JSON {

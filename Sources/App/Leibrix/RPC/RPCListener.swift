@@ -18,10 +18,7 @@ enum RPCListener {
         _ services: [any RPCService], async: [any AsyncRPCService] = []
     ) throws(LeibrixError) -> RPCServer? {
         guard let address else { return nil }
-        var tls: TLSContext?
-        if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
-            tls = try TLSContext(certificateFile: certificate, keyFile: key, applicationProtocols: ["h2"])
-        }
+        let tls = try configuration.listenerTLS(applicationProtocols: ["h2"])
         // Each call from elsewhere proves its user's password.
         try ListenPolicy.checkEncryption(address, configuration)
         return try RPCServer(

@@ -5,6 +5,16 @@ internal import Platform
 internal import Session
 
 package enum AdminPassword {
+    /// Of the password in a file, without line breaks at its end.
+    static func verifier(file: String) throws(LeibrixError) -> PasswordVerifier {
+        var bytes = try Files.read(file)
+        while bytes.last == UInt8(ascii: "\n") || bytes.last == UInt8(ascii: "\r") { bytes.removeLast() }
+        guard !bytes.isEmpty, let password = String(validating: bytes, as: UTF8.self) else {
+            throw LeibrixError(.configuration, "\(file) holds no password", hint: "Write one into it, in UTF-8.")
+        }
+        return try PasswordVerifier(text: password)
+    }
+
     /// Sets the password of `admin` without a server, and so without the old password. Throws `directoryLocked` while
     /// a server has the directory. Blocks.
     package static func set(_ password: String, _ configuration: Configuration) throws(LeibrixError) {

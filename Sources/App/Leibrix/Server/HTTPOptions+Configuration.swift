@@ -7,10 +7,7 @@ extension HTTPOptions {
     /// For a listener that clients connect to.
     init(_ configuration: Configuration, tokens: JWTVerifier?) throws(LeibrixError) {
         self.init()
-        if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
-            tls = try TLSContext(
-                certificateFile: certificate, keyFile: key, applicationProtocols: ["http/1.1", "http/1.0"])
-        }
+        tls = try configuration.listenerTLS(applicationProtocols: ["http/1.1", "http/1.0"])
         requiresTLS = !configuration.http.isLoopback && !configuration.allowPlaintext
         self.tokens = tokens
         // `console` lies beside `duckdb`, in a checkout's .deps as in an installation.

@@ -12,10 +12,7 @@ struct MySQLListener {
     init?(_ configuration: Configuration, _ group: EventLoopGroup, sessions: any SessionProvider) throws(LeibrixError) {
         guard let address = configuration.integrations.mysql else { return nil }
         try ListenPolicy.checkEncryption(address, configuration)
-        var tls: TLSContext?
-        if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
-            tls = try TLSContext(certificateFile: certificate, keyFile: key)
-        }
+        let tls = try configuration.listenerTLS()
         server = try MySQLServer(
             host: address.host, port: UInt16(address.port), tls: tls, connectionsMax: configuration.maxConnections,
             sessions: sessions, group: group)

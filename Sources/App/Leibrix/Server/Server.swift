@@ -74,7 +74,11 @@ public final class Server: Sendable {
         let sessions = ServerSessions(parts.servers, door: postgresDoor)
         flight = try RPCListener.flight(configuration, group, sessions: sessions)
         mysql = try MySQLListener(configuration, group, sessions: sessions)
-        state.started(parts.servers) { parts.reasonsNotReady() }
+        let gate = StartupGate()
+        state.started(parts.servers) {
+            parts.reasonsNotReady() + gate.reasons { parts.pendingAtStartup(configuration.cluster) }
+        }
+        Certificates.shared.publish(to: parts.metrics)
         parts.metrics.computed("leibrix_datasets_not_ready", "Datasets without a READY epoch.") {
             parts.reasonsNotReady().count
         }
@@ -84,11 +88,7 @@ public final class Server: Sendable {
     }
 
     private static func door(_ configuration: Configuration) throws(LeibrixError) -> PostgresDoorConfiguration {
-        var tls: TLSContext?
-        if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
-            tls = try TLSContext(
-                certificateFile: certificate, keyFile: key, applicationProtocols: [PostgresDoorConfiguration.applicationProtocol])
-        }
+        let tls = try configuration.listenerTLS(applicationProtocols: [PostgresDoorConfiguration.applicationProtocol])
         return PostgresDoorConfiguration(
             host: configuration.postgres.host, port: UInt16(configuration.postgres.port), connectionsMax: configuration.maxConnections,
             tls: tls)

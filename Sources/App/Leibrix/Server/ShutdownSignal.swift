@@ -10,9 +10,12 @@ public final class ShutdownSignal: Sendable {
     private let state = Lock(State())
 
     /// Of a server's process, which from now on also ends at once where it cannot go on.
-    public init() {
+    /// SIGHUP reloads certificates in a service, and ends a command that runs in a terminal.
+    public init(isService: Bool = false) {
         Signals.endAtOnce()
-        Signals.handle([.terminate, .interrupt]) { [self] kind in came(kind) }
+        Signals.handle(isService ? [.terminate, .interrupt, .hangup] : [.terminate, .interrupt]) { [self] kind in
+            if kind == .hangup { Certificates.shared.reloadNow() } else { came(kind) }
+        }
     }
 
     private func came(_ kind: Signals.Kind) {

@@ -80,7 +80,9 @@ final class TenantService: TenantKeeper {
             let hasStreams =
                 mayHaveMirrors || stored.settings.keys.contains { $0.hasPrefix(StreamHost.keyPrefix(tenant.name)) }
             if let processes, processes.serves(tenant.name) {
-                if hasStreams || stored.datasets.keys.contains(where: { $0.tenant == tenant.name }) { processes.begin(tenant.name) }
+                if hasStreams || stored.datasets.keys.contains(where: { $0.tenant == tenant.name }) {
+                    processes.beginInTurn(tenant.name)
+                }
                 continue
             }
             guard hasStreams else { continue }

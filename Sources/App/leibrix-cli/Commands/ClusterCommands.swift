@@ -16,7 +16,7 @@ enum MasterCommand: Command {
     static func run(_ arguments: Arguments) async throws(LeibrixError) -> Int32 {
         let loaded = try ServerOptions.load(arguments)
         try ClusterRole.master.check(loaded)
-        let shutdown = ShutdownSignal()
+        let shutdown = ShutdownSignal(isService: true)
         let node = try await MasterNode.start(loaded.configuration, isAlone: arguments.has("force-new-cluster"))
         await shutdown.wait()
         await node.stop()
@@ -34,7 +34,7 @@ enum WorkerCommand: Command {
     static func run(_ arguments: Arguments) async throws(LeibrixError) -> Int32 {
         let loaded = try ServerOptions.load(arguments)
         try ClusterRole.worker.check(loaded)
-        let shutdown = ShutdownSignal()
+        let shutdown = ShutdownSignal(isService: true)
         var configuration = loaded.configuration
         configuration.tenantProgram = OwnProgram.path
         let node = try await WorkerNode.start(configuration)
@@ -54,7 +54,7 @@ enum GatewayCommand: Command {
     static func run(_ arguments: Arguments) async throws(LeibrixError) -> Int32 {
         let loaded = try ServerOptions.load(arguments)
         try ClusterRole.gateway.check(loaded)
-        let shutdown = ShutdownSignal()
+        let shutdown = ShutdownSignal(isService: true)
         let node = try await GatewayNode.start(loaded.configuration)
         await shutdown.wait()
         await node.stop()

@@ -15,7 +15,7 @@ enum ServeCommand: Command {
         guard loaded.configuration.dataDirectory != nil else {
             throw LeibrixError(.configuration, "serve needs a data directory", hint: "Write leibrix serve --data DIR, or set LEIBRIX_DATA.")
         }
-        let shutdown = ShutdownSignal()
+        let shutdown = ShutdownSignal(isService: true)
         var configuration = loaded.configuration
         configuration.tenantProgram = OwnProgram.path
         let server = try await Server.start(configuration)

@@ -149,7 +149,9 @@ final class Leader: Sendable {
     private func makeFirstRecords() throws(LeibrixError) {
         guard state.withLock({ $0.records.values.isEmpty }) else { return }
         let tenant = TenantRecord(name: TenantRecord.defaultName)
-        let first: [ControlRecord] = [.tenant(tenant), .user(UserRecord(name: UserRecord.adminName, tenant: tenant.name, isAdministrator: true))]
+        var admin = UserRecord(name: UserRecord.adminName, tenant: tenant.name, isAdministrator: true)
+        admin.password = configuration.firstPassword
+        let first: [ControlRecord] = [.tenant(tenant), .user(admin)]
         let definitions = first.map { LeaderRequest.Definition(path: $0.key.path, value: $0.etcdValue, was: nil) }
         let change = try state.withLock({ $0.records }).define(definitions, store.keys)
         // Never over records that `cluster load` has just written: that would take admin's password away.

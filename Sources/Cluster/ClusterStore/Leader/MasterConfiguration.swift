@@ -1,3 +1,4 @@
+public import Catalog
 public import Coordination
 
 public struct MasterConfiguration: Sendable {
@@ -9,6 +10,8 @@ public struct MasterConfiguration: Sendable {
     public var strategy: any PlacementStrategy
     /// How long a worker that is away keeps its place.
     public var patienceMS: Int64
+    /// What `admin` begins with in a new cluster.
+    public var firstPassword: PasswordVerifier?
 
     public init(name: String, leaseSeconds: Int = 15, replicas: Int = 2, strategy: any PlacementStrategy = LeastLoaded(byCapacity: false), patienceMS: Int64 = 60_000) {
         self.name = name

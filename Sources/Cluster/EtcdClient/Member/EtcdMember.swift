@@ -43,10 +43,18 @@ public final class EtcdMember: Sendable {
             state.isStopped = true
             return state.process
         }
-        guard let process else { return }
+        if let process { end(process) }
+    }
+
+    /// Ends the process, which is then started again: etcd reads its trusted roots only once. Blocks.
+    public func restart() {
+        if let process = state.withLock({ $0.process }) { end(process) }
+    }
+
+    private func end(_ process: ChildProcess) {
         kill(process.processID, SIGTERM)
         var left = Self.stopMS
-        while left > 0, state.withLock({ $0.process != nil }) {
+        while left > 0, state.withLock({ $0.process === process }) {
             Pause.milliseconds(20)
             left -= 20
         }

@@ -11,11 +11,13 @@ extension GatewayConnection {
     /// False when the connection was for something else, or the client left.
     func login() async throws(LeibrixError) -> Bool {
         let deadline = socket.loop.nowNanos &+ DoorLimits.authenticationNanos
+        socket.markIdle()
         guard let (minor, parameters) = try await startupPacket(deadline) else { return false }
         let named = Dictionary(parameters.map { ($0.name, $0.value) }) { $1 }
         guard let name = named["user"], !name.isEmpty else { throw LeibrixError(.undefinedUser, "no PostgreSQL user name specified in startup packet") }
         let view = try await knownView(deadline)
         let token = try await logIn(name, view, deadline)
+        socket.markBusy()
         guard let user = view.users[token?.user ?? name] else { throw Self.refused(name) }
         tenant = user.tenant
         secret = view.secret ?? ""
@@ -155,10 +157,8 @@ extension GatewayConnection {
 
     private func authenticate(_ name: String, _ view: ClusterView, _ deadline: UInt64) async throws(LeibrixError) {
         guard case .scramSHA256(let verifier) = view.authentication(of: name, isLoopback: socket.peer.isLoopback) else { return }
-        let endPoint = socket.isEncrypted ? configuration.tls?.endPoint : nil
         var exchange = ScramExchange(
-            verifier: verifier, serverNonce: Base64.encode(Random.bytes(18)),
-            endPoint: endPoint.flatMap { $0.isEmpty ? nil : $0 })
+            verifier: verifier, serverNonce: Base64.encode(Random.bytes(18)), endPoint: socket.serverEndPoint)
         output.authenticationSASL(exchange.mechanisms)
         let first = try exchange.begin(try await response(deadline))
         output.authenticationSASLContinue(first)

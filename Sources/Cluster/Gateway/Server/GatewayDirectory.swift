@@ -119,7 +119,9 @@ final class GatewayDirectory: Sendable {
         let bytes = Random.bytes(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
         let key = CancelKey(processID: Int32(truncatingIfNeeded: bytes >> 33), secret: Int32(truncatingIfNeeded: bytes))
         return state.withLock { state in
-            guard !state.isDraining, state.entries.count < most, state.entries[key] == nil else { return nil }
+            guard !state.isDraining, state.entries[key] == nil,
+                state.entries.count < most || Socket.evictLongestIdle(among: state.entries.values.map(\.client))
+            else { return nil }
             state.entries[key] = Entry(client: client)
             return key
         }

@@ -180,6 +180,10 @@ extension Socket {
 
     /// The protocol agreed by ALPN, if any.
     public var applicationProtocol: String? { tls?.applicationProtocol }
+
+    /// RFC 5929's tls-server-end-point, which SCRAM binds a connection to: of the certificate that this connection was
+    /// shown, whatever has been loaded since.
+    public var serverEndPoint: [UInt8]? { tls?.serverEndPoint }
 }
 
 extension LeibrixError {

@@ -7,6 +7,7 @@ internal import Base
 internal import CLinux
 internal import COpenSSL
 internal import Glibc
+internal import Synchronization
 
 @safe
 public final class Socket: EventHandler, @unchecked Sendable {
@@ -44,6 +45,8 @@ public final class Socket: EventHandler, @unchecked Sendable {
     /// Another process keeps the connection, too, and is to see when part of a message is out (`KeptConnection`).
     public var isKept = false
     var isWithinMessage = false
+    /// See Socket+Eviction.
+    let idleSinceNanos = Atomic<UInt64>(0)
 
     /// Takes a non-blocking connected descriptor. Call on the loop.
     init(descriptor: Int32, peer: Peer, loop: EventLoop) throws(LeibrixError) {

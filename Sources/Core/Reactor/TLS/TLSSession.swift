@@ -8,7 +8,9 @@ final class TLSSession {
     private let isClient: Bool
 
     init(_ context: TLSContext, descriptor: Int32) throws(LeibrixError) {
-        guard let handle = unsafe SSL_new(context.handle), unsafe SSL_set_fd(handle, descriptor) == 1 else {
+        let current = context.handle
+        defer { withExtendedLifetime(current) {} }
+        guard let handle = unsafe SSL_new(current.pointer), unsafe SSL_set_fd(handle, descriptor) == 1 else {
             throw LeibrixError(.io, "no TLS session: \(Self.reason())")
         }
         unsafe self.handle = unsafe handle
@@ -50,6 +52,12 @@ final class TLSSession {
         unsafe SSL_get0_alpn_selected(handle, &name, &count)
         guard let name = unsafe name, count > 0 else { return nil }
         return unsafe String(decoding: UnsafeBufferPointer(start: name, count: Int(count)), as: UTF8.self)
+    }
+
+    var serverEndPoint: [UInt8]? {
+        var hash = [UInt8](repeating: 0, count: 64)
+        let count = unsafe lbx_tls_end_point(SSL_get_SSL_CTX(handle), &hash)
+        return count == 0 ? nil : Array(hash.prefix(Int(count)))
     }
 
     private func outcome(_ result: Int32) -> Transfer {

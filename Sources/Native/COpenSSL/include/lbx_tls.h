@@ -16,6 +16,10 @@ SSL *lbx_tls_connect(int descriptor, const char *host, int verify, const char *r
 // NULL with a message in `error`.
 SSL_CTX *lbx_tls_client_context(const char *roots, const char *certificate, const char *key, char *error, int error_bytes);
 
+// Why peers would refuse such a context's own certificate, as a constant text, or NULL. With `verify` it must come from
+// the context's roots. `expires` gets its end in Unix time.
+const char *lbx_tls_inspect(SSL_CTX *context, int verify, int64_t *expires);
+
 // A client's connection to `host` by such a context, before its handshake. `alpn` as above. NULL without memory.
 SSL *lbx_tls_client_session(SSL_CTX *context, int descriptor, const char *host, const uint8_t *alpn, unsigned alpn_bytes);
 

@@ -7,7 +7,11 @@ public enum HTTPLimits {
     public static let headersMax = 100
     /// A larger body is refused; only POST /query's is kept.
     public static let bodyBytesMax = 1 << 20
-    public static let connectionsMax = 256
+    /// Beyond this a new connection replaces the one that has been idle longest.
+    public static let connectionsMax = 512
+    /// Running requests of users who have logged in: fewer than connections, so that a probe always finds room.
+    public static let requestsMax = 448
+    public static let userRequestsMax = 256
     /// Taken from a connection at a time. The answers to that much are what a client that does not read can make wait.
     public static let readBytesMax = 2 << 10
     /// A connection without a whole request for this long is closed.

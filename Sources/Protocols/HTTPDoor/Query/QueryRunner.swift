@@ -15,8 +15,13 @@ final class QueryRunner<Service: HTTPService> {
     private let console: ConsoleRoutes
     /// Of a request that another process has let in.
     private let record: ConnectionRecord?
+    private let requests: RequestLimit
 
-    init(service: Service, socket: Socket, login: HTTPLogin, console: ConsoleRoutes, record: ConnectionRecord?) {
+    init(
+        service: Service, socket: Socket, login: HTTPLogin, console: ConsoleRoutes, record: ConnectionRecord?,
+        requests: RequestLimit
+    ) {
+        self.requests = requests
         self.service = service
         self.socket = socket
         self.login = login
@@ -41,7 +46,7 @@ final class QueryRunner<Service: HTTPService> {
             var opening = try await authenticate(request)
             // As a setting the context reaches the session in whichever process serves it.
             if let span { opening.settings.append((TraceContext.settingName, span.context.traceparent)) }
-            let keepsConnection = try await dispatch(request, opening, body)
+            let keepsConnection = try await admit(request, opening, body)
             span?.end()
             return keepsConnection
         } catch {
@@ -100,6 +105,22 @@ final class QueryRunner<Service: HTTPService> {
                 hint: "Send them to a server or gateway that is ready.")
         }
         return sessions
+    }
+
+    /// Dispatches within the listener's limits. A relayed request was counted where its client is connected.
+    private func admit(_ request: HTTPRequest, _ opening: SessionOpening, _ body: AnswerBody)
+        async throws(LeibrixError) -> Bool
+    {
+        guard record == nil else { return try await dispatch(request, opening, body) }
+        // It may have been evicted while its password was checked.
+        guard socket.isOpen else { return false }
+        try requests.begin(opening.user)
+        socket.markBusy()
+        defer {
+            socket.markIdle()
+            requests.end(opening.user)
+        }
+        return try await dispatch(request, opening, body)
     }
 
     /// To a worker, to the tenant's process, or to a session here. False when the connection is to end.

@@ -10,6 +10,7 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
     private let options: HTTPOptions
     private let console: ConsoleRoutes
     private let passwords = BlockingPool(name: "http-passwords", threads: HTTPLimits.passwordThreads)
+    private let requests = RequestLimit()
     private let listener = Lock<Listener?>(nil)
     private let sockets = Lock<[ObjectIdentifier: Socket]>([:])
     /// The listener's port, picked by the system when 0 was asked for.
@@ -54,7 +55,10 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
 
     private func accept(_ socket: Socket) {
         let admitted = sockets.withLock { sockets in
-            guard sockets.count < HTTPLimits.connectionsMax else { return false }
+            guard sockets.count < HTTPLimits.connectionsMax || Socket.evictLongestIdle(among: sockets.values) else {
+                return false
+            }
+            socket.markIdle()
             sockets[ObjectIdentifier(socket)] = socket
             return true
         }
@@ -83,7 +87,8 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
     private func serve(_ socket: Socket, _ record: ConnectionRecord?) async -> Bool {
         var exchange = HTTPExchange(service: service)
         let login = HTTPLogin(socket, options, passwords: passwords) { [service] in service.sessions?.loginFailed($0) }
-        let runner = QueryRunner(service: service, socket: socket, login: login, console: console, record: record)
+        let runner = QueryRunner(
+            service: service, socket: socket, login: login, console: console, record: record, requests: requests)
         let input = ByteBuffer()
         let output = ByteBuffer()
         while true {
@@ -94,6 +99,8 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
                 let bytes = input.bytes(at: 0, count: count)
                 input.consume(count)
                 let answer = exchange.receive(bytes.span)
+                // Only a whole request counts, or a byte now and then would keep a connection from eviction.
+                if !answer.steps.isEmpty, record == nil { socket.markIdle() }
                 for step in answer.steps {
                     switch step {
                     case .answer(let bytes): output.append(bytes: bytes)

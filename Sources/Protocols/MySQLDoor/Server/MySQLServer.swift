@@ -23,9 +23,11 @@ package final class MySQLServer: Sendable {
                 do throws(LeibrixError) {
                     let id = try clients.add(socket)
                     defer { clients.remove(id) }
+                    socket.markIdle()
                     let (opening, response) = try await Handshake(
                         channel: channel, tls: tls, key: key, sessions: sessions
                     ).run(id)
+                    socket.markBusy()
                     try await MySQLConnection(channel, clients, QuerySession(opening, id: id, client: socket, sessions))
                         .run(response, subject: opening.token?.subject)
                 } catch {
@@ -75,7 +77,7 @@ final class ClientTable: Sendable {
     /// Ids are random, so that a KILL which a load balancer sends to another gateway hits nobody.
     func add(_ socket: Socket) throws(LeibrixError) -> UInt32 {
         try clients.withLock { clients throws(LeibrixError) in
-            guard clients.count < limit else {
+            guard clients.count < limit || Socket.evictLongestIdle(among: clients.values.map(\.socket)) else {
                 throw LeibrixError(
                     .tooManyConnections, "too many connections", hint: "Use a pool, or raise max_connections.")
             }

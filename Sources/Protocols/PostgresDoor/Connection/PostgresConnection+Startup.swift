@@ -9,6 +9,7 @@ extension PostgresConnection {
     /// True when a session is open and the client was told so.
     func start() async throws(LeibrixError) -> Bool {
         let deadline = socket.loop.nowNanos &+ DoorLimits.authenticationNanos
+        socket.markIdle()
         guard try await startDirectTLS(deadline) else { return false }
         while true {
             guard let packet = try await startupPacket(deadline) else { return false }
@@ -79,6 +80,7 @@ extension PostgresConnection {
             if minor > 0 || !request.protocolOptions.isEmpty { output.negotiateProtocolVersion(unknown: request.protocolOptions) }
             var opening = request.opening(peer: socket.peer.description)
             opening.token = try await logIn(request, deadline)
+            socket.markBusy()
             opening.user = opening.token?.user ?? request.user
             if try await passOn(opening) { return false }
             try await service.prepare(user: opening.user, database: request.database)
@@ -134,9 +136,8 @@ extension PostgresConnection {
         let method = try service.authentication(
             user: request.user, database: request.database, isLoopback: socket.peer.isLoopback, isEncrypted: socket.isEncrypted)
         guard case .scramSHA256(let verifier) = method else { return }
-        let endPoint = socket.isEncrypted ? configuration.tls?.endPoint : nil
         let nonce = Base64.encode(Random.bytes(18))
-        var exchange = ScramExchange(verifier: verifier, serverNonce: nonce, endPoint: endPoint.flatMap { $0.isEmpty ? nil : $0 })
+        var exchange = ScramExchange(verifier: verifier, serverNonce: nonce, endPoint: socket.serverEndPoint)
         output.authenticationSASL(exchange.mechanisms)
         let serverFirst = try exchange.begin(try await authenticationData(deadline))
         output.authenticationSASLContinue(serverFirst)

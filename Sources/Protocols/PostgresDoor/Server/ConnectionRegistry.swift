@@ -22,7 +22,9 @@ final class ConnectionRegistry: Sendable {
     /// nil when the door stops, or when so many are there that not even a refusal can be afforded.
     func add(_ socket: Socket, limit: Int) -> UInt64? {
         state.withLock { state in
-            guard !state.isDraining, state.entries.count < limit else { return nil }
+            guard !state.isDraining,
+                state.entries.count < limit || Socket.evictLongestIdle(among: state.entries.values.map(\.socket))
+            else { return nil }
             state.next += 1
             state.entries[state.next] = Entry(socket: socket)
             return state.next

@@ -53,6 +53,7 @@ final class RPCConnection {
                 guard isFull else { break }
             } while true
             if session.isOver { return }
+            if exchanges.isEmpty { socket.markIdle() }
             for (stream, exchange) in exchanges where exchange.isWorking {
                 exchange.stream?.clientTook(bytes: exchange.writtenBytes - (session.write(stream, []) ?? 0))
             }
@@ -94,7 +95,9 @@ final class RPCConnection {
     private func hear(_ event: HTTP2Session.Event) {
         switch event {
         case .field(let stream, let name, let value): exchanges[stream, default: Exchange()].fields.append((name, value))
-        case .begun(let stream): open(stream)
+        case .begun(let stream):
+            socket.markBusy()
+            open(stream)
         case .data(let stream, let bytes):
             if let reader = exchanges[stream]?.stream { return reader.received(bytes) }
             session.consume(stream, bytes: bytes.count)

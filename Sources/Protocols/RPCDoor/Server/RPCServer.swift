@@ -39,7 +39,10 @@ public final class RPCServer: Sendable {
 
     private func accept(_ socket: Socket) {
         let isAdmitted = sockets.withLock { sockets in
-            guard sockets.count < RPCLimits.connectionsMax else { return false }
+            guard sockets.count < RPCLimits.connectionsMax || Socket.evictLongestIdle(among: sockets.values) else {
+                return false
+            }
+            socket.markIdle()
             sockets[ObjectIdentifier(socket)] = socket
             return true
         }

@@ -1,0 +1,63 @@
+// What /ready says in a cluster. An orchestrator sends clients to a gateway that is ready, and restarts the next
+// master or worker when this one is.
+internal import Base
+internal import Catalog
+internal import ClusterStore
+internal import Coordination
+internal import EtcdClient
+internal import Platform
+
+/// Whether a master's own etcd member is part of a quorum. Asked on a thread of its own: a probe must not wait.
+final class MemberHealth: Sendable {
+    private final class Answer: Sendable { let isGood = Lock(false) }
+
+    private static let askMS = 1_000
+
+    private let answer = Answer()
+    private let ticker: Ticker
+
+    init(_ member: EtcdMemberConfiguration) {
+        let client = EtcdClient([member.client], timeoutMS: 2 * Self.askMS, tls: member.tls?.context)
+        ticker = Ticker(name: "etcd-health", milliseconds: Self.askMS) { [answer] in
+            let isGood = (try? client.get(.key("health"))) != nil
+            answer.isGood.withLock { $0 = isGood }
+        }
+    }
+
+    var reasons: [String] { answer.isGood.withLock { $0 } ? [] : ["this master's etcd member is not part of a quorum"] }
+}
+
+final class GatewayReadiness: Sendable {
+    private let gate = StartupGate()
+    private let isDraining = Lock(false)
+
+    func drain() { isDraining.withLock { $0 = true } }
+
+    func reasons(_ view: ClusterView) -> [String] {
+        if isDraining.withLock({ $0 }) { return ["the gateway is shutting down"] }
+        if view.workers.isEmpty { return ["no worker is known"] }
+        return gate.reasons {
+            let unserved = view.datasets.count { $0.value.token > 0 && view.holders(of: $0.key).isEmpty }
+            let closed = ClusterReport(view, members: []).homes.count { $0.state == "opening" || $0.state == "away" }
+            return StartupGate.reason("datasets that no worker serves yet", count: unserved)
+                + StartupGate.reason("homes that no worker serves yet", count: closed)
+        }
+    }
+}
+
+enum WorkerReadiness {
+    /// What a worker that has just started waits for. Without a standby for each home, the next worker's restart would
+    /// interrupt some tenant.
+    static func pending(_ name: String, _ view: ClusterView, startingTenants: Int, wantsStandby: Bool) -> [String] {
+        // Without its store a worker serves what it has.
+        guard view.silentSinceMS == nil else { return StartupGate.reason("tenants starting", count: startingTenants) }
+        guard view.map.workers[name] != nil else { return ["the worker has not joined the cluster yet"] }
+        let homes = ClusterReport(view, members: []).homes
+        let opening = homes.count { $0.state == "opening" && $0.record.primary?.worker == name }
+        let canHaveStandby = wantsStandby && view.workers.count { !$0.isDraining } > 1
+        let alone = canHaveStandby ? homes.count { $0.state == "serving" && $0.record.standby == nil } : 0
+        return StartupGate.reason("tenants starting", count: startingTenants)
+            + StartupGate.reason("homes opening", count: opening)
+            + StartupGate.reason("homes without a standby", count: alone)
+    }
+}
