@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 from check import checked, done, equal
-from own_cluster import failure
+from own_cluster import add_file, failure
 from own_cluster import until as eventually
 from own_server import Server, refusal
 from streaming import rows, run
@@ -91,6 +91,26 @@ def little_memory():
                 equal((sql[:40], refusal(server, sql).sqlstate), (sql[:40], "53200"))
             eventually(lambda: not failure(server.execute, "INSERT INTO t SELECT * FROM t"))
             equal(rows(server, "SELECT count(*) FROM t"), [(40000,)])
+
+
+@checked
+def hungry_loader():
+    """a load that outgrows the container is stopped before the kernel kills anything, and defaults follow the limit"""
+    with memory_group(512) as group:
+        if not group:
+            return print("     skipped: no control group of version 1 can be made")
+        inside = ["sh", "-c", f'echo $$ >{group} && exec "$@"', "sh"]
+        settings = subprocess.check_output([*inside, PROGRAM, "check-config"], text=True)
+        assert re.search(r"^ *memory +214\.7MB", settings, re.MULTILINE), settings
+        add_file(f"{FOLDER}/wide/t", "SELECT repeat('x', 300000) || i % 2 AS s FROM range(2048) r(i)")
+        server = Server(PROGRAM, f"{FOLDER}/loader", "--memory", "8GB", "--dataset-memory", "8GB", "--cgroups=false")
+        server.command[:0] = inside
+        with server:
+            server.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{FOLDER}/wide')")
+            server.execute("CREATE DATASET t FROM lake.t")
+            assert "out of memory" in str(refusal(server, "REFRESH DATASET t"))
+            assert "oom_kill 0" in (group.parent / "memory.oom_control").read_text().splitlines()
+            equal(rows(server, "SELECT 1"), [(1,)])
 
 
 @checked
