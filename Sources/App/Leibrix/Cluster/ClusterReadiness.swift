@@ -38,7 +38,7 @@ final class GatewayReadiness: Sendable {
         if view.workers.isEmpty { return ["no worker is known"] }
         return gate.reasons {
             let unserved = view.datasets.count { $0.value.token > 0 && view.holders(of: $0.key).isEmpty }
-            let closed = ClusterReport(view, members: []).homes.count { $0.state == "opening" || $0.state == "away" }
+            let closed = HomeStatus.all(in: view).count { $0.state == "opening" || $0.state == "away" }
             return StartupGate.reason("datasets that no worker serves yet", count: unserved)
                 + StartupGate.reason("homes that no worker serves yet", count: closed)
         }
@@ -52,10 +52,10 @@ enum WorkerReadiness {
         // Without its store a worker serves what it has.
         guard view.silentSinceMS == nil else { return StartupGate.reason("tenants starting", count: startingTenants) }
         guard view.map.workers[name] != nil else { return ["the worker has not joined the cluster yet"] }
-        let homes = ClusterReport(view, members: []).homes
-        let opening = homes.count { $0.state == "opening" && $0.record.primary?.worker == name }
+        let homes = HomeStatus.all(in: view)
+        let opening = homes.count { $0.state == "opening" && $0.worker == name }
         let canHaveStandby = wantsStandby && view.workers.count { !$0.isDraining } > 1
-        let alone = canHaveStandby ? homes.count { $0.state == "serving" && $0.record.standby == nil } : 0
+        let alone = canHaveStandby ? homes.count { $0.state == "serving" && $0.standby == nil } : 0
         return StartupGate.reason("tenants starting", count: startingTenants)
             + StartupGate.reason("homes opening", count: opening)
             + StartupGate.reason("homes without a standby", count: alone)
