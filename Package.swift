@@ -168,12 +168,16 @@ let rooms: [Room] = [
     Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
     Room(4, "SQL/Session", uses: [
         "Tracing",
-        "Acceleration", "QueryRouter", "QueryExecution", "Audit", "Caching",
+        "Acceleration", "QueryRouter", "QueryExecution", "Audit", "Caching", "Coordination",
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
     Room(4, "Cluster/ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
+    Room(4, "Cluster/Replicas", uses: [
+        "Base", "Platform", "Reactor", "DuckDBKit", "Catalog", "ControlStore", "Coordination", "Acceleration",
+        "DatasetEngine", "TableEngine", "StreamHost", "Session", "ClusterStore",
+    ]),
     // Floor 5: doors.
     Room(5, "Protocols/ValueFormats", uses: [
         "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog",
@@ -215,6 +219,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
         "SessionLink", "FlightDoor", "MySQLDoor",
+        "Replicas",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
     ]),
     Room(6, "App/LeibrixC", uses: [

@@ -31,6 +31,8 @@ final class AcceleratedDataset: Sendable {
         var rollups: [Rollup] = []
         var partials = PartialCache()
         var demands: [RollupNeed: Demand] = [:]
+        /// Rollups that the dataset's other replicas have, until the next maintenance.
+        var suggested: Set<RollupDefinition> = []
         var checks: [RollupCheck] = []
         var partialCheck: PartialCheck?
         var partialHits: Int = 0
@@ -93,7 +95,8 @@ final class AcceleratedDataset: Sendable {
             let budget = new == nil ? 0 : state.partialBudget(kernelBytes: kernelBytes)
             state.partials.share(budget, withRollupBytes: state.rollupBytes(declared: false))
             let hasChecks = !state.checks.isEmpty || state.partialCheck != nil
-            return (state.hasChanged || hasChecks || state.needsAdvice(at: now), state.kernelBudget)
+            let hasWork = state.hasChanged || hasChecks || !state.suggested.isEmpty
+            return (hasWork || state.needsAdvice(at: now), state.kernelBudget)
         }
         kernels.declareIndexes(on: Set(status.declaredIndexes.values))
         kernels.limit(to: new == nil ? 0 : kernelBudget)

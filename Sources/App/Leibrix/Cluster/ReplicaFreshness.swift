@@ -1,7 +1,7 @@
 // Keeps a tenant's answers from going back in time. Workers load on their own, so a copy may be older than the
 // cluster's READY set, which clients may have read elsewhere. Such a copy answers nothing until it has caught up.
 //
-// A home is its tenant's only reader. It is held only to what was READY when it became the home.
+// Replicas answer for a home only from its own snapshots, so it is held only to what was READY when it became the home.
 internal import Base
 internal import Catalog
 internal import ClusterStore

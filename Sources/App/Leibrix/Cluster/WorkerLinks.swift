@@ -3,10 +3,12 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import ControlStore
+internal import Coordination
 internal import HTTPDoor
 internal import Platform
 internal import ProcessLink
 internal import Reactor
+internal import Replicas
 internal import Session
 internal import Shards
 
@@ -14,6 +16,7 @@ final class WorkerLinks: Sendable {
     private let parts: ServerParts
     private let homes: HomeKeeper
     private let http: HTTPServer<ServerState>
+    private let replicas: ReplicaRequests
     private let pool = BlockingPool(name: "home-questions", threads: 8)
     private let requests = Lock((running: 0, isDraining: false))
     private let isLeaving = Lock(false)
@@ -21,6 +24,7 @@ final class WorkerLinks: Sendable {
     init(_ parts: ServerParts, _ homes: HomeKeeper) {
         self.parts = parts
         self.homes = homes
+        replicas = ReplicaRequests(parts, homes)
         // The gateway has refused the origins that it does not allow.
         let state = ServerState(allowedOrigins: ["*"], workspace: parts.tenants.workspace)
         state.started(parts.servers) { [] }
@@ -55,6 +59,9 @@ final class WorkerLinks: Sendable {
             throw LeibrixError(.shuttingDown, "the worker is shutting down")
         }
         if let process = try await process(for: request) { return try await pass(link, request, to: process) }
+        if let kind = kind.flatMap(ReplicaRequest.init(rawValue:)) {
+            return try await link.reply(try await replicas.answer(kind, request))
+        }
         switch kind {
         case "standby": try await homes.follow(link, request)
         case "shard": try await parts.shards?.answer(link, request)
@@ -76,6 +83,7 @@ final class WorkerLinks: Sendable {
         guard let processes = parts.processes, let tenant = user?.tenant ?? named?.string else { return nil }
         // A process that does not run has neither rows to show nor views to update.
         if ["rows", "views"].contains(request["kind"]?.string) { return processes.running(tenant) }
+        if ReplicaRequest(rawValue: request["kind"]?.string ?? "") != nil { return processes.running(tenant) }
         return try await processes.process(of: tenant)
     }
 
@@ -112,7 +120,7 @@ final class WorkerLinks: Sendable {
         }
         try await parts.servers.prepare(user: record.opening.user, database: record.opening.database)
         // A home that is closing still has its engines.
-        _ = try homes.storage(of: user.tenant)
+        if record.opening.database != ReplicaProtocol.database { _ = try homes.storage(of: user.tenant) }
         try await link.reply()
         guard await http.answer(record, over: link.socket) else { return }
         let output = ByteBuffer()

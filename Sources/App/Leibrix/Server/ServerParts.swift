@@ -121,11 +121,11 @@ final class ServerParts: Sendable {
         self.shards = shards
         // On a worker the default tenant comes and goes with its home like any other. The first parts serve nobody, and keep what all sessions share.
         tenants = TenantService(home, homes == nil ? first : "", datasets, principals, rules, processes, homes, directory) {
-            [metrics] (tenant, database) throws(LeibrixError) in
-            let metrics = tenant.name == first && database == nil ? metrics : MetricsRegistry()
+            [metrics] (tenant, place) throws(LeibrixError) in
+            let metrics = tenant.name == first && place.database == nil ? metrics : MetricsRegistry()
             let parts = try TenantParts(
-                tenant, database: database, configuration, directory, datasets, principals, rules, metrics, quotas,
-                home: home.sql, cluster: homes, shards: shards)
+                tenant, database: place.database, configuration, directory, datasets, principals, rules, metrics,
+                quotas, home: home.sql, cluster: homes, shards: shards, isReplica: place.isReplica)
             if let processes { parts.include { [weak processes] in processes?.rows(of: $0) ?? [] } }
             return parts
         }

@@ -12,6 +12,7 @@ internal import DuckDBKit
 internal import Mirrors
 internal import Platform
 internal import PostgresCatalog
+internal import Replicas
 internal import Session
 internal import Shards
 internal import StreamHost
@@ -30,6 +31,8 @@ final class TenantParts: Sendable {
     private let tails: TailTrimmer?
     /// nil outside a cluster.
     let coordinator: DatabaseCoordinator?
+    /// nil outside a cluster, and in all databases but the first.
+    let replicas: ReplicaService?
     private let catalog: PostgresCatalog
     private let description: CatalogDescription
     private let systemRows: SystemRows
@@ -44,12 +47,12 @@ final class TenantParts: Sendable {
     init(
         _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String, _ datasets: DatasetEngine,
         _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, _ quotas: QuotaSource,
-        home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil
+        home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil, isReplica: Bool = false
     ) throws(LeibrixError) {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
         resultCacheBytesMax = configuration.features.resultCache
-        let storage = try cluster?.storage(of: tenant.name) ?? TenantStorage(folder: Self.folder(of: tenant.name, directory))
+        let storage = try Self.storage(of: tenant.name, directory, cluster, isReplica: isReplica)
         let folder = Self.folder(of: name, in: storage.folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
@@ -70,7 +73,7 @@ final class TenantParts: Sendable {
         shards?.install(into: connection)
         for function in configuration.functions.scalars { try connection.register(function) }
         streams =
-            name != nil
+            name != nil || isReplica
             ? nil
             : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
         mirrors = streams.map { [tables] in
@@ -89,13 +92,15 @@ final class TenantParts: Sendable {
             version: { [weak relations] in (relations?.version ?? 0) &+ principals.version }, snapshot: { description.snapshot() }, live: description.live)
         try catalog.install(into: connection, relations: relations)
         let catalog = catalog
+        let local = LocalState(tenant.name, datasets, relations, tables, streams, principals, coordinator)
+        replicas = name == nil ? cluster.map { ReplicaService(local, $0, role: storage.replicaRole) } : nil
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, coordinator), engine: engine, principals: principals,
+            Self.sql(tenant, name, configuration, coordinator, replicas), engine: engine, principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: Self.relationNumbers(in: catalog), home: home, tenant: isHome ? nil : tenant.name)
         let hasTables: @Sendable () -> Bool = { storage.home?.isClaimed ?? (configuration.gateways == nil) }
-        tails = name != nil ? nil : TailTrimmer(tenant: tenant.name, datasets, tables, sql, isHome: hasTables)
+        tails = streams == nil ? nil : TailTrimmer(tenant: tenant.name, datasets, tables, sql, isHome: hasTables)
         description.completed(by: sql)
         sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
@@ -107,6 +112,13 @@ final class TenantParts: Sendable {
             catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
         }
         try start(tenant, datasets, cluster)
+    }
+
+    private static func storage(of tenant: String, _ directory: String, _ cluster: HomeKeeper?, isReplica: Bool)
+        throws(LeibrixError) -> TenantStorage
+    {
+        guard let cluster else { return TenantStorage(folder: folder(of: tenant, directory)) }
+        return try isReplica ? cluster.replicaStorage(of: tenant, in: directory) : cluster.storage(of: tenant)
     }
 
     private static func relationNumbers(in catalog: PostgresCatalog) -> RelationLookup {
@@ -235,7 +247,8 @@ final class TenantParts: Sendable {
     }
 
     private static func sql(
-        _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ cluster: DatabaseCoordinator?
+        _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ cluster: DatabaseCoordinator?,
+        _ replicas: ReplicaService?
     ) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
@@ -243,6 +256,7 @@ final class TenantParts: Sendable {
         sql.auditDirectory =
             configuration.features.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
         sql.cluster = cluster
+        (sql.replicas, sql.isReplica) = (replicas, replicas != nil && cluster == nil)
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current

@@ -17,7 +17,7 @@ internal import Workspace
 
 final class TenantService: TenantKeeper {
     let servers: TenantServers
-    typealias Make = @Sendable (_ tenant: TenantRecord, _ database: String?) throws(LeibrixError) -> TenantParts
+    typealias Make = @Sendable (_ tenant: TenantRecord, _ place: TenantPlace) throws(LeibrixError) -> TenantParts
 
     /// How long an empty tenant is kept open after its last session, and how often that is looked at.
     private static let idleNanos: UInt64 = 5_000_000_000
@@ -108,7 +108,7 @@ final class TenantService: TenantKeeper {
         if place == TenantPlace(first) { return home }
         let made = try slot(place).open { () throws(LeibrixError) in
             guard let tenant = self.principals.tenant(place.tenant), place.database.map({ tenant.database($0) != nil }) ?? true else { throw Self.gone(place) }
-            let made = try self.make(tenant, place.database)
+            let made = try self.make(tenant, place)
             self.servers.put(made.sql, at: place)
             self.watch()
             return made
@@ -168,7 +168,8 @@ final class TenantService: TenantKeeper {
     var isEmpty: Bool { slots.withLock { Array($0.values) }.allSatisfy { $0.parts == nil } }
 
     private func isIdle(_ parts: TenantParts, _ place: TenantPlace) -> Bool {
-        parts.sql.ownSessionCount == 0 && parts.isEmpty && (place.database != nil || datasets.datasets(tenant: place.tenant).isEmpty)
+        if place.isReplica { return parts.sql.ownSessionCount == 0 && homes?.isReplica(of: place.tenant) != true }
+        return parts.sql.ownSessionCount == 0 && parts.isEmpty && (place.database != nil || datasets.datasets(tenant: place.tenant).isEmpty)
     }
 
     // MARK: What statements change

@@ -186,6 +186,12 @@ extension ClusterView {
         return map.rank(ControlKey.part(tenant), datasets: datasets.isEmpty ? names[tenant].map { Array($0.keys) } : datasets)
     }
 
+    /// Who may answer in the place of `anchor`. Without `datasets`, all that have any of the tenant's.
+    public func replicas(of anchor: String, tenant: String, datasets: [String]) -> [WorkerReport] {
+        let wanted = datasets.isEmpty ? Array((names[tenant] ?? [:]).keys) : datasets
+        return map.replicas(of: anchor, datasets: wanted, needsAll: !datasets.isEmpty)
+    }
+
     /// Tenants of which a worker is to hold anything.
     public func tenants(at worker: String) -> [String] {
         let placed = assignments.filter { $0.value.contains(worker) }.keys.map { ClusterKeys.name($0.prefix { $0 != "/" }) }

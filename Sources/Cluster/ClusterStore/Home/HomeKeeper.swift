@@ -196,7 +196,8 @@ public final class HomeKeeper: Sendable {
     }
 
     /// Sends a request to these workers at once. Returns the answers that came in time, by worker. Blocks.
-    public func ask(_ workers: [WorkerReport], _ request: JSON) -> [String: JSON] {
+    public func ask(_ workers: [WorkerReport], _ request: JSON, withinMS: Int? = nil) -> [String: JSON] {
+        let endMS = withinMS.map { Int(Clock.system.monotonicNanos() / 1_000_000) + $0 }
         final class Answers: Sendable { let byWorker = Lock<[String: JSON]>([:]) }
         let answers = Answers()
         let questions = workers.map { worker in
@@ -211,7 +212,9 @@ public final class HomeKeeper: Sendable {
             }
             return done
         }
-        for done in questions { done.wait() }
+        for done in questions {
+            _ = done.wait(milliseconds: endMS.map { max(1, $0 - Int(Clock.system.monotonicNanos() / 1_000_000)) })
+        }
         return answers.byWorker.withLock { $0 }
     }
 

@@ -48,6 +48,11 @@ extension GatewayConnection {
             let type = worker.input[end]
             switch Unicode.Scalar(type) {
             case "1", "3", "C", "I", "s": progress.completed += 1
+            case "S" where worker.takeDigest(at: end, length):
+                output.append(first: end, of: worker.input)
+                worker.input.consume(end + length)
+                end = 0
+                continue
             case "E":
                 let error = WorkerError.read(worker.input, length, at: end)
                 if WorkerError.isFatal(worker.input, length, at: end) {

@@ -19,7 +19,7 @@ extension GatewayConnection {
         let token = try await logIn(name, view, deadline)
         socket.markBusy()
         guard let user = view.users[token?.user ?? name] else { throw Self.refused(name) }
-        tenant = user.tenant
+        (self.user, tenant) = (user.name, user.tenant)
         secret = view.secret ?? ""
         directory.loggedIn(key, as: user.name)
         if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
@@ -33,7 +33,7 @@ extension GatewayConnection {
     func admit(_ opening: SessionOpening) async throws(LeibrixError) -> Bool {
         let view = directory.view
         guard let user = view.users[opening.user] else { throw Self.refused(opening.user) }
-        (tenant, secret) = (user.tenant, view.secret ?? "")
+        (self.user, tenant, secret) = (user.name, user.tenant, view.secret ?? "")
         directory.loggedIn(key, as: user.name)
         if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
         let named =

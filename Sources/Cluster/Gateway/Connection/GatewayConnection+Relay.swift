@@ -8,8 +8,9 @@ extension GatewayConnection {
     /// Until the client leaves or the gateway stops.
     func relay() async throws(LeibrixError) {
         while let exchange = try await collect() {
-            defer { trace.end(worker: worker?.name) }
-            try await serve(exchange)
+            var servedBy: String?
+            defer { trace.end(worker: servedBy ?? worker?.name) }
+            servedBy = try await balance(exchange)
         }
     }
 
@@ -70,7 +71,7 @@ extension GatewayConnection {
     }
 
     /// Has a worker answer an exchange, and another one where that is lost and nothing can be done twice.
-    private func serve(_ exchange: Exchange) async throws(LeibrixError) {
+    func serve(_ exchange: Exchange) async throws(LeibrixError) {
         try directory.checkUser(key)
         let owed = turn
         let deadline = socket.loop.nowNanos &+ configuration.waitNanos
@@ -90,6 +91,10 @@ extension GatewayConnection {
                     progress.isFinal = true
                     throw refusal
                 }
+                // In a block the unnamed statement may have been parsed at a replica.
+                if owed.status == .active, owed.isSynced, made.isOpen, exchange.needs.contains("") || !owed.awaitsReady {
+                    for messages in journal.statements([""], for: &made.applied) { _ = try await made.run(messages) }
+                }
                 try await run(exchange, made, &progress)
             } catch {
                 lose()
@@ -103,8 +108,7 @@ extension GatewayConnection {
                     throw dismissal?.error ?? Self.lost("the session's worker was lost", hint: "Connect again.", isDone: mayBeDone)
                 }
                 guard repeats == .freely || (repeats == .readOnly && !binds), !progress.isSeen, socket.loop.nowNanos < deadline else {
-                    return try await give(
-                        up: repeats == .freely ? Self.lost("the worker that ran the statement was lost", hint: "Run it again.", isDone: false) : Self.unknown)
+                    return try await give(up: repeats == .freely ? Self.interrupted : Self.unknown)
                 }
                 if repeats == .readOnly { (isGuarded, parked) = (true, []) }
                 directory.retries.add()
@@ -138,6 +142,7 @@ extension GatewayConnection {
         return !best.isEmpty && !best.contains { $0.name == worker?.name } && candidates(names).first?.name != worker?.name
     }
 
+    static let interrupted = lost("the worker that ran the statement was lost", hint: "Run it again.", isDone: false)
     static let unknown = lost("the worker that ran the statement was lost", hint: "Look whether it was before you run it again.", isDone: true)
 
     private static func lost(_ message: String, hint: String, isDone: Bool) -> LeibrixError {

@@ -67,6 +67,7 @@ extension GatewayConnection {
         socket.whenPeerCloses { [weak self, peer = next.socket] in
             self?.isGone = true
             peer.close()
+            for replica in self?.replicas.connections ?? [] { replica.worker.socket.close() }
         }
         return next
     }

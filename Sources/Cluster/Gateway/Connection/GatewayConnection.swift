@@ -21,6 +21,7 @@ final class GatewayConnection {
     var worker: WorkerConnection?
     /// Sessions at other workers, for the next statement that belongs there.
     var parked: [WorkerConnection] = []
+    var replicas = ClientReplicas()
     /// A worker that has sent the session away, with what it said.
     var dismissal: (worker: String, term: Int64?, error: LeibrixError)?
     /// Which of several equal workers is this client's.
@@ -29,6 +30,7 @@ final class GatewayConnection {
     var journal = SessionJournal()
     /// What every worker is told of the session first.
     var startup: [UInt8] = []
+    var user = ""
     var tenant = ""
     /// Of the cluster that authenticated the client. Workers of any other refuse it.
     var secret = ""
@@ -60,6 +62,7 @@ final class GatewayConnection {
         }
         lose()
         parked = []
+        replicas = ClientReplicas()
         if isCounted { ledger.release(tenant) }
     }
 

@@ -19,7 +19,11 @@ final class WorkerConnection {
     var applied = SessionJournal.Applied()
     /// Of the tenant's home, when the session came here or made it.
     var term: Int64?
+    /// As the worker last reported it. Empty while the session's queries must not go to a replica.
+    private(set) var sessionDigest = ""
     private var hasLeft = false
+
+    private static let digestName: [UInt8] = Array(ReplicaProtocol.sessionDigest.utf8) + [0]
 
     /// Throws what the worker says against the session, and `io` when it cannot be reached or takes too long.
     init(
@@ -51,8 +55,35 @@ final class WorkerConnection {
             let length = try await message()
             defer { input.consume(length) }
             if input[0] == UInt8(ascii: "E") { error = WorkerError.read(input, length) }
+            if input[0] == UInt8(ascii: "S") { _ = takeDigest(at: 0, length) }
             if input[0] == UInt8(ascii: "Z") { return error }
         }
+    }
+
+    /// The messages that describe a prepared statement's parameters and columns; nil after an error.
+    func describe(_ statement: String) async throws(LeibrixError) -> [UInt8]? {
+        output.append(bytes: Exchange.message("D", Array("S\(statement)\0".utf8)) + Exchange.message("S"))
+        try await socket.flush(output)
+        var description: [UInt8]? = []
+        while true {
+            let length = try await message()
+            defer { input.consume(length) }
+            switch Unicode.Scalar(input[0]) {
+            case "t", "T", "n": description? += input.bytes(at: 0, count: length)
+            case "E": description = nil
+            case "S": _ = takeDigest(at: 0, length)
+            case "Z": return description
+            default: break
+            }
+        }
+    }
+
+    /// Whether the ParameterStatus that begins there is the session's digest, which is not for the client.
+    func takeDigest(at start: Int, _ length: Int) -> Bool {
+        let body = input.bytes(at: start + 5, count: length - 5)
+        guard body.starts(with: Self.digestName) else { return false }
+        sessionDigest = String(decoding: body.dropFirst(Self.digestName.count).dropLast(), as: UTF8.self)
+        return true
     }
 
     /// The length of the message that begins there, if all of it has come.
@@ -90,6 +121,7 @@ final class WorkerConnection {
                 key = CancelKey(processID: input.integer(at: 5, as: Int32.self), secret: input.integer(at: 9, as: Int32.self))
             case UInt8(ascii: "R") where length >= 9: try await prove(&scram, length)
             case UInt8(ascii: "Z"): return
+            case UInt8(ascii: "S") where takeDigest(at: 0, length): break
             default: greeting += input.bytes(at: 0, count: length)
             }
         }

@@ -16,6 +16,7 @@ struct RequestRouter: RequestForwarder {
     private struct Progress {
         var mayHaveRun = false
         var isSeen = false
+        var isAtReplica = false
     }
 
     func authentication(user: String, isLoopback: Bool) throws(LeibrixError) -> Authentication {
@@ -33,9 +34,14 @@ struct RequestRouter: RequestForwarder {
         defer { directory.remove(key) }
         let words = sql.flatMap { StatementWords.read(Array($0.utf8)).first } ?? StatementWords()
         let (deadline, turn) = (client.loop.nowNanos &+ configuration.waitNanos, directory.nextTurn())
+        var ticket: ReplicaRouter.Ticket?
+        defer { if let ticket { directory.replicas.finish(ticket) } }
+        if let isWhole = await balance(request, words, opening, tenant, client, key, &ticket) { return isWhole }
         var reason: LeibrixError?
         repeat {
-            for worker in directory.route(tenant, words.names).workers(turn: turn).prefix(GatewayLimits.triesMax) where client.isOpen {
+            let all = directory.route(tenant, words.names).workers(turn: turn)
+            let workers = all.filter { $0.name == ticket?.worker } + all.filter { $0.name != ticket?.worker }
+            for worker in workers.prefix(GatewayLimits.triesMax) where client.isOpen {
                 // The login was checked against another cluster's users.
                 guard directory.view.secret == view.secret else { throw GatewayConnection.refused(opening.user) }
                 var progress = Progress()
@@ -53,6 +59,53 @@ struct RequestRouter: RequestForwarder {
             await client.loop.sleep(nanos: GatewayLimits.pauseNanos)
         } while client.isOpen && client.loop.nowNanos < deadline
         throw directory.unreachable(tenant, reason)
+    }
+
+    /// Finds the least busy worker for a query. If that is a replica of the tenant's home and answers, returns whether
+    /// the answer was whole. Otherwise nil, and `ticket` names the worker to ask, if one was chosen.
+    private func balance(
+        _ request: [UInt8], _ words: StatementWords, _ opening: SessionOpening, _ tenant: String, _ client: Socket,
+        _ key: CancelKey, _ ticket: inout ReplicaRouter.Ticket?
+    ) async -> Bool? {
+        guard words.mayReadDatasets else { return nil }
+        let router = directory.replicas
+        let shape = ReplicaRouter.Shape(user: opening.user, words: words.names, isInBlock: false)
+        guard let home = directory.home(of: tenant) else {
+            let route = directory.route(tenant, words.names)
+            let best = route.best.filter { !route.shunned.contains($0.name) }
+            guard best.count > 1 else { return nil }
+            ticket = router.start(shape, anchor: best[0].name, replicas: Array(best.dropFirst()), prefersAnchor: false)
+            return nil
+        }
+        guard let (replicas, _) = directory.replicas(tenant, words.names, anchor: home) else { return nil }
+        let chosen = router.start(shape, anchor: home, replicas: replicas, prefersAnchor: false)
+        guard let replica = replicas.first(where: { $0.name == chosen.worker }) else {
+            ticket = chosen
+            return nil
+        }
+        var (opening, progress) = (opening, Progress(isAtReplica: true))
+        opening.database = ReplicaProtocol.database
+        opening.settings.append((ReplicaProtocol.anchorSetting, home))
+        var isWhole = true
+        do throws(LeibrixError) { try await relay(request, opening, client, key, replica, &progress) } catch {
+            if error.code == .io, client.isOpen { directory.shun(replica.name) }
+            guard progress.isSeen else {
+                router.refused(chosen, shape, ReplicaRefusal(rawValue: error.sqlState) ?? .notCurrent)
+                return nil
+            }
+            isWhole = false
+        }
+        router.finish(chosen)
+        router.statements.add()
+        return isWhole
+    }
+
+    /// A replica answers with 503 when it refuses, and when it is stopping.
+    private static func refusal(in response: ByteBuffer) -> ReplicaRefusal? {
+        let status = Array("HTTP/1.1 503".utf8)
+        guard response.count >= status.count, response.bytes(at: 0, count: status.count) == status else { return nil }
+        let text = response.bytes(at: 0, count: response.count)
+        return ReplicaRefusal.allCases.first { text.contains(Array("\"\($0.rawValue)\"".utf8)) } ?? .notCurrent
     }
 
     private func relay(
@@ -86,6 +139,9 @@ struct RequestRouter: RequestForwarder {
             let count = buffer.count - end.count
             let isWhole = count >= 0 && buffer.bytes(at: count, count: end.count) == end
             guard isWhole || count > (progress.isSeen ? 0 : GatewayLimits.readBytes) else { continue }
+            if progress.isAtReplica, !progress.isSeen, let refusal = Self.refusal(in: buffer) {
+                throw refusal.error("it refused the request")
+            }
             progress.isSeen = true
             output.append(first: count, of: buffer)
             buffer.consume(count)

@@ -30,13 +30,23 @@ struct Exchange: Sendable {
     private(set) var portals: [String: Statement]
     private(set) var runs: [StatementWords] = []
     private(set) var isSimple = false
+    /// An Execute may leave its portal open.
+    private(set) var limitsRows = false
     private var parsed: [String: Statement] = [:]
+    /// Of the first messages. One that names a portal, or gives a statement a name, is noted as 0.
+    private var types: [UInt8] = []
+
+    /// The sequences in which drivers describe or run one statement.
+    private static let loneQueries: Set<[UInt8]> = Set(
+        ["Q", "PS", "PDS", "BES", "BDES", "DBES", "PBES", "PBDES", "PDBES", "PDBDES"].map { Array($0.utf8) })
 
     init(_ journal: SessionJournal) { portals = journal.portals }
 
     static func message(_ type: Unicode.Scalar, _ body: [UInt8] = []) -> [UInt8] {
         [UInt8(ascii: type)] + (0..<4).map { UInt8(truncatingIfNeeded: (body.count + 4) >> (24 - $0 * 8)) } + body
     }
+
+    static func query(_ sql: String) -> [UInt8] { message("Q", Array(sql.utf8) + [0]) }
 
     /// One whole message. What is malformed is left for the worker to refuse.
     mutating func add(_ message: [UInt8], _ journal: SessionJournal) {
@@ -48,6 +58,9 @@ struct Exchange: Sendable {
             return field
         }
         func name() -> String { String(decoding: field(), as: UTF8.self) }
+        let isNamed = "PBE".utf8.contains(message[0]) && rest.first != 0
+        let describesOtherPortal = message[0] == UInt8(ascii: "D") && rest.first == UInt8(ascii: "P") && rest.count > 2
+        if types.count < 8 { types.append(isNamed || describesOtherPortal ? 0 : message[0]) }
         switch Unicode.Scalar(message[0]) {
         case "Q":
             isSimple = true
@@ -64,7 +77,9 @@ struct Exchange: Sendable {
         case "B":
             let (portal, statement) = (name(), use(name(), journal))
             portals[portal] = Statement(words: statement.words, messages: statement.words.text.isEmpty ? [] : Self.unnamed(statement, bound: rest))
-        case "E": run(portals[name()] ?? Statement(), journal)
+        case "E":
+            run(portals[name()] ?? Statement(), journal)
+            limitsRows = limitsRows || rest.contains { $0 != 0 }
         case "D": if rest.popFirst() == UInt8(ascii: "S") { use(name(), journal) }
         case "C": steps.append(.close(rest.popFirst() == UInt8(ascii: "S") ? name() : nil))
         case "F": runs.append(StatementWords())
@@ -98,6 +113,14 @@ struct Exchange: Sendable {
         runs.append(statement.words)
         steps.append(.run(statement))
     }
+
+    /// Its only statement, if it ends with ReadyForQuery and leaves nothing but the unnamed statement.
+    var loneQuery: StatementWords? {
+        runs.count <= 1 && Self.loneQueries.contains(types) ? runs.first ?? parsed[""]?.words : nil
+    }
+
+    /// A subscription only waits.
+    var loadsWorker: Bool { runs.contains { $0.kind == .read || $0.kind == .write } && !names.contains("subscribe") }
 
     /// The statements that follow will have to run at the same worker.
     var binds: Bool { runs.contains { $0.pins || $0.kind == .begin || $0.kind == .listen } }

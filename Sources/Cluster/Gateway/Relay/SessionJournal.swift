@@ -1,5 +1,6 @@
 // What a session needs to be the same on another worker: its committed settings and its prepared statements, each as messages that make it and do
 // nothing else. A worker is sent a prepared statement when it is first used there, for it may lack the datasets of the others.
+internal import Base
 
 struct SessionJournal: Sendable {
     /// How much of the journal a worker's session has.
@@ -7,6 +8,8 @@ struct SessionJournal: Sendable {
         fileprivate var settings = 0
         fileprivate var statements: [String: Int] = [:]
         fileprivate var removals: Int?
+
+        mutating func forget(_ statement: String) { statements[statement] = nil }
     }
 
     /// How the worker answered an exchange.
@@ -26,6 +29,8 @@ struct SessionJournal: Sendable {
     private var statements: [String: (number: Int, statement: Exchange.Statement)] = [:]
     private var bytes = 0
     private var removals = 0
+    /// `removals` after the last DISCARD ALL.
+    private var discardedAt = 0
     private(set) var portals: [String: Exchange.Statement] = [:]
     private(set) var isMovable = true
     private(set) var isListening = false
@@ -34,6 +39,25 @@ struct SessionJournal: Sendable {
 
     /// False for a worker's session that has something that the client has since removed.
     func admits(_ applied: Applied) -> Bool { applied.removals ?? removals == removals }
+
+    func isPrepared(_ name: String, in applied: Applied) -> Bool {
+        statements[name].map { $0.number == applied.statements[name] } ?? false
+    }
+
+    static func deallocation(of name: String) -> [UInt8] { Exchange.query("DEALLOCATE \(sqlIdentifier(name))") }
+
+    /// Messages that remove from a worker's session what the client has removed since.
+    func removals(for applied: inout Applied) -> [[UInt8]] {
+        guard let known = applied.removals, known != removals else { return [] }
+        defer { (applied.removals, applied.statements[""]) = (removals, nil) }
+        guard known >= discardedAt else {
+            applied = Applied()
+            return [Exchange.query("DISCARD ALL")]
+        }
+        let gone = applied.statements.keys.filter { !$0.isEmpty && !isPrepared($0, in: applied) }.sorted()
+        for name in gone { applied.forget(name) }
+        return gone.map(Self.deallocation)
+    }
 
     /// Settings that a worker lacks, in order.
     func settings(for applied: inout Applied) -> [[UInt8]] {
@@ -82,7 +106,7 @@ struct SessionJournal: Sendable {
         case .discardAll:
             let removals = removals + 1
             (self, applied) = (SessionJournal(), Applied())
-            self.removals = removals
+            (self.removals, discardedAt) = (removals, removals)
         case .commit: endTransaction()
         case .rollback:
             isAborted = true

@@ -84,6 +84,12 @@ struct Turn: Sendable, Equatable {
         isInPipeline = !isSynced && (isInPipeline || hasRun || isSkipping)
     }
 
+    /// A replica has answered up to a Sync, and the session's own worker is in this status.
+    mutating func answeredElsewhere(_ status: Status) {
+        self = Turn()
+        self.status = status
+    }
+
     /// Of a COPY that Execute began: the worker has ignored the Sync behind that, and owes the COPY's end.
     mutating func copyEnded() { (readies, answers) = (0, 1) }
 

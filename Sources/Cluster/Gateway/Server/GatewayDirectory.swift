@@ -14,6 +14,8 @@ final class GatewayDirectory: Sendable {
         var worker: Socket?
         var workerName = ""
         var workerKey: CancelKey?
+        /// Where the client's statement runs instead, at the moment.
+        var replica: (name: String, socket: Socket, key: CancelKey?)?
         var user: String?
         /// The user was dropped; one of the same name may have been made since.
         var isRevoked = false
@@ -25,6 +27,8 @@ final class GatewayDirectory: Sendable {
         var turn = 0
         /// By tenant and datasets.
         var routes: [[String]: Route] = [:]
+        /// By tenant, anchor and datasets.
+        var replicas: [[String]: [WorkerReport]] = [:]
         var shunnedUntilNanos: [String: UInt64] = [:]
         var isDraining = false
     }
@@ -33,8 +37,10 @@ final class GatewayDirectory: Sendable {
     let metrics = MetricsRegistry()
     let retries: Counter
     let refusals: Counter
+    let replicas: ReplicaRouter
 
     init() {
+        replicas = ReplicaRouter(metrics)
         retries = metrics.counter("leibrix_gateway_retries_total", "Statements sent to another worker after a failure.")
         refusals = metrics.counter("leibrix_gateway_refusals_total", "Logins refused by a tenant's connection limit.")
     }
@@ -50,10 +56,11 @@ final class GatewayDirectory: Sendable {
                     state.entries[key]?.isRevoked = true
                 }
             }
-            state.routes = [:]
+            (state.routes, state.replicas) = ([:], [:])
             let workers = state.view.map.workers
             let lost = state.entries.values.filter { $0.worker != nil && workers[$0.workerName] == nil }.compactMap(\.worker)
-            return (lost, !wasSilent && state.view.silentSinceMS != nil)
+            let replicas = state.entries.values.compactMap(\.replica).filter { workers[$0.name] == nil }.map(\.socket)
+            return (lost + replicas, !wasSilent && state.view.silentSinceMS != nil)
         }
         for socket in lost { socket.abort() }
         if silent, case .silent(_, let reason) = news { Log.warning("gateway.store-away", .text("reason", reason)) }
@@ -92,6 +99,23 @@ final class GatewayDirectory: Sendable {
     private static func route(_ tenant: String, _ datasets: [String], _ view: ClusterView) -> Route {
         let (best, others) = view.rank(tenant, datasets: datasets)
         return Route(best: best, others: Array(others.prefix(GatewayLimits.triesMax)), isWider: best.count > view.rank(tenant, datasets: []).best.count)
+    }
+
+    /// The workers that may answer a query with these words in the place of `anchor`; nil if there are none.
+    func replicas(_ tenant: String, _ words: Set<String>, anchor: String) -> ([WorkerReport], hasHome: Bool)? {
+        let now = Clock.system.monotonicNanos()
+        return state.withLock { state in
+            let (home, named) = (state.view.home(of: tenant), state.view.datasets(of: tenant, among: words))
+            // A query that names no dataset may read one through a view, which is unlikely beside a system table.
+            guard home ?? anchor == anchor,
+                !named.isEmpty || !words.contains(where: { $0 == "leibrix" || $0.hasPrefix("pg_") })
+            else { return nil }
+            let key = [tenant, anchor] + named
+            let all = state.replicas[key] ?? state.view.replicas(of: anchor, tenant: tenant, datasets: named)
+            if state.replicas.count < GatewayLimits.routesMax { state.replicas[key] = all }
+            let reachable = all.filter { state.shunnedUntilNanos[$0.name] ?? 0 <= now }
+            return reachable.isEmpty ? nil : (reachable, home != nil)
+        }
     }
 
     func home(of tenant: String) -> String? { state.withLock { $0.view.home(of: tenant) } }
@@ -168,10 +192,21 @@ final class GatewayDirectory: Sendable {
         _ = old
     }
 
+    /// nil: the client's own worker again.
+    func use(_ replica: WorkerConnection?, for key: CancelKey) {
+        let place = replica.map { (name: $0.name, socket: $0.socket, key: $0.key) }
+        _ = state.withLock { state -> Socket? in
+            defer { state.entries[key]?.replica = place }
+            return state.entries[key]?.replica?.socket
+        }
+    }
+
     /// Where a client's statement runs.
     func place(_ key: CancelKey) -> (worker: WorkerReport, key: CancelKey)? {
         state.withLock { state in
-            guard let entry = state.entries[key], let workerKey = entry.workerKey, let worker = state.view.map.workers[entry.workerName] else { return nil }
+            guard let entry = state.entries[key], let workerKey = entry.replica?.key ?? entry.workerKey,
+                let worker = state.view.map.workers[entry.replica?.name ?? entry.workerName]
+            else { return nil }
             return (worker, workerKey)
         }
     }

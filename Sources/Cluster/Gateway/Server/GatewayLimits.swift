@@ -18,6 +18,13 @@ enum GatewayLimits {
     static let newsNanos: UInt64 = 50_000_000
     /// Idle sessions that one client has at other workers.
     static let parkedMax = 2
+    /// Replicas that one client's queries are spread over, beside its own worker.
+    static let replicasMax: Int = 3
+    /// Without a home, a session that ends after so few queries is not worth a login at a second worker.
+    static let queriesBeforeReplicas: Int = 4
+    /// How long a replica gets no query of a shape that needs the session's worker, and of one that found it behind.
+    static let refusalNanos: UInt64 = 5_000_000_000
+    static let notCurrentNanos: UInt64 = 100_000_000
     /// A session with more bytes of settings and prepared statements, or more distinct settings, stays at its worker.
     static let journalBytes = 1 << 20
     static let settingsMax = 256

@@ -43,9 +43,9 @@ final class RollupMaintenance: @unchecked Sendable {
             distrustPartials(of: status, accelerator)
         }
         let demands = takeDemands(at: accelerator.now)
-        guard !rollups.isEmpty || (demands ?? []).reduce(0, { $0 + $1.heat }) >= AccelerationLimits.heatToBuild else {
-            return
-        }
+        let suggested = takeSuggestions()
+        let heat = (demands ?? []).reduce(0) { $0 + $1.heat }
+        guard !rollups.isEmpty || !suggested.isEmpty || heat >= AccelerationLimits.heatToBuild else { return }
         let builder = try makeBuilder(snapshot, accelerator)
         for check in checks where (try? check.agrees(builder)) == false {
             // Before, for whoever sees the quarantine; after, for results that the rollup gave meanwhile.
@@ -59,6 +59,27 @@ final class RollupMaintenance: @unchecked Sendable {
             if rollup.isUsable ? hasChanged : rollup.state == .failed && retries { build(index, builder) }
         }
         if let demands { advise(demands, builder) }
+        adopt(suggested, builder)
+    }
+
+    private func takeSuggestions() -> [RollupDefinition] {
+        dataset.state.withLock { exchange(&$0.suggested, with: []) }.sorted { $0.digest < $1.digest }
+    }
+
+    /// Each gets the heat that a rollup is built for, so it competes with this worker's own choices from then on.
+    private func adopt(_ suggested: [RollupDefinition], _ builder: RollupBuilder) {
+        for definition in suggested {
+            let (need, heat) = (RollupNeed(definition: definition), AccelerationLimits.heatToBuild)
+            let hasRoom = dataset.state.withLock { state in
+                if state.demands[need]?.heat ?? 0 < heat { state.demands[need] = Demand(need: need, heat: heat, scans: heat) }
+                return state.rollupBytes(declared: false) < state.budget
+            }
+            guard hasRoom, !rollups.contains(where: { $0.definition == definition }),
+                rollups.count(where: { !$0.isDeclared && $0.isUsable }) < AccelerationLimits.automaticRollupsMax
+            else { continue }
+            rollups.append(Rollup(definition))
+            build(rollups.count - 1, builder)
+        }
     }
 
     private func makeBuilder(_ snapshot: RelationSnapshot, _ accelerator: Accelerator) throws(LeibrixError)

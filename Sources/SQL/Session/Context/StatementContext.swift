@@ -41,6 +41,7 @@ struct StatementContext: Sendable {
     var searchSchemas: [String] { session.searchSchemas }
     var transaction: TransactionState { session.transaction }
     var isReadOnly: Bool { session.isReadOnly }
+    var isAtReplica: Bool { session.replica != nil }
     var tableCatalog: TableCatalog { session.tableCatalog }
     var planVersion: PlanVersion { session.planVersion }
     var readsFewRows: Bool { session.readsFewRows }

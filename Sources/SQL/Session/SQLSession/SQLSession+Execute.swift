@@ -16,6 +16,11 @@ extension SQLSession {
             try requireValues(statement, parameters)
             // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
             tables?.renewDefinitions()
+            if let replica {
+                return later(statement.text.sql) { [self] () async throws(LeibrixError) in
+                    try await replica.run(statement, parameters, in: self)
+                }
+            }
             guard let plan = try validPlan(statement) else {
                 return later(statement.text.sql) { [self] () async throws(LeibrixError) in
                     try await run(try await renewedPlan(statement), parameters)

@@ -11,6 +11,13 @@ extension SQLSession {
         _ statement: StatementText, parameterTypes: [DataType?]
     ) async throws(LeibrixError) -> PreparedStatement {
         status.withLock { $0.isBusy = true }
+        if let replica { return try await replica.prepare(statement, parameterTypes, in: self) }
+        return try await prepareHere(statement, parameterTypes)
+    }
+
+    func prepareHere(_ statement: StatementText, _ parameterTypes: [DataType?]) async throws(LeibrixError)
+        -> PreparedStatement
+    {
         let recent = parameterTypes.isEmpty && !transaction.isFailed && work.definitions == 0 ? recentQuery : nil
         let (settings, relations) = (derived, server.relationVersion)
         if let known = recent?.statement(statement, settings, relations: relations) {

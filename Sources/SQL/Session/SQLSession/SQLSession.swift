@@ -5,6 +5,7 @@ public import Base
 internal import Catalog
 public import Columnar
 internal import ControlStore
+internal import Coordination
 internal import Platform
 internal import SQLSyntax
 internal import StreamHost
@@ -53,6 +54,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// The execution on the held executor that may still be reading.
     var openOnHeld: SQLExecution?
     var recentQuery: RecentQuery?
+    /// Set if it answers for a session at another worker.
+    let replica: ReplicaSession?
     let status = Lock(Status())
 
     struct Status: Sendable {
@@ -73,9 +76,13 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         var isTerminated = false
         /// Nobody waits for answers any more.
         var isAbandoned = false
+        /// What its gateway was last told.
+        var reportedDigest = ""
     }
 
     init(server: SQLServer, opening: SessionOpening, user: UserRecord, key: CancelKey) throws(LeibrixError) {
+        var opening = opening
+        replica = try ReplicaSession(&opening, server, user)
         self.server = server
         (login, self.user) = (user, user)
         cancelKey = key
@@ -97,7 +104,12 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         if let token { settings.setClaims(token.claims) }
         // A setting that was right once stops nobody from connecting.
         for (name, value) in user.settings { try? settings.start(name, value) }
-        for (name, value) in opening.settings { try settings.start(name.lowercased(), value) }
+        do throws(LeibrixError) {
+            for (name, value) in opening.settings { try settings.start(name.lowercased(), value) }
+        } catch {
+            // It may not have heard of a role yet.
+            throw replica == nil ? error : ReplicaRefusal.notCurrent.error(error.message)
+        }
         followRole()
         noteState("idle")
     }
@@ -106,7 +118,9 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     public var transactionStatus: TransactionStatus { transaction.status }
 
-    public func takeParameterStatus() -> [(name: String, value: String)] { settings.takeReported() }
+    public func takeParameterStatus() -> [(name: String, value: String)] {
+        settings.takeReported() + takeSessionDigest()
+    }
 
     public var idleTimeoutMS: (session: Int, inTransaction: Int) {
         let derived = derived
@@ -149,6 +163,10 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     public func namedStatement(_ name: String) -> PreparedStatement? { statements.named[name] }
 
     public func endImplicitTransaction(failed: Bool) -> Step<Void> {
+        endingOutdatedLeases(after: endRoundTrip(failed: failed))
+    }
+
+    private func endRoundTrip(failed: Bool) -> Step<Void> {
         notBusy()
         if failed { transaction.fail() }
         if transaction.isBlock { return .done }

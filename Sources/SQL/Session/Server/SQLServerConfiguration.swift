@@ -28,6 +28,10 @@ public struct SQLServerConfiguration: Sendable {
     public var gateways: ScramVerifier?
     /// nil outside a cluster.
     public var cluster: (any ClusterCoordinator)?
+    /// Only in a tenant's first database on a worker.
+    public var replicas: (any ReplicaCoordinator)?
+    /// It serves nothing but queries for the tenant's home, which is at another worker.
+    public var isReplica = false
 
     public init() {}
 

@@ -3,14 +3,18 @@
 public import Base
 public import Catalog
 internal import ControlStore
+internal import Coordination
 internal import Platform
 
 /// A tenant's database: nil is its first.
 public struct TenantPlace: Hashable, Sendable {
     public let tenant: String
     public let database: String?
+    /// On a worker: the engines that answer queries for the first database while its home is at another worker.
+    public let isReplica: Bool
 
-    public init(_ tenant: String, database: String? = nil) {
+    public init(_ tenant: String, database: String? = nil, isReplica: Bool = false) {
+        self.isReplica = isReplica
         self.tenant = tenant
         self.database = database
     }
@@ -55,7 +59,8 @@ public final class TenantServers: DoorService {
     private func place(_ user: String, _ database: String) -> TenantPlace? {
         guard let user = home.principals.user(user) else { return nil }
         let isOwn = home.principals.tenant(user.tenant)?.database(database) != nil
-        return TenantPlace(user.tenant, database: isOwn ? database : nil)
+        let isReplica = !isOwn && clientsAreGateways && database == ReplicaProtocol.database
+        return TenantPlace(user.tenant, database: isOwn ? database : nil, isReplica: isReplica)
     }
 
     /// What serves a place now; nil where it has to be opened.
@@ -85,6 +90,8 @@ public final class TenantServers: DoorService {
     /// Blocks when `prepare` has not been called.
     public func openSession(_ opening: SessionOpening) throws(LeibrixError) -> SQLSession {
         guard let place = place(opening.user, opening.database) else { return try home.openSession(opening) }
+        var opening = opening
+        if place.isReplica { opening.database = "" }
         while true {
             let server: SQLServer
             if let known = known(place) {

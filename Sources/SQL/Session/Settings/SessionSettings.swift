@@ -4,7 +4,9 @@
 // A transaction remembers the layer of SET as it was; rolling back, also to a savepoint, puts it back. Committing drops
 // the local layer only.
 internal import Base
+internal import Catalog
 internal import DuckDBKit
+internal import Reactor
 internal import SQLSyntax
 
 struct SessionSettings: Sendable {
@@ -15,6 +17,7 @@ struct SessionSettings: Sendable {
     /// What SET ROLE has named.
     private(set) var role: String?
     private(set) var derived: DerivedSettings?
+    private var knownDigest: String?
     /// The layers when the transaction began.
     private var atBegin: Layers?
     /// Names of reported settings whose value may have changed.
@@ -52,7 +55,7 @@ struct SessionSettings: Sendable {
     }
 
     private mutating func valuesChanged() {
-        derived = nil
+        forgetDerived()
         role = (layers.local["role"] ?? layers.session["role"] ?? started["role"]).flatMap { $0 == "none" ? nil : $0 }
     }
 
@@ -70,7 +73,27 @@ struct SessionSettings: Sendable {
         return made
     }
 
-    mutating func forgetDerived() { derived = nil }
+    mutating func forgetDerived() { (derived, knownDigest) = (nil, nil) }
+
+    /// What BEGIN sets.
+    static let ofTransaction: Set<String> = ["transaction_isolation", "transaction_read_only", "transaction_deferrable"]
+
+    /// Equal in two sessions whose queries mean the same. Empty if they must all run here: an idle timeout would end a
+    /// session that is busy at a replica.
+    mutating func digest(user: UserRecord, login: UserRecord) -> String {
+        if let knownDigest { return knownDigest }
+        let timeouts = ["idle_session_timeout", "idle_in_transaction_session_timeout"]
+        var digest = ""
+        if isOn("replica_reads"), timeouts.allSatisfy({ integer($0) == 0 }) {
+            let names = Set(started.keys).union(layers.session.keys).union(layers.local.keys)
+            let changed = names.subtracting(Self.ofTransaction).filter { value($0) != defaults.values[$0] }.sorted()
+            let users: JSON = [.string(user.name), .bool(user.isAdministrator), .bool(login.isAdministrator)]
+            let all = JSON.array([users] + changed.map { [.string($0), .optional(value($0))] })
+            digest = Base64.encode(Digest.sha256(Array(all.text().utf8)))
+        }
+        knownDigest = digest
+        return digest
+    }
 
     func isOn(_ name: String) -> Bool { value(name) == "on" }
 

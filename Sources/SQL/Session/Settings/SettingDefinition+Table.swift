@@ -69,6 +69,9 @@ extension SettingDefinition {
         .init(
             "acceleration", .boolean, "on", "Statements",
             "Whether the result cache, partial aggregates and rollups may answer."),
+        .init(
+            "replica_reads", .boolean, "on", "Statements",
+            "Whether queries on datasets may run at another worker of a cluster than the session's."),
         .init("transform_null_equals", .choice(["off"]), "off", "Statements", "x = NULL is NULL."),
     ]
 

@@ -1,0 +1,37 @@
+internal import Base
+internal import ClusterStore
+internal import Platform
+internal import Replicas
+internal import Session
+
+/// Answers what anchors and replicas ask each other over links.
+final class ReplicaRequests: Sendable {
+    private let tenants: TenantService
+    private let advice: AdviceExchange
+    /// Finding a tenant's engines waits while they open.
+    private let pool = BlockingPool(name: "replica-requests", threads: 4)
+
+    init(_ parts: ServerParts, _ homes: HomeKeeper) {
+        tenants = parts.tenants
+        advice = AdviceExchange(parts.datasets, homes)
+    }
+
+    func answer(_ kind: ReplicaRequest, _ request: JSON) async throws(LeibrixError) -> JSON {
+        let tenant = request["tenant"]?.string ?? ""
+        switch kind {
+        case .advice: return advice.receive(request)
+        case .revoke:
+            for isReplica in [true, false] { try await service(TenantPlace(tenant, isReplica: isReplica))?.revoke() }
+            return true
+        case .lease:
+            guard let service = try await service(TenantPlace(tenant)) else {
+                throw LeibrixError(.notReady, "tenant \"\(tenant)\" is not served here", hint: "Try again.")
+            }
+            return try await service.grant(request)
+        }
+    }
+
+    private func service(_ place: TenantPlace) async throws(LeibrixError) -> ReplicaService? {
+        try await pool.run { [tenants] in tenants.opened(place)?.replicas }
+    }
+}
