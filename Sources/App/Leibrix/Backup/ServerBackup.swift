@@ -6,6 +6,7 @@
 //   TARGET/streams               the default tenant's sources, views and sinks (StreamBackup), at the same moment
 //   TARGET/tenants/T/…           another tenant's, likewise
 //   TARGET/homes/T/ID/…          of a worker: each tenant whose home it is, likewise, with the definitions of its streams
+//   TARGET/parts/T/PART/ID/…     of a worker: the tables of each database whose own home it is
 //   TARGET/CONTENTS              what belongs to the backup, JSON, written last
 //
 // The control store is copied first: a tenant that comes later is not in the backup, and one that goes meanwhile comes back empty.
@@ -13,6 +14,7 @@ public import Base
 internal import Catalog
 internal import ClusterStore
 internal import ControlStore
+internal import Coordination
 internal import Platform
 internal import StreamHost
 public import TableEngine
@@ -62,6 +64,7 @@ public enum ServerBackup {
         let folders = try folders(directory)
         let chosen = tenant.map { tenant in
             folders.first { $0.hasPrefix(HomeFolder(tenant, in: directory).relativePath("")) }
+                ?? folders.first { isPart($0, of: tenant) }
                 ?? (tenant == TenantRecord.defaultName ? "" : TenantParts.folder(of: tenant))
         }
         if let tenant, let chosen, !folders.contains(chosen) {
@@ -76,7 +79,8 @@ public enum ServerBackup {
         try ControlStoreCopy.make(of: directory, in: data)
         var ends: [(folder: String, end: String)] = []
         for folder in folders {
-            let own = chosen.map { $0 == folder } ?? true ? goal : .everything
+            var own = chosen.map { $0 == folder } ?? true ? goal : .everything
+            if case .time = goal, let tenant, isPart(folder, of: tenant) { own = goal }
             let extent = try TableBackup.restore(join(directory, folder), to: own, data: join(data, folder))
             var until = Int64.max
             if case .time(let micros) = own { until = micros }
@@ -86,6 +90,10 @@ public enum ServerBackup {
         }
         for home in try HomeFolder.all(in: data) { try home.setRestoredCopyApart() }
         return ends
+    }
+
+    private static func isPart(_ folder: String, of tenant: String) -> Bool {
+        folder.hasPrefix("parts/\(Hexadecimal.encode(tenant.utf8))/")
     }
 
     private static func copyDefinitions(_ folder: String, to target: String) throws(LeibrixError) {
@@ -109,7 +117,15 @@ public enum ServerBackup {
     private static func tenants(_ data: String) throws(LeibrixError) -> [String] {
         var found = [""]
         found += try tables(in: "tenants", data)
-        for home in try HomeFolder.all(in: data) { if let id = try home.lastPrimary() { found.append(home.relativePath(id)) } }
+        // A stream task is left out: an older log would repeat what its sinks have written since.
+        for home in try HomeFolder.all(in: data) where home.home.part?.kind != .task {
+            guard let id = try home.lastPrimary() else { continue }
+            // A database that has yet to open for the first time has no tables.
+            guard home.home.part == nil || Files.exists("\(data)/\(home.relativePath(id))/tables/CHECKPOINT") else {
+                continue
+            }
+            found.append(home.relativePath(id))
+        }
         for tenant in found { found += try tables(in: tenant.isEmpty ? "databases" : tenant + "/databases", data) }
         return found.sorted()
     }

@@ -44,7 +44,8 @@ extension ClusterReport {
             func text(_ text: String?) -> Value { text.map { .string($0) } ?? .null }
             return HomeStatus.all(in: cluster.view).map { home -> [Value] in
                 [
-                    .string(home.tenant), .string(home.state), text(home.worker), text(home.standby), .integer(home.term),
+                    .string(home.tenant), .string(home.state), text(home.worker), text(home.standby),
+                    .integer(home.term),
                     text(home.database), text(home.task), text(home.destination),
                 ]
             }

@@ -39,7 +39,8 @@ public struct ClusterReport: Sendable {
                 homes.map { home in
                     [
                         "tenant": .string(home.tenant), "state": .string(home.state), "worker": .optional(home.worker),
-                        "standby": .optional(home.standby), "term": .integer(home.term), "database": .optional(home.database),
+                        "standby": .optional(home.standby), "term": .integer(home.term),
+                        "database": .optional(home.database),
                         "task": .optional(home.task), "moving_to": .optional(home.destination),
                     ]
                 }),
@@ -83,7 +84,9 @@ public struct ClusterReport: Sendable {
                 "homes", ["tenant", "state", "worker", "standby", "term", "database or task", "moving to"],
                 homes.map { home -> [String] in
                     let place = [home.worker ?? "none", home.standby ?? "none", String(home.term)]
-                    return [home.tenant, home.state] + place + [home.database ?? home.task ?? "", home.destination ?? ""]
+                    return [home.tenant, home.state] + place + [
+                        home.database ?? home.task ?? "", home.destination ?? "",
+                    ]
                 }
             ),
         ]

@@ -24,6 +24,9 @@ struct WorkerEngines: Sendable {
         self.parts = parts
         self.homes = homes
         links = WorkerLinks(parts, homes)
+        let databases = DatabaseHomes(parts.tenants, homes)
+        parts.tenants.databaseHomes.withLock { $0 = databases }
+        homes.register(databases, for: .database)
         homes.start(parts.tenants)
     }
 

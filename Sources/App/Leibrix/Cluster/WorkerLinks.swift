@@ -120,7 +120,8 @@ final class WorkerLinks: Sendable {
         }
         try await parts.servers.prepare(user: record.opening.user, database: record.opening.database)
         // A home that is closing still has its engines.
-        if record.opening.database != ReplicaProtocol.database { _ = try homes.storage(of: user.tenant) }
+        let home = parts.principals.tenant(user.tenant)?.home(of: record.opening.database) ?? HomeID(user.tenant)
+        if record.opening.database != ReplicaProtocol.database { _ = try homes.storage(of: home) }
         try await link.reply()
         guard await http.answer(record, over: link.socket) else { return }
         let output = ByteBuffer()

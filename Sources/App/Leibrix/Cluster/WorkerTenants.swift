@@ -36,7 +36,9 @@ final class WorkerTenants: Sendable {
                 if folder.home.part == nil {
                     entries[folder.tenant, default: Entry()].holdings.copies[folder.tenant] = copy
                 } else {
-                    entries[folder.tenant, default: Entry()].holdings.parts[folder.home] = copy.map { PartStatus(copy: $0) }
+                    entries[folder.tenant, default: Entry()].holdings.parts[folder.home] = copy.map {
+                        PartStatus(copy: $0)
+                    }
                 }
             }
         }

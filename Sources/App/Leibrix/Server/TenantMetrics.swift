@@ -111,9 +111,12 @@ struct TenantMetrics: NamedMetrics {
                 view.holders(of: dataset).count
             }
         }
-        guard let home = view.map.homes[tenant], home.primary != nil else { return }
+        // Of several homes, the one that is least protected.
+        let copies = view.homes.filter { $0.home.tenant == tenant && $0.record.primary != nil }.map(
+            \.record.workers.count)
+        guard let fewest = copies.min() else { return }
         metrics.computed("leibrix_home_copies", "Copies of its tables and streams.", labels: [("tenant", tenant)]) {
-            home.workers.count
+            fewest
         }
     }
 }

@@ -7,6 +7,7 @@ internal import ClusterStore
 internal import Columnar
 internal import Confinement
 internal import ControlStore
+internal import Coordination
 internal import DatasetEngine
 internal import DuckDBKit
 internal import Mirrors
@@ -22,6 +23,9 @@ final class TenantParts: Sendable {
     /// Schemas of the engine's relations besides public.
     private static let schemas = ["leibrix", "pg_catalog", "information_schema"]
 
+    /// In a cluster, the home that has `folder`.
+    let homeID: HomeID
+    let folder: String
     let sql: SQLServer
     let tables: TableEngine
     /// nil for a database that CREATE DATABASE made: datasets and streams are in the tenant's first.
@@ -52,8 +56,8 @@ final class TenantParts: Sendable {
         defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
         resultCacheBytesMax = configuration.features.resultCache
-        let storage = try Self.storage(of: tenant.name, directory, cluster, isReplica: isReplica)
-        let folder = Self.folder(of: name, in: storage.folder)
+        let (storage, folder) = try Self.storage(tenant, name, directory, cluster, isReplica: isReplica)
+        (homeID, self.folder) = (tenant.home(of: name), folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
         let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
         var tableOptions = try Self.tables(
@@ -114,11 +118,19 @@ final class TenantParts: Sendable {
         try start(tenant, datasets, cluster)
     }
 
-    private static func storage(of tenant: String, _ directory: String, _ cluster: HomeKeeper?, isReplica: Bool)
-        throws(LeibrixError) -> TenantStorage
-    {
-        guard let cluster else { return TenantStorage(folder: folder(of: tenant, directory)) }
-        return try isReplica ? cluster.replicaStorage(of: tenant, in: directory) : cluster.storage(of: tenant)
+    private static func storage(
+        _ tenant: TenantRecord, _ database: String?, _ directory: String, _ cluster: HomeKeeper?, isReplica: Bool
+    ) throws(LeibrixError) -> (storage: TenantStorage, folder: String) {
+        guard let cluster else {
+            let storage = TenantStorage(folder: folder(of: tenant.name, directory))
+            return (storage, folder(of: database, in: storage.folder))
+        }
+        let home = tenant.home(of: database)
+        let storage = try isReplica ? cluster.replicaStorage(of: tenant.name, in: directory) : cluster.storage(of: home)
+        guard let database, home.part == nil else { return (storage, storage.folder) }
+        let inner = folder(of: database, in: storage.folder)
+        try DatabaseDetach.checkStillHere(database, of: tenant.name, in: inner, cluster.view)
+        return (storage, inner)
     }
 
     private static func relationNumbers(in catalog: PostgresCatalog) -> RelationLookup {

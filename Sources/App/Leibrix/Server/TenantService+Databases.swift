@@ -21,16 +21,23 @@ extension TenantService {
     }
 
     func createDatabase(_ database: DatabaseRecord, of tenant: String, copying source: String?) throws(LeibrixError) {
+        if let homes, try DatabaseLifecycle(tenants: self, homes: homes).create(database, of: tenant, copying: source) {
+            return
+        }
         let storage = try storage(of: tenant)
         if homes != nil { try open(TenantPlace(tenant)).coordinator?.claimHome() }
         try changing { () throws(LeibrixError) in
             let folder = TenantParts.folder(of: database.name, in: storage.folder)
-            try storage.disk.removeTree(folder)
+            // A session at another worker may have made it since the statement looked.
+            guard self.principals.tenant(tenant)?.database(database.name) == nil else {
+                throw Self.exists(database.name)
+            }
+            try self.removeFiles(folder, storage)
             do throws(LeibrixError) {
                 if let source { try self.copy(source, of: tenant, to: folder, storage) }
                 try self.principals.alterDatabases(of: tenant) { (databases) throws(LeibrixError) in
                     guard !databases.contains(where: { $0.name == database.name }) else {
-                        throw LeibrixError(.duplicateObject, "database \"\(database.name)\" already exists", hint: "Choose another name.", sqlState: "42P04")
+                        throw Self.exists(database.name)
                     }
                     databases.append(database)
                 }
@@ -46,14 +53,38 @@ extension TenantService {
         }
     }
 
+    static func exists(_ database: String) -> LeibrixError {
+        LeibrixError(
+            .duplicateObject, "database \"\(database)\" already exists", hint: "Choose another name.", sqlState: "42P04"
+        )
+    }
+
     func dropDatabase(_ name: String, of tenant: String, isForced: Bool) throws(LeibrixError) {
+        if let homes, try DatabaseLifecycle(tenants: self, homes: homes).drop(name, of: tenant, isForced: isForced) {
+            return
+        }
+        try dropFromTenantHome(name, of: tenant, isForced: isForced)
+    }
+
+    func dropFromTenantHome(_ name: String, of tenant: String, isForced: Bool) throws(LeibrixError) {
         try changing { () throws(LeibrixError) in
+            guard self.homes == nil || self.principals.tenant(tenant)?.database(name)?.homeID == nil else {
+                throw LeibrixError(
+                    .serializationFailure, "database \"\(name)\" has moved meanwhile", hint: "Run the statement again.")
+            }
             let (place, storage) = (TenantPlace(tenant, database: name), try self.storage(of: tenant))
             if let open = self.opened(place) { try self.emptied(open.sql, name, isForced: isForced) }
             try self.forget(name, of: tenant)
             self.remove(place)
-            try storage.disk.removeTree(TenantParts.folder(of: name, in: storage.folder))
+            try self.removeFiles(TenantParts.folder(of: name, in: storage.folder), storage)
             if let record = self.principals.tenant(tenant) { try self.tenantAltered(record) }
+        }
+    }
+
+    private func removeFiles(_ folder: String, _ storage: TenantStorage) throws(LeibrixError) {
+        try storage.disk.removeTree(folder)
+        if Files.exists(DatabaseDetach.marker(of: folder)) {
+            try storage.disk.removeFile(DatabaseDetach.marker(of: folder))
         }
     }
 
@@ -61,7 +92,7 @@ extension TenantService {
         try principals.alterDatabases(of: tenant) { $0.removeAll { $0.name == name } }
     }
 
-    private func changing(_ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
+    func changing(_ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
         let result = databaseChanges.withLock { _ -> Result<Void, LeibrixError> in
             do throws(LeibrixError) { return .success(try body()) } catch { return .failure(error) }
         }
@@ -69,7 +100,7 @@ extension TenantService {
     }
 
     /// Nobody is connected to it when this returns, and nobody can connect.
-    private func emptied(_ server: SQLServer, _ name: String, isForced: Bool) throws(LeibrixError) {
+    func emptied(_ server: SQLServer, _ name: String, isForced: Bool) throws(LeibrixError) {
         server.stopAccepting()
         if isForced { server.terminateOwnSessions() }
         // Who has just gone may still be on the way out.
@@ -93,7 +124,7 @@ extension TenantService {
         try storage.disk.createDirectory(folder)
         try storage.disk.removeTree(backup)
         defer { try? storage.disk.removeTree(backup) }
-        _ = try TableBackup.make(data: TenantParts.folder(of: name, in: storage.folder), to: backup, disk: storage.disk)
+        _ = try TableBackup.make(data: source.folder, to: backup, disk: storage.disk)
         _ = try TableBackup.restore(backup, to: .everything, data: folder, disk: storage.disk)
     }
 }

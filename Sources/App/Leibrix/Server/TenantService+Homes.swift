@@ -16,10 +16,19 @@ extension TenantService: HomeEngines {
         try homes?.storage(of: tenant) ?? TenantStorage(folder: TenantParts.folder(of: tenant, directory))
     }
 
-    func openEngines(of tenant: String) throws(LeibrixError) { _ = try open(TenantPlace(tenant)) }
+    func openEngines(of tenant: String) throws(LeibrixError) {
+        _ = try open(TenantPlace(tenant))
+        databaseHomes.withLock { $0 }?.tenantHomeOpened(tenant)
+    }
 
+    /// Databases with a home of their own stay open.
     func closeEngines(of tenant: String) {
-        let places = places(of: tenant)
+        let record = principals.tenant(tenant)
+        closeEngines(
+            at: places(of: tenant).filter { (opened($0)?.homeID ?? record?.home(of: $0.database))?.part == nil })
+    }
+
+    func closeEngines(at places: [TenantPlace]) {
         let open = places.compactMap { opened($0)?.sql }
         for server in open { server.stopAccepting() }
         for isForced in [false, true] {
@@ -36,7 +45,19 @@ extension TenantService: HomeEngines {
     func object(naming role: String, atHomesOf tenants: [String], _ homes: HomeKeeper) throws(LeibrixError) -> String? {
         for tenant in tenants {
             if let object = try homes.stored(tenant).record?.sharedCatalog().object(of: role) { return object }
-            if let object = try homes.askHome(of: tenant, ["kind": "role", "tenant": .string(tenant), "role": .string(role)])?.string { return object }
+            let apart = (principals.tenant(tenant)?.databases ?? []).filter { $0.homeID != nil }
+            let request: JSON = [
+                "kind": "role", "tenant": .string(tenant), "role": .string(role),
+                "except": .array(apart.map { .string($0.name) }),
+            ]
+            if let object = try homes.askHome(of: tenant, request)?.string { return object }
+            for database in apart {
+                if let object = try DatabaseLifecycle(tenants: self, homes: homes).object(
+                    naming: role, in: database, of: tenant)
+                {
+                    return object
+                }
+            }
         }
         return nil
     }
@@ -56,12 +77,21 @@ extension TenantService: HomeEngines {
             try opened(TenantPlace(request["tenant"]?.string ?? ""))?.coordinator?.reloadViews()
             return .null
         }
+        if let asked = DatabaseRequest(json: request), let databases = databaseHomes.withLock({ $0 }) {
+            return try databases.answer(asked)
+        }
         guard let homes, let tenant = request["tenant"]?.string, homes.serves(tenant) else {
             throw LeibrixError(.notReady, "the tables of tenant \"\(request["tenant"]?.string ?? "")\" are not served just now", hint: "Try again.")
         }
         switch request["kind"]?.string {
         case "role":
-            for database in [nil] + (principals.tenant(tenant)?.databases ?? []).map({ Optional($0.name) }) {
+            // The sender asks the databases with a home of their own. One that it has not heard of yet fails to open here.
+            let apart = request["except"]?.array?.compactMap(\.string) ?? []
+            for database in [nil]
+                + (principals.tenant(tenant)?.databases ?? []).filter({ !apart.contains($0.name) }).map({
+                    Optional($0.name)
+                })
+            {
                 if let object = try open(TenantPlace(tenant, database: database)).tables.catalog.object(of: request["role"]?.string ?? "") { return .string(object) }
             }
         case "drop":

@@ -28,6 +28,7 @@ final class TenantService: TenantKeeper {
     private let processes: TenantProcesses?
     /// A worker's.
     let homes: HomeKeeper?
+    let databaseHomes = Lock<DatabaseHomes?>(nil)
     /// What a role is something to in the server's own process, where this is another.
     private let foreign = Lock<Callback<@Sendable (String) throws(LeibrixError) -> String?>?>(nil)
     private let datasets: DatasetEngine

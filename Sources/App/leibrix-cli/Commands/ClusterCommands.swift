@@ -65,12 +65,18 @@ enum GatewayCommand: Command {
 enum ClusterCommand: Command {
     static let name = "cluster"
     static let summary = "A cluster's leader, members, workers and datasets; or what is to be done with it."
-    static let usage = "status | drain WORKER | restore-worker WORKER | rehome TENANT WORKER | forget-home TENANT | save FILE | load FILE  --cluster-store ADDRESSES"
-    static let words = ["status", "drain", "restore-worker", "rehome", "forget-home", "save", "load"]
+    static let usage =
+        "status | drain WORKER | restore-worker WORKER | move-database TENANT DATABASE [WORKER] | rehome TENANT WORKER | forget-home TENANT | save FILE | load FILE  --cluster-store ADDRESSES"
+    static let words = ["status", "drain", "restore-worker", "move-database", "rehome", "forget-home", "save", "load"]
     static let takesSettings = true
-    static let flags = [configFlag]
+    static let flags = [
+        configFlag,
+        Arguments.Flag(
+            "database", placeholder: "NAME", "For rehome and forget-home: a database with a home of its own."),
+    ]
     static let more = """
         drain moves a worker's tenants to others; restore-worker lets it have some again.
+        move-database gives a database a home of its own, at that worker or at the one with the fewest of the tenant's.
         When a tenant's tables and streams are lost with their standby, rehome serves the copy that a worker has; forget-home begins with none.
         save writes the definitions of tenants, users, catalogs and datasets to a file; load puts them into a cluster that has none.
         """
@@ -81,13 +87,21 @@ enum ClusterCommand: Command {
         guard !configuration.cluster.store.isEmpty else {
             throw LeibrixError(.configuration, "which cluster?", hint: "Give --cluster-store HOST:PORT, or --config FILE of one of its processes.")
         }
-        let words = arguments.operands
+        let (words, database) = (arguments.operands, arguments.value("database"))
+        guard database == nil || words.first == "rehome" || words.first == "forget-home" else {
+            throw LeibrixError(
+                .configuration, "--database is for rehome and forget-home", hint: "Write leibrix cluster \(usage)")
+        }
         switch (words.first, words.count) {
         case (nil, _), ("status", 1): try status(configuration)
         case ("drain", 2): try ClusterControl(configuration).drain(words[1], true)
         case ("restore-worker", 2): try ClusterControl(configuration).drain(words[1], false)
-        case ("rehome", 3): try ClusterControl(configuration).rehome(words[1], at: words[2])
-        case ("forget-home", 2): try ClusterControl(configuration).rehome(words[1], at: nil)
+        case ("move-database", 3), ("move-database", 4):
+            let worker = try ClusterControl(configuration).moveDatabase(
+                words[2], of: words[1], to: words.dropFirst(3).first)
+            Console.write("database \(words[2]) is served by \(worker)\n")
+        case ("rehome", 3): try ClusterControl(configuration).rehome(words[1], database: database, at: words[2])
+        case ("forget-home", 2): try ClusterControl(configuration).rehome(words[1], database: database, at: nil)
         case ("save", 2): Console.write("\(try ClusterControl(configuration).save(words[1])) records\n")
         case ("load", 2): Console.write("\(try ClusterControl(configuration).load(words[1])) records\n")
         default: throw LeibrixError(.configuration, "what is to be done?", hint: "Write leibrix cluster \(usage)")

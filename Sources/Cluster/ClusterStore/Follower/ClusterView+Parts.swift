@@ -29,7 +29,9 @@ extension ClusterView {
 
     /// The worker that a home is on its way to.
     public func destination(of home: HomeID) -> String? {
-        map.wanted[home].flatMap { [PartPlacement.anyWorker, record(of: home)?.primary?.worker].contains($0) ? nil : $0 }
+        map.wanted[home].flatMap {
+            [PartPlacement.anyWorker, record(of: home)?.primary?.worker].contains($0) ? nil : $0
+        }
     }
 
     /// `placing`, `opening`, `serving`, `moving`, `away` or `lost`.
@@ -50,7 +52,8 @@ extension ClusterView {
     public var obstacleToParts: String? {
         if let old = workers.first(where: { !$0.hostsParts }) { return "worker \(old.name) runs an older release" }
         // Without a leader the last one counts: an election is no reason to refuse.
-        return partPlacer == nil || leader ?? partPlacer != partPlacer ? "the leading master runs an older release" : nil
+        return partPlacer == nil || leader ?? partPlacer != partPlacer
+            ? "the leading master runs an older release" : nil
     }
 
     /// Why a home does not answer.

@@ -41,7 +41,9 @@ final class Home: Sendable {
     }
 
     private var tenant: String { folder.tenant }
-    private var partField: LogField { .text("part", folder.home.part.map { "\($0.kind.rawValue):\($0.name):\($0.index)" } ?? "main") }
+    private var partField: LogField {
+        .text("part", folder.home.part.map { "\($0.kind.rawValue):\($0.name):\($0.index)" } ?? "main")
+    }
     var isRemoved: Bool { state.withLock { $0.isRemoved } }
     func read() throws(LeibrixError) -> StoredHome { try StoredHome(folder.home, context.client, keys: context.keys) }
     var isServing: Bool { state.withLock { $0.isServing } }
@@ -62,9 +64,12 @@ final class Home: Sendable {
     func storage(_ heard: HomeRecord?) throws(LeibrixError) -> TenantStorage {
         let disk = try state.withLock { (state) throws(LeibrixError) in
             if let disk = state.disk { return disk }
-            guard folder.home.part == nil, !state.isChanging, heard.map({ $0.primary == nil }) ?? state.machine.copies.isEmpty else {
+            guard folder.home.part == nil, !state.isChanging,
+                heard.map({ $0.primary == nil }) ?? state.machine.copies.isEmpty
+            else {
                 throw LeibrixError(
-                    .notReady, "worker \(context.worker) does not serve the tables and streams of \(folder.home)", hint: "leibrix status tells where they are.")
+                    .notReady, "worker \(context.worker) does not serve the tables and streams of \(folder.home)",
+                    hint: "leibrix status tells where they are.")
             }
             let id = if let blank = state.machine.blank { blank } else { try folder.create(nil) }
             let disk = makeDisk(id)
@@ -129,7 +134,9 @@ final class Home: Sendable {
     // MARK: - Steps
 
     /// Takes the next step, if one is due. Blocks, for as long as a whole copy takes.
-    func advance(_ heard: HomeRecord?, wanted: String?, _ workers: [String: WorkerReport], _ engines: EngineControl) throws(LeibrixError) {
+    func advance(_ heard: HomeRecord?, wanted: String?, _ workers: [String: WorkerReport], _ engines: EngineControl)
+        throws(LeibrixError)
+    {
         try working.withLock { (_) throws(LeibrixError) in
             state.withLock { $0.disk }?.heartbeat()
             if machine.isFenced { return close(engines) }
@@ -140,7 +147,9 @@ final class Home: Sendable {
                     let id = try folder.create(nil)
                     state.withLock { $0.machine.blank = id }
                 }
-                guard machine.step(heard, tenant: tenant, workers: workers) != nil else { return try removeIfDropped(heard, engines) }
+                guard machine.step(heard, tenant: tenant, workers: workers) != nil else {
+                    return try removeIfDropped(heard, engines)
+                }
                 // A claim or a release that is under way has written the store, and not yet the state.
                 var (stored, step) = try recording.withLock { (_) throws(LeibrixError) in
                     let stored = try read()
@@ -201,7 +210,9 @@ final class Home: Sendable {
         if let record = machine.undisputed { try serve(record, engines) }
     }
 
-    private func perform(_ step: HomeState.Step, _ stored: inout StoredHome, _ workers: [String: WorkerReport], _ engines: EngineControl) throws(LeibrixError) {
+    private func perform(
+        _ step: HomeState.Step, _ stored: inout StoredHome, _ workers: [String: WorkerReport], _ engines: EngineControl
+    ) throws(LeibrixError) {
         switch step {
         case .open(let record):
             close(engines, isFinal: false)
@@ -209,7 +220,11 @@ final class Home: Sendable {
             for standby in state.withLock({ $0.standbys }).values { standby.seal() }
             let isTakeover = stored.record?.standby == record.primary
             try write(record, &stored)
-            if isTakeover { Log.warning("home.taken-over", .text("tenant", tenant), partField, .number("local_commits_lost_ms_max", Int64(MirroredDisk.lagMSMax))) }
+            if isTakeover {
+                Log.warning(
+                    "home.taken-over", .text("tenant", tenant), partField,
+                    .number("local_commits_lost_ms_max", Int64(MirroredDisk.lagMSMax)))
+            }
             try serve(record, engines)
         case .close: close(engines)
         case .write(let record):
@@ -238,7 +253,8 @@ final class Home: Sendable {
     private func postponeMove() {
         let now = Clock.system.monotonicNanos()
         state.withLock { state in
-            let pauseMS = min(max(state.moveRetry.pauseMS * 2, Self.movePauseMS.lowerBound), Self.movePauseMS.upperBound)
+            let pauseMS = min(
+                max(state.moveRetry.pauseMS * 2, Self.movePauseMS.lowerBound), Self.movePauseMS.upperBound)
             state.moveRetry = (now + UInt64(pauseMS) * 1_000_000, pauseMS)
         }
     }
@@ -295,7 +311,8 @@ final class Home: Sendable {
 
     private func attach(_ worker: WorkerReport, _ record: HomeRecord, _ stored: inout StoredHome) throws(LeibrixError) {
         let request: JSON = [
-            "kind": "standby", "tenant": .string(tenant), "part": .optional(folder.home.part?.text), "record": .string(record.text),
+            "kind": "standby", "tenant": .string(tenant), "part": .optional(folder.home.part?.text),
+            "record": .string(record.text),
         ]
         let link = try context.link(to: worker, request, timeoutMS: context.leaseMS)
         guard let id = try link.answer().string, let disk = state.withLock({ $0.disk }) else { throw StoredHome.moved }

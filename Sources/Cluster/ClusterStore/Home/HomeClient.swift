@@ -13,7 +13,8 @@ public final class HomeClient: Sendable {
     }
 
     /// What the home's primary answers. Throws `notReady` while it is away. Blocks.
-    public func ask(_ home: HomeID, _ request: JSON, in view: ClusterView, timeoutMS: Int) throws(LeibrixError) -> JSON {
+    public func ask(_ home: HomeID, _ request: JSON, in view: ClusterView, timeoutMS: Int) throws(LeibrixError) -> JSON
+    {
         guard let worker = view.record(of: home)?.primary.flatMap({ view.map.workers[$0.worker] }),
             let secret = view.secret
         else { throw view.unavailability(of: home) }

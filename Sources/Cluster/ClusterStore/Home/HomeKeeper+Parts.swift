@@ -10,6 +10,10 @@ extension HomeKeeper {
         for home in homes {
             var stored = try stored(home)
             guard stored.record == nil else { continue }
+            if let obstacle = view.obstacleToParts {
+                throw LeibrixError(
+                    .notReady, "\(home) cannot be placed: \(obstacle)", hint: "Finish upgrading the cluster first.")
+            }
             var record = HomeRecord(origin: try validPart(of: home).id, primary: nil)
             record.term = 0
             do throws(LeibrixError) { try stored.replace(with: record) } catch {
@@ -30,6 +34,14 @@ extension HomeKeeper {
         }
     }
 
+    /// Whether a database's move has ended, and it is served again.
+    public func hasArrived(_ home: HomeID) throws(LeibrixError) -> Bool {
+        do throws(EtcdError) {
+            guard try member.client.get(.key(member.keys.wanted(home))).entries.isEmpty else { return false }
+        } catch { throw error.asLeibrixError }
+        return try stored(home).record?.primary.flatMap { view.map.workers[$0.worker] }?.serves(home) ?? false
+    }
+
     /// Creates a part at this worker from the files that `fill` writes, durably, into the given folder. Does nothing
     /// for a part that has a record. Once `fill` has returned, the part comes into being even if the worker restarts,
     /// unless another worker was faster or it is dropped.
@@ -42,10 +54,6 @@ extension HomeKeeper {
             throw LeibrixError(
                 .invalidValue, "\(home) cannot have a home of its own",
                 hint: "Use a name of at most \(HomePart.nameBytesMax) bytes.")
-        }
-        if let obstacle = view.obstacleToParts {
-            throw LeibrixError(
-                .notReady, "\(home) cannot be placed: \(obstacle)", hint: "Finish upgrading the cluster first.")
         }
         return part
     }

@@ -130,7 +130,8 @@ public final class HomeKeeper: Sendable {
             _ = try? home(id)
         }
         let now = Clock.system.monotonicNanos()
-        for (id, home) in state.withLock({ state in state.homes.filter { state.dueNanos[$0.key, default: 0] <= now } }) {
+        for (id, home) in state.withLock({ state in state.homes.filter { state.dueNanos[$0.key, default: 0] <= now } })
+        {
             if home.isRemoved {
                 if heard.map.parts[id] == nil { state.withLock { ($0.homes[id], $0.dueNanos[id]) = (nil, nil) } }
                 continue
@@ -161,10 +162,15 @@ public final class HomeKeeper: Sendable {
     public func storage(of tenant: String) throws(LeibrixError) -> TenantStorage { try storage(of: HomeID(tenant)) }
 
     /// Throws `notReady` for a home that is not open here. Blocks.
-    public func storage(of id: HomeID) throws(LeibrixError) -> TenantStorage { try home(id).storage(view.record(of: id)) }
+    public func storage(of id: HomeID) throws(LeibrixError) -> TenantStorage {
+        try home(id).storage(view.record(of: id))
+    }
 
     public func serves(_ tenant: String) -> Bool { serves(HomeID(tenant)) }
     public func serves(_ home: HomeID) -> Bool { state.withLock { $0.homes[home] }?.isServing ?? false }
+
+    /// Whether a new home will get a standby.
+    public var expectsStandby: Bool { context.wantsStandby && view.workers.count(where: { !$0.isDraining }) > 1 }
 
     /// Gives up a home that is served here, with all its copies. Blocks.
     public func dissolve(_ tenant: String, _ engines: any HomeEngines) throws(LeibrixError) {

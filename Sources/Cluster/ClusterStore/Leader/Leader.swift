@@ -219,7 +219,9 @@ final class Leader: Sendable {
         }
         for start in stride(from: 0, to: writes.count, by: 100) {
             let batch = writes[start..<min(start + 100, writes.count)]
-            do throws(LeibrixError) { _ = try store.commit([], batch.map(\.operation), given: batch.map(\.condition)) } catch {
+            do throws(LeibrixError) {
+                _ = try store.commit([], batch.map(\.operation), given: batch.map(\.condition))
+            } catch {
                 // A key has changed. The news of that brings the next round.
                 if error.code == .cancelled { return }
                 throw error

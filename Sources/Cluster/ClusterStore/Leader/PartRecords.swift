@@ -32,7 +32,9 @@ struct PartRecords: Sendable {
         homes: [String: HomeRecord], workers: [String: WorkerReport], _ keys: ClusterKeys, nowMS: Int64
     ) -> [Write] {
         var next: [(key: String, value: String?)] = []
-        if let leader = values[keys.leader], leader != values[keys.partPlacer] { next.append((keys.partPlacer, leader)) }
+        if let leader = values[keys.leader], leader != values[keys.partPlacer] {
+            next.append((keys.partPlacer, leader))
+        }
         for change in placement.decide(homes: homes, workers: workers, nowMS: nowMS) {
             switch change {
             case .want(let home, let worker): next.append((keys.wanted(home), worker))

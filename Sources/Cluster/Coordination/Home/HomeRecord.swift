@@ -64,7 +64,9 @@ public struct HomeRecord: Sendable, Hashable {
         let record: JSON = [
             "format": 1, "origin": .string(origin), "term": .integer(term), "version": .integer(version), "primary": json(primary), "standby": json(standby),
         ]
-        let shared: JSON = ["views": .optional(views), "next_id": .optional(nextID), "dropped": isDropped ? .bool(true) : .null]
+        let shared: JSON = [
+            "views": .optional(views), "next_id": .optional(nextID), "dropped": isDropped ? .bool(true) : .null,
+        ]
         return JSON.object((record.members ?? []) + (shared.members ?? []).filter { !$0.value.isNull }).text()
     }
 

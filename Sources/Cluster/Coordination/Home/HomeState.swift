@@ -72,14 +72,17 @@ public struct HomeState: Sendable {
 
     /// The record that lets the primary go on without its standby; nil when it is the primary no more.
     public func release(_ record: HomeRecord?) -> HomeRecord? {
-        guard let opened, let known = copies[opened], let record, record.primary == own(opened), !record.isDropped else { return nil }
+        guard let opened, let known = copies[opened], let record, record.primary == own(opened), !record.isDropped
+        else { return nil }
         return (record.precedes(known) ? known : record).with(standby: nil)
     }
 
     /// nil when all is as it should be. `workers` are those whose lease lives.
     public func step(_ record: HomeRecord?, tenant: String, workers: [String: WorkerReport]) -> Step? {
         let home = HomeID(tenant, part)
-        if record?.isDropped == true { return opened != nil ? .close : (copies.keys.min() ?? blank).map { .discard($0) } }
+        if record?.isDropped == true {
+            return opened != nil ? .close : (copies.keys.min() ?? blank).map { .discard($0) }
+        }
         if let record, let id = superseded(by: record, home, workers) { return .discard(id) }
         guard let opened else { return stepWhileClosed(record, workers) }
         guard let known = copies[opened] else { return record?.primary == nil ? nil : .close }
@@ -92,11 +95,14 @@ public struct HomeState: Sendable {
         let isLeaving = workers[worker]?.isDraining ?? false
         let destination = able(workers).first { $0 == wanted }
         guard let standby = record.standby else {
-            return (destination ?? (wantsStandby || isLeaving ? candidate(home, workers) : nil)).map { .copy(alone, to: $0) }
+            return (destination ?? (wantsStandby || isLeaving ? candidate(home, workers) : nil)).map {
+                .copy(alone, to: $0)
+            }
         }
         if let destination, !isLeaving {
             // The closed copy has every commit until the new primary opens, so it can take over again if that fails first.
-            return standby.worker == destination ? .handOver(record.with(primary: standby).with(standby: own(opened))) : .write(alone)
+            return standby.worker == destination
+                ? .handOver(record.with(primary: standby).with(standby: own(opened))) : .write(alone)
         }
         guard let report = workers[standby.worker] else { return nil }
         if report.isDraining { return candidate(home, workers) == nil ? nil : .write(alone) }

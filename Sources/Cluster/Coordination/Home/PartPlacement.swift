@@ -26,7 +26,8 @@ public struct PartPlacement: Sendable {
     public init() {}
 
     /// `homes`: the tenants' own. `workers`: those whose lease lives.
-    public mutating func decide(homes: [String: HomeRecord], workers: [String: WorkerReport], nowMS: Int64) -> [Change] {
+    public mutating func decide(homes: [String: HomeRecord], workers: [String: WorkerReport], nowMS: Int64) -> [Change]
+    {
         let live = parts.filter { !$0.value.isDropped }
         let candidates = Set(workers.values.filter { !$0.isDraining && $0.hostsParts }.map(\.name))
         var next = wanted.filter { live[$0.key] != nil }

@@ -20,6 +20,7 @@ extension GatewayConnection {
         socket.markBusy()
         guard let user = view.users[token?.user ?? name] else { throw Self.refused(name) }
         (self.user, tenant) = (user.name, user.tenant)
+        database = named["database"] ?? ""
         secret = view.secret ?? ""
         directory.loggedIn(key, as: user.name)
         if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
@@ -36,6 +37,7 @@ extension GatewayConnection {
         (self.user, tenant, secret) = (user.name, user.tenant, view.secret ?? "")
         directory.loggedIn(key, as: user.name)
         if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }
+        database = opening.database
         let named =
             [(name: "user", value: opening.user), (name: "database", value: opening.database)] + opening.settings
         startup = try Self.startup(named.map { StartupParameter($0.name, $0.value) }, opening.token)

@@ -124,7 +124,9 @@ extension GatewayConnection {
                 directory.retries.add()
                 continue
             }
-            if made.term == nil, directory.home(of: tenant) == made.name { made.term = directory.term(of: tenant) }
+            if made.term == nil, directory.home(of: tenant, database: database) == made.name {
+                made.term = directory.term(of: tenant, database: database)
+            }
             turn.answered(isSynced: owed.awaitsReady && !(progress.isCopying && !exchange.isSimple), hasRun: !exchange.portals.isEmpty || !exchange.runs.isEmpty)
             journal.record(exchange, .init(completed: progress.completed, hasFailed: progress.error != nil, isIdle: turn.isIdle && turn.isSynced), &made.applied)
             return try await flush()
@@ -134,11 +136,11 @@ extension GatewayConnection {
     /// Whether one statement failed, to no effect, because what it names had just gone to another worker.
     private func isMisdirected(_ exchange: Exchange, _ names: Set<String>, _ progress: Progress) async -> Bool {
         guard let error = progress.error, [.notReady, .undefinedRelation].contains(error.code) || error.sqlState == "40001", !progress.isSeen, exchange.runs.count <= 1,
-            turn.status == .idle, journal.isMovable, directory.home(of: tenant) != worker?.name
+            turn.status == .idle, journal.isMovable, directory.home(of: tenant, database: database) != worker?.name
         else { return false }
         // The worker may have heard of it first.
         await socket.loop.sleep(nanos: GatewayLimits.newsNanos)
-        let best = directory.route(tenant, names).best
+        let best = directory.route(tenant, names, database: database).best
         return !best.isEmpty && !best.contains { $0.name == worker?.name } && candidates(names).first?.name != worker?.name
     }
 

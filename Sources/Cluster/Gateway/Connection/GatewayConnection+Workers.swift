@@ -1,4 +1,4 @@
-// Which worker gets an exchange. Outside transactions a session follows its tenant's home, or the datasets that each statement names.
+// Which worker gets an exchange. Outside transactions a session follows its database's home, or the datasets that each statement names.
 internal import Base
 internal import ClusterStore
 internal import Coordination
@@ -7,12 +7,12 @@ internal import Platform
 internal import Reactor
 
 extension GatewayConnection {
-    var hasHome: Bool { directory.home(of: tenant) != nil }
+    var hasHome: Bool { directory.hasHome(tenant, database: database) }
 
     /// Workers for these words, the best first. A session stays where it is, unless another worker is better or the datasets have more copies than
     /// the tenant's others: those would serve nobody if all stayed.
     func candidates(_ names: Set<String>) -> [WorkerReport] {
-        let route = directory.route(tenant, names)
+        let route = directory.route(tenant, names, database: database)
         if !route.isWider, let at = route.best.firstIndex(where: { $0.name == worker?.name }) { return route.workers(turn: at) }
         return route.workers(turn: spread)
     }
@@ -22,7 +22,11 @@ extension GatewayConnection {
         if let worker, !turn.isIdle || !journal.isMovable { return worker }
         // What a worker said last before it closed the connection is still to be read.
         if let worker, !worker.isOpen { return worker }
-        if let worker, !turn.isSynced || journal.isListening, directory.home(of: tenant) ?? worker.name == worker.name { return worker }
+        if let worker, !turn.isSynced || journal.isListening,
+            directory.home(of: tenant, database: database) ?? worker.name == worker.name
+        {
+            return worker
+        }
         var reason: LeibrixError?
         let begun = socket.loop.nowNanos
         repeat {
@@ -45,12 +49,13 @@ extension GatewayConnection {
             }
             await socket.loop.sleep(nanos: GatewayLimits.pauseNanos)
         } while !isGone && socket.loop.nowNanos < deadline
-        throw directory.unreachable(tenant, reason)
+        throw directory.unreachable(tenant, database: database, reason)
     }
 
     private func move(to candidate: WorkerReport, _ deadline: UInt64) async throws(LeibrixError) -> WorkerConnection {
         for old in parked where !journal.admits(old.applied) { old.socket.close() }
         parked.removeAll { !$0.isOpen }
+        let term = directory.term(of: tenant, database: database)
         let next: WorkerConnection
         if let at = parked.firstIndex(where: { $0.name == candidate.name }) {
             next = parked.remove(at: at)
@@ -62,7 +67,8 @@ extension GatewayConnection {
         if let worker { parked.append(worker) }
         if parked.count > GatewayLimits.parkedMax { parked.removeFirst() }
         worker = next
-        next.term = directory.term(of: tenant)
+        next.term = term
+        part = part ?? term?.part
         directory.connected(key, next.socket, next.name, next.key)
         socket.whenPeerCloses { [weak self, peer = next.socket] in
             self?.isGone = true
@@ -86,6 +92,10 @@ extension GatewayConnection {
     func checkDismissal(_ made: WorkerConnection) throws(LeibrixError) {
         defer { dismissal = nil }
         if let dismissal, dismissal.worker == made.name, dismissal.term == made.term { throw dismissal.error }
+        guard let part, made.term?.part != part else { return }
+        throw dismissal?.error
+            ?? LeibrixError(
+                .undefinedDatabase, "terminating connection: its database was dropped", hint: "Connect again.")
     }
 
     func lose() {

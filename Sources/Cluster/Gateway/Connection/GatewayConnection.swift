@@ -2,6 +2,7 @@
 // tell the difference: between statements, and in the middle of one that changes nothing and of whose answer the client has seen nothing.
 internal import Base
 internal import ClusterStore
+internal import Coordination
 internal import Doorway
 internal import PostgresDoor
 internal import Reactor
@@ -23,7 +24,7 @@ final class GatewayConnection {
     var parked: [WorkerConnection] = []
     var replicas = ClientReplicas()
     /// A worker that has sent the session away, with what it said.
-    var dismissal: (worker: String, term: Int64?, error: LeibrixError)?
+    var dismissal: (worker: String, term: HomeTerm?, error: LeibrixError)?
     /// Which of several equal workers is this client's.
     let spread: Int
     var turn = Turn()
@@ -32,6 +33,10 @@ final class GatewayConnection {
     var startup: [UInt8] = []
     var user = ""
     var tenant = ""
+    /// As the client named it at login.
+    var database = ""
+    /// The database's own home, once it has one: the session never continues in a later database of the same name.
+    var part: HomePart?
     /// Of the cluster that authenticated the client. Workers of any other refuse it.
     var secret = ""
     /// The client has left, or cannot be written to.

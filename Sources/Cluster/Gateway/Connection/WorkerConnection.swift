@@ -18,7 +18,7 @@ final class WorkerConnection {
     private(set) var greeting: [UInt8] = []
     var applied = SessionJournal.Applied()
     /// Of the tenant's home, when the session came here or made it.
-    var term: Int64?
+    var term: HomeTerm?
     /// As the worker last reported it. Empty while the session's queries must not go to a replica.
     private(set) var sessionDigest = ""
     private var hasLeft = false

@@ -8,6 +8,7 @@ internal import Doorway
 internal import HTTPDoor
 internal import Platform
 internal import Reactor
+internal import SQLSyntax
 
 struct RequestRouter: RequestForwarder {
     let directory: GatewayDirectory
@@ -28,6 +29,9 @@ struct RequestRouter: RequestForwarder {
     func forward(_ request: [UInt8], sql: String?, _ opening: SessionOpening, from client: Socket) async throws(LeibrixError) -> Bool {
         let view = directory.view
         guard let tenant = view.users[opening.user]?.tenant else { throw GatewayConnection.refused(opening.user) }
+        guard opening.database != ReplicaProtocol.database else {
+            throw LeibrixError(.undefinedDatabase, "database \"\(opening.database)\" does not exist")
+        }
         guard let key = directory.add(client, most: configuration.connectionsMax) else {
             throw LeibrixError(.tooManyConnections, "this gateway is full, or shutting down", hint: "Send the request again, or to another gateway.")
         }
@@ -39,7 +43,7 @@ struct RequestRouter: RequestForwarder {
         if let isWhole = await balance(request, words, opening, tenant, client, key, &ticket) { return isWhole }
         var reason: LeibrixError?
         repeat {
-            let all = directory.route(tenant, words.names).workers(turn: turn)
+            let all = directory.route(tenant, words.names, database: opening.database).workers(turn: turn)
             let workers = all.filter { $0.name == ticket?.worker } + all.filter { $0.name != ticket?.worker }
             for worker in workers.prefix(GatewayLimits.triesMax) where client.isOpen {
                 // The login was checked against another cluster's users.
@@ -51,14 +55,17 @@ struct RequestRouter: RequestForwarder {
                 } catch {
                     if progress.isSeen { return false }
                     if error.code == .tooManyConnections { throw error }
-                    if progress.mayHaveRun, words.kind != .read || directory.home(of: tenant) != nil { throw GatewayConnection.unknown }
+                    if progress.mayHaveRun, words.kind != .read || directory.hasHome(tenant, database: opening.database)
+                    {
+                        throw GatewayConnection.unknown
+                    }
                     if error.code == .io, client.isOpen { directory.shun(worker.name) }
                     reason = error
                 }
             }
             await client.loop.sleep(nanos: GatewayLimits.pauseNanos)
         } while client.isOpen && client.loop.nowNanos < deadline
-        throw directory.unreachable(tenant, reason)
+        throw directory.unreachable(tenant, database: opening.database, reason)
     }
 
     /// Finds the least busy worker for a query. If that is a replica of the tenant's home and answers, returns whether
@@ -67,11 +74,11 @@ struct RequestRouter: RequestForwarder {
         _ request: [UInt8], _ words: StatementWords, _ opening: SessionOpening, _ tenant: String, _ client: Socket,
         _ key: CancelKey, _ ticket: inout ReplicaRouter.Ticket?
     ) async -> Bool? {
-        guard words.mayReadDatasets else { return nil }
+        guard words.mayReadDatasets, opening.database == SQLText.firstDatabase else { return nil }
         let router = directory.replicas
         let shape = ReplicaRouter.Shape(user: opening.user, words: words.names, isInBlock: false)
-        guard let home = directory.home(of: tenant) else {
-            let route = directory.route(tenant, words.names)
+        guard let home = directory.home(of: tenant, database: opening.database) else {
+            let route = directory.route(tenant, words.names, database: opening.database)
             let best = route.best.filter { !route.shunned.contains($0.name) }
             guard best.count > 1 else { return nil }
             ticket = router.start(shape, anchor: best[0].name, replicas: Array(best.dropFirst()), prefersAnchor: false)

@@ -8,6 +8,12 @@ internal import EtcdClient
 internal import Platform
 internal import Reactor
 
+/// One primary's time at a home. Each home counts its terms by itself.
+struct HomeTerm: Sendable, Equatable {
+    let part: HomePart?
+    let number: Int64
+}
+
 final class GatewayDirectory: Sendable {
     private struct Entry {
         var client: Socket
@@ -85,9 +91,13 @@ final class GatewayDirectory: Sendable {
     }
 
     /// For a statement with these words.
-    func route(_ tenant: String, _ words: Set<String>) -> Route {
+    func route(_ tenant: String, _ words: Set<String>, database: String) -> Route {
         let now = Clock.system.monotonicNanos()
         return state.withLock { state in
+            let home = state.view.homeID(tenant: tenant, database: database)
+            if home.part != nil {
+                return Route(best: state.view.rank(home, datasets: []).best, others: [], isWider: false)
+            }
             let datasets = state.view.datasets(of: tenant, among: words)
             var route = state.routes[[tenant] + datasets] ?? Self.route(tenant, datasets, state.view)
             if state.routes.count < GatewayLimits.routesMax { state.routes[[tenant] + datasets] = route }
@@ -118,9 +128,24 @@ final class GatewayDirectory: Sendable {
         }
     }
 
-    func home(of tenant: String) -> String? { state.withLock { $0.view.home(of: tenant) } }
+    /// The worker that has the database's tables, whether it runs or not.
+    func home(of tenant: String, database: String) -> String? {
+        state.withLock { $0.view.record(of: $0.view.homeID(tenant: tenant, database: database))?.primary?.worker }
+    }
 
-    func term(of tenant: String) -> Int64? { state.withLock { $0.view.map.homes[tenant]?.term } }
+    /// Whether a query in the database may write.
+    func hasHome(_ tenant: String, database: String) -> Bool {
+        state.withLock {
+            $0.view.home(of: tenant) != nil || $0.view.homeID(tenant: tenant, database: database).part != nil
+        }
+    }
+
+    func term(of tenant: String, database: String) -> HomeTerm? {
+        state.withLock { state in
+            let home = state.view.homeID(tenant: tenant, database: database)
+            return state.view.record(of: home).map { HomeTerm(part: home.part, number: $0.term) }
+        }
+    }
 
     /// A worker that died keeps its lease for a while: not every statement should find that out anew.
     func shun(_ worker: String) { state.withLock { $0.shunnedUntilNanos[worker] = Clock.system.monotonicNanos() + GatewayLimits.shunNanos } }
@@ -132,8 +157,11 @@ final class GatewayDirectory: Sendable {
         }
     }
 
-    func unreachable(_ tenant: String, _ reason: LeibrixError?) -> LeibrixError {
-        if let home = home(of: tenant) { return ClusterView.homeIsAway(tenant, home, detail: reason?.message) }
+    func unreachable(_ tenant: String, database: String, _ reason: LeibrixError?) -> LeibrixError {
+        if hasHome(tenant, database: database) {
+            let view = view
+            return view.unavailability(of: view.homeID(tenant: tenant, database: database), detail: reason?.message)
+        }
         return LeibrixError(
             .notReady, "no worker can be reached for tenant \"\(tenant)\"", detail: reason?.message, hint: "Try again; leibrix status tells which workers there are.")
     }

@@ -114,7 +114,7 @@ struct OriginAccess {
         var response = HTTPResponse(204, "")
         response.fields = [
             ("Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE, OPTIONS"),
-            ("Access-Control-Allow-Headers", "Authorization, Content-Type, Traceparent, Tracestate"),
+            ("Access-Control-Allow-Headers", "Authorization, Content-Type, Traceparent, Tracestate, Leibrix-Database"),
             ("Access-Control-Max-Age", "600"),
         ]
         return response

@@ -89,13 +89,15 @@ final class QueryRunner<Service: HTTPService> {
     private func authenticate(_ request: HTTPRequest) async throws(LeibrixError) -> SessionOpening {
         if let record { return record.opening }
         let isLoopback = socket.peer.isLoopback
-        return try await login.authenticate(request) { (user) throws(LeibrixError) in
+        var opening = try await login.authenticate(request) { (user) throws(LeibrixError) in
             if let forwarder = service.forwarder {
                 return try forwarder.authentication(user: user, isLoopback: isLoopback)
             }
             return try sessions().authentication(
                 user: user, database: HTTPLogin.database, isLoopback: isLoopback, isEncrypted: socket.isEncrypted)
         }
+        if let database = request.values("leibrix-database").first { opening.database = database }
+        return opening
     }
 
     private func sessions() throws(LeibrixError) -> Service.Sessions {

@@ -66,7 +66,9 @@ private final class HomeWorker {
     var report: WorkerReport? {
         var report = WorkerReport(name: state.worker, address: "", isDraining: world.nowMS < until.draining)
         (report.link, report.homes) = ("", state.isPrimary ? ["t"] : [])
-        if let part = cluster.part, state.isPrimary { report.parts[HomeID("t", part)] = PartStatus(copy: "", isServing: true) }
+        if let part = cluster.part, state.isPrimary {
+            report.parts[HomeID("t", part)] = PartStatus(copy: "", isServing: true)
+        }
         return hasStore && !world.strikes(oneIn: 40) ? report : nil
     }
 
@@ -203,7 +205,9 @@ private final class HomeWorker {
             let logs = cluster.workers.flatMap(\.logs.values)
             for log in logs { cluster.check(log, "a copy") }
             #expect(cluster.breaches.isEmpty, "seed \(seed)")
-            #expect(cluster.workers.filter(\.state.isPrimary).map(\.state.worker) == [cluster.wanted], "seed \(seed) does not arrive")
+            #expect(
+                cluster.workers.filter(\.state.isPrimary).map(\.state.worker) == [cluster.wanted],
+                "seed \(seed) does not arrive")
             #expect(cluster.record?.standby != nil && logs.count == 2, "seed \(seed) does not heal")
             handOvers += cluster.handOvers
 
@@ -211,7 +215,9 @@ private final class HomeWorker {
             dropped.isDropped = true
             #expect(cluster.replace(cluster.record, HomeRecord(dropped.text)))
             cluster.world.run(until: 45_000)
-            #expect(cluster.workers.allSatisfy { $0.logs.isEmpty && $0.state.opened == nil && $0.state.blank == nil }, "seed \(seed) keeps a copy")
+            #expect(
+                cluster.workers.allSatisfy { $0.logs.isEmpty && $0.state.opened == nil && $0.state.blank == nil },
+                "seed \(seed) keeps a copy")
         }
         #expect(handOvers > count / 2)
     }
