@@ -200,7 +200,8 @@ with Host(PROGRAM, FOLDER) as host:
         # The standby first: the tenant's process at the primary must reach it with the new certificate.
         for number, pod in enumerate([standby, primary, masters[0], gateway], 6):
             pod.restart()
-            assert home()
+            status = pod.run("leibrix", "cluster", "status").stdout
+            assert re.search(r"acme.* serving .*worker-\d .*worker-\d", status), status
             insert(number)
         equal(one(connect("ana"), "SELECT sum(n) FROM t"), 45)
 

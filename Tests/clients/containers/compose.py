@@ -1,5 +1,6 @@
 """deploy/compose.yaml, read by Docker Compose and run as processes. usage: compose.py LEIBRIX FOLDER"""
 import json
+import os
 import re
 import sys
 from pathlib import Path
@@ -66,6 +67,25 @@ with Host(PROGRAM, FOLDER) as host:
     def _():
         """the entry point runs other commands too"""
         equal(output(ENTRY_POINT, "version", PATH=gateway.environment()["PATH"]), output(PROGRAM, "version"))
+
+    @checked
+    def _():
+        """the entry point gives each role its defaults, unless it has a file, and passes on no password"""
+        # The real program would bind every address of this machine.
+        (printer := Path(FOLDER, "printer")).mkdir()
+        (printer / "leibrix").write_text("#!/bin/sh\nenv\n")
+        (printer / "leibrix").chmod(0o755)
+
+        def variables(*arguments):
+            path = f"PATH={printer}:/usr/bin:/bin"
+            lines = output("env", "-i", path, f"TMPDIR={FOLDER}", "ADMIN_PASSWORD=p", ENTRY_POINT, *arguments)
+            pairs = (line.split("=", 1) for line in lines.splitlines() if line.startswith(("LEIBRIX_", "ADMIN_")))
+            return {name.removeprefix("LEIBRIX_"): value for name, value in pairs}
+
+        equal(variables("gateway"), {"PG": "0.0.0.0:5433", "HTTP": "0.0.0.0:8080"})
+        equal(variables("worker")["CLUSTER_ADVERTISE"], f"{os.uname().nodename}:5433")
+        equal(variables("worker", "--config", "worker.yaml"), {})
+        equal(Path(variables("master")["CLUSTER_ADMIN_PASSWORD_FILE"]).read_text(), "p")
 
     @checked
     def _():

@@ -102,7 +102,7 @@ def hungry_loader():
         inside = ["sh", "-c", f'echo $$ >{group} && exec "$@"', "sh"]
         settings = subprocess.check_output([*inside, PROGRAM, "check-config"], text=True)
         assert re.search(r"^ *memory +214\.7MB", settings, re.MULTILINE), settings
-        add_file(f"{FOLDER}/wide/t", "SELECT repeat('x', 300000) || i % 2 AS s FROM range(2048) r(i)")
+        add_file(f"{FOLDER}/wide/t", "SELECT repeat('x', 150000) || i AS s FROM range(2048) r(i)")
         server = Server(PROGRAM, f"{FOLDER}/loader", "--memory", "8GB", "--dataset-memory", "8GB", "--cgroups=false")
         server.command[:0] = inside
         with server:

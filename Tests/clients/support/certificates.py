@@ -30,7 +30,8 @@ class Authority:
     def issue(self, days=1):
         """The files of a Secret, for loopback."""
         key = ec.generate_private_key(ec.SECP256R1())
-        names = x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address("127.0.0.1")), x509.DNSName("127.1")])
+        addresses = map(ipaddress.ip_address, ["127.0.0.1", "::ffff:127.0.0.1"])
+        names = x509.SubjectAlternativeName(map(x509.IPAddress, addresses))
         return {
             "ca.crt": self.pem,
             "tls.crt": self.sign(x509.Name.from_rfc4514_string("CN=node"), key, names, days),

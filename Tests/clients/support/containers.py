@@ -1,7 +1,7 @@
 """Runs containers' arguments and variables as processes, through the image's entry point.
 
-Each container's ports become free ports of loopback, and its mounts become folders. 0.0.0.0 becomes 127.1, which binds
-loopback but is held to the rules for listeners beyond it.
+Each container's ports become free ports of loopback, and its mounts become folders. 0.0.0.0 becomes the IPv6 form of
+127.0.0.1, which binds loopback but is held to the rules for listeners beyond it.
 """
 import os
 import re
@@ -69,7 +69,8 @@ class Container:
 
         def address(match):
             name = self.name if match[1] in ("0.0.0.0", "localhost") else match[1]
-            return f"{'127.1' if match[1] == '0.0.0.0' else '127.0.0.1'}:{self.host.port(name, int(match[2]))}"
+            host = "[::ffff:127.0.0.1]" if match[1] == "0.0.0.0" else "127.0.0.1"
+            return f"{host}:{self.host.port(name, int(match[2]))}"
 
         return re.sub(r"([\w.-]+):(\d+)", address, text)
 
