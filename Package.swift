@@ -96,6 +96,7 @@ let rooms: [Room] = [
     Room(2, "Protocols/TokenAuth", uses: ["CJOSE", "Base", "Platform", "HTTPClient", "Doorway", "Catalog"]),
     Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Cluster/Coordination", uses: ["Base"]),
+    Room(2, "Cluster/TaskProtocol", uses: ["Base"]),
     Room(2, "Storage/Audit", uses: ["Base", "Platform", "Columnar", "Catalog"]),
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
     Room(2, "Storage/AWSSigning", uses: ["Base", "Platform", "Columnar", "Reactor", "HTTPClient"]),
@@ -160,7 +161,7 @@ let rooms: [Room] = [
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
         "Confinement", "RemoteCalls",
-        "LookupCache", "CheckpointSegments",
+        "LookupCache", "CheckpointSegments", "TaskProtocol",
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
@@ -221,6 +222,7 @@ let rooms: [Room] = [
         "SessionLink", "FlightDoor", "MySQLDoor",
         "Replicas",
         "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
+        "TaskProtocol",
     ]),
     Room(6, "App/LeibrixC", uses: [
         "CLeibrix", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "DatasetEngine", "Connectors", "StreamHost",
@@ -258,7 +260,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Storage/AuditTests", ["Audit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Storage/ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Storage/CatalogTests", ["Catalog", "ControlStore", "ProcessLink", "Base", "Columnar", "Platform"]),
-    ("Cluster/CoordinationTests", ["Coordination", "Base", "Platform"]),
+    ("Cluster/CoordinationTests", ["TaskProtocol", "Coordination", "Base", "Platform"]),
     ("Cluster/ClusterStoreTests", ["ClusterStore", "EtcdClient", "Coordination", "ControlStore", "Catalog", "Columnar", "Base", "Platform"]),
     ("Datasets/DatasetEngineTests", [
         "DatasetEngine", "ColumnStore", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform",

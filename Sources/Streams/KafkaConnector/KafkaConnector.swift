@@ -22,6 +22,9 @@ enum KafkaLimits {
     static let partitionsMax = 4_096
     /// Fetched and not yet decoded, over all partitions; and produced and not yet acknowledged.
     static let bufferBytes = (4 << 20)...(64 << 20)
+    /// How long a fetch waits at the broker. Tasks wait longer, since a worker may have many that are idle.
+    static let fetchMS = 25
+    static let taskFetchMS = 100
     static let requestMS: Int32 = 5_000
     static let transactionMS: Int32 = 20_000
     /// Between two looks for new partitions.

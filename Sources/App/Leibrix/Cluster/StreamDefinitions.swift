@@ -11,10 +11,11 @@ final class StreamDefinitions: ControlStore {
 
     private let storage: TenantStorage
     private let worker: any ControlStore
-    private let coordinator: DatabaseCoordinator
+    /// nil for a task, whose home exists before its first definition.
+    private let coordinator: DatabaseCoordinator?
     private let state: Lock<ControlState>
 
-    init(_ storage: TenantStorage, worker: any ControlStore, _ coordinator: DatabaseCoordinator) throws(LeibrixError) {
+    init(_ storage: TenantStorage, worker: any ControlStore, _ coordinator: DatabaseCoordinator?) throws(LeibrixError) {
         self.storage = storage
         self.worker = worker
         self.coordinator = coordinator
@@ -31,7 +32,7 @@ final class StreamDefinitions: ControlStore {
     func close() {}
 
     func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
-        if !writes.isEmpty { try coordinator.claimHome() }
+        if !writes.isEmpty { try coordinator?.claimHome() }
         return try state.withLock { (state) throws(LeibrixError) in
             var settings = state.settings
             for write in writes {

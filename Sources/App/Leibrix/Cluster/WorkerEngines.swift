@@ -33,7 +33,9 @@ struct WorkerEngines: Sendable {
     /// Blocks.
     func apply(_ change: ClusterChange) {
         switch change {
-        case .records(let writes): parts.follow(writes)
+        case .records(let writes):
+            parts.follow(writes)
+            parts.tasks?.applyLimits()
         case .assigned(let datasets): datasets.forEach(place)
         case .behind(let dataset): parts.datasets.catchUp(dataset)
         case .unrecorded(let dataset):

@@ -65,6 +65,7 @@ final class WorkerLinks: Sendable {
         switch kind {
         case "standby": try await homes.follow(link, request)
         case "shard": try await parts.shards?.answer(link, request)
+        case "task": try await parts.tasks?.serve(link, request, parts.tenants)
         case "http":
             var record = try ConnectionRecord(json: request["record"] ?? .null)
             record.opening.key = key

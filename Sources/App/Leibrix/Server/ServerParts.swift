@@ -32,6 +32,8 @@ final class ServerParts: Sendable {
     let home: TenantParts
     /// The first tenant's.
     let streams: StreamHost
+    /// A worker's.
+    let tasks: TaskHosts?
     let tenants: TenantService
     let processes: TenantProcesses?
     let rules: PlaceRules
@@ -119,6 +121,7 @@ final class ServerParts: Sendable {
             try ShardKeeper(Self.shards(configuration, directory, principals, homes), homes.member, datasets)
         }
         self.shards = shards
+        tasks = homes.map { TaskHosts($0, configuration, principals, rules) }
         // On a worker the default tenant comes and goes with its home like any other. The first parts serve nobody, and keep what all sessions share.
         tenants = TenantService(home, homes == nil ? first : "", datasets, principals, rules, processes, homes, directory) {
             [metrics] (tenant, place) throws(LeibrixError) in
@@ -238,6 +241,7 @@ final class ServerParts: Sendable {
     func close() {
         resourceWatch.withLock { $0.take() }?.stop()
         closeProcesses(deadlineMS: 0)
+        tasks?.closeAll()
         home.close()
         tenants.close()
         remoteCheckpoints.withLock { $0 }?.close()

@@ -79,7 +79,9 @@ final class TenantParts: Sendable {
         streams =
             name != nil || isReplica
             ? nil
-            : try StreamHost(Self.streams(tenant.name, configuration, folder, storage.disk, rules), store: definitions, database: engine, tables: tables, isWaiting: true)
+            : try StreamHost(
+                Self.streams(tenant.name, configuration, storage, rules, cluster), store: definitions, database: engine,
+                tables: tables, isWaiting: true)
         mirrors = streams.map { [tables] in
             MirrorEngine(tables, $0, tenant: tenant.name, store: principals.store, rules)
         }
@@ -158,6 +160,7 @@ final class TenantParts: Sendable {
         if let streams { ViewMaintenance(streams).recover() }
         tables.startMaintenance()
         streams?.start()
+        if let streams { TaskHome.start(streams) }
         mirrors?.start()
         tails?.start()
     }
@@ -198,12 +201,16 @@ final class TenantParts: Sendable {
         return tables
     }
 
-    private static func streams(
-        _ tenant: String, _ configuration: Configuration, _ directory: String, _ disk: any Disk, _ rules: PlaceRules
+    static func streams(
+        _ tenant: String, _ configuration: Configuration, _ storage: TenantStorage, _ rules: PlaceRules,
+        _ cluster: HomeKeeper?
     ) -> StreamHostConfiguration {
-        var streams = StreamHostConfiguration(directory: directory + "/streams")
+        var streams = StreamHostConfiguration(directory: storage.folder + "/streams")
         streams.tenant = tenant
-        streams.disk = disk
+        streams.disk = storage.disk
+        if let cluster, let copy = storage.home {
+            streams.taskRole = .home(TaskRegistry(TaskRecords(tenant: tenant, homes: cluster, copy: copy)))
+        }
         streams.tableFormats = ["parquet": ParquetFiles.shared]
         if let fault = Environment.variables["LEIBRIX_FAULT"] { streams.fault = { if $0 == fault { ProcessEnd.now(137) } } }
         if let fault = configuration.fault { streams.fault = fault }

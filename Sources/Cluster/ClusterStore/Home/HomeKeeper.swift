@@ -24,7 +24,7 @@ public final class HomeKeeper: Sendable {
     private let directory: String
     private let feed: ClusterFeed
     private let manages: @Sendable (String) -> Bool
-    private let context: HomeContext
+    let context: HomeContext
     private let group: EventLoopGroup
     private let state = Lock(State())
     private let pool = BlockingPool(name: "homes", threads: 16)

@@ -128,6 +128,9 @@ struct SystemColumns: Sendable {
                 created_at lag buffer_bytes
                 """,
             owner: "error dead_letters"),
+        "stream_tasks": .init(
+            .role, all: "tenant source task worker standby term placement state rows lag watermark bad_records owner",
+            owner: "error"),
         "streams": .init(
             .role,
             all: """

@@ -34,7 +34,9 @@ struct StreamHandler: StatementWork {
         let host = try context.requireStreams()
         do throws(LeibrixError) {
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
-                context.wanted(try await apply(statement, parsed, host))
+                let notices = try await apply(statement, parsed, host)
+                await TaskHome(host)?.waitUntilApplied()
+                return context.wanted(notices)
             }
         } catch {
             throw error.inStreams
@@ -180,7 +182,10 @@ struct StreamHandler: StatementWork {
     }
 
     private func source(_ create: CreateSource, _ name: Identifier, _ parsed: ParsedQuery) throws(LeibrixError) -> StreamObject {
-        var object = newObject(.source, name, parsed)
+        var (object, create) = (newObject(.source, name, parsed), create)
+        let shardOptions = create.options.filter { Sharding.options.contains($0.name.name) }
+        if !shardOptions.isEmpty { object.sharding = try Sharding(shardOptions.map(\.spec)) }
+        create.options.removeAll(where: shardOptions.contains)
         let given = ConnectorClause.given(create.connector, create.format, create.options)
         for column in create.columns {
             guard !object.columns.contains(where: { $0.name == column.name.name }) else {
@@ -275,7 +280,8 @@ struct StreamHandler: StatementWork {
             throw LeibrixError(
                 .streamConfiguration, "unrecognized option \"\(option.name.name)\"",
                 hint: suggestion(
-                    for: option.name.name, among: ["idle_timeout", "max_future", "partition", "watermark_key"],
+                    for: option.name.name,
+                    among: ["idle_timeout", "max_future", "partition", "watermark_key"] + Sharding.options,
                     what: "options")
                     ?? "A source has idle_timeout, max_future, partition and watermark_key.",
                 position: option.name.position)

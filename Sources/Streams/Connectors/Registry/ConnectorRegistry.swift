@@ -104,6 +104,7 @@ public final class ConnectorRegistry: Sendable {
             spec.name, connector, kind: spec.kind.uppercased(), settings: settings, deadLetterPath: letters,
             clock: context.clock)
         runner.access = ConnectorAccess(spec, context)
+        runner.shard = context.shard
         return runner
     }
 

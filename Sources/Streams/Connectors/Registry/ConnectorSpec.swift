@@ -52,6 +52,8 @@ public struct ConnectorContext: Sendable {
     /// The connector is made again and used only through its `ConnectorAccess`: a place that was withdrawn stops it,
     /// and does not keep it from being made.
     package var defersPlaceCheck = false
+    /// Set for a source with shards.
+    package var shard: SourceShard?
 
     public init() {}
 }

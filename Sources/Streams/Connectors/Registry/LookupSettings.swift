@@ -22,6 +22,11 @@ public struct LookupSettings: Sendable {
     /// Whether absent keys are answered by a filter of the table's keys.
     public var hasKeyFilter = false
 
+    /// For a cache of rows that are asked for by key.
+    package static func onDemand(bytesMax: Int, ttlMicros: Int64) -> LookupSettings {
+        LookupSettings(strategy: .onDemand, bytesMax: bytesMax, ttlMicros: ttlMicros)
+    }
+
     /// Takes its options. Throws `streamConfiguration` for values they cannot have.
     static func take(_ otherwise: Strategy, from options: inout OptionReader) throws(LeibrixError) -> LookupSettings {
         var settings = LookupSettings(strategy: otherwise)

@@ -74,6 +74,25 @@ final class ColumnBuilder {
         heap.append(contentsOf: bytes[range])
     }
 
+    func isValid(_ row: Int) -> Bool { unsafe validity[row >> 6] & (1 << UInt64(row & 63)) != 0 }
+
+    /// Of a column of signed integers.
+    func integer(_ row: Int) -> Int64 {
+        switch width {
+        case 2: Int64(unsafe values.load(fromByteOffset: row * 2, as: Int16.self))
+        case 4: Int64(unsafe values.load(fromByteOffset: row * 4, as: Int32.self))
+        default: unsafe values.load(fromByteOffset: row * 8, as: Int64.self)
+        }
+    }
+
+    func appendText(_ row: Int, to out: inout [UInt8]) {
+        let place = unsafe values + row * 16
+        let count = Int(unsafe place.load(as: UInt32.self))
+        if count <= 12 { return unsafe out.append(contentsOf: UnsafeRawBufferPointer(start: place + 4, count: count)) }
+        let start = Int(unsafe place.load(fromByteOffset: 8, as: UInt64.self))
+        out.append(contentsOf: heap[start..<start + count])
+    }
+
     var textBytes: Int { heap.count }
 
     /// The first `count` rows as a column, and the memory that holds it; begins anew.

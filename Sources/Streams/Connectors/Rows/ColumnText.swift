@@ -25,7 +25,7 @@ extension Column {
         }
     }
 
-    private static func quote(_ text: Span<UInt8>, _ out: inout [UInt8]) {
+    static func quote(_ text: Span<UInt8>, _ out: inout [UInt8]) {
         out.append(UInt8(ascii: "\""))
         for index in text.indices {
             let byte = text[index]

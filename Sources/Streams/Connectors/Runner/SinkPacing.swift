@@ -21,6 +21,12 @@ package struct SinkPacing: Sendable {
 
     package init() {}
 
+    /// Retries without end, never more than so long apart.
+    package init(retryMSMax: Int) {
+        retry = RetryPolicy()
+        retry?.longestMS = retryMSMax
+    }
+
     /// The options mean what they do for a source.
     init(_ given: [SpecOption], subject: String) throws(LeibrixError) {
         var reader = try OptionReader(given, subject: subject, code: .streamConfiguration)

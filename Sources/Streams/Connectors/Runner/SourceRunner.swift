@@ -6,7 +6,7 @@
 //
 // A push that the engine turns down is tried again with the same rows. A failure of the connector closes it; the next try
 // opens it again at the position of the last push, so nothing of a poll that failed is lost or doubled.
-internal import Base
+package import Base
 public import Columnar
 public import Platform
 
@@ -21,6 +21,7 @@ public final class SourceRunner: @unchecked Sendable {
     private let ended = Doorbell()
     /// Set before it starts.
     var access = ConnectorAccess()
+    package internal(set) var shard: SourceShard?
     // Of the thread that steps.
     private var target: SourceTarget?
     /// The position of the last push.
@@ -68,6 +69,11 @@ public final class SourceRunner: @unchecked Sendable {
 
     public var schema: [DataType.Field] { connector.schema }
     public var statistics: SourceStatistics { shared.withLock { $0.statistics } }
+
+    /// nil for a connector whose input cannot be shared out. Before it starts. Blocks.
+    package func partitionCount() throws(LeibrixError) -> Int? {
+        try access.restricting { () throws(LeibrixError) in try (connector as? any ShardableSource)?.partitionCount() }
+    }
 
     /// Begins to push, after what was pushed by earlier lives is restored. Once.
     public func start(_ target: SourceTarget) {

@@ -13,6 +13,11 @@ struct KafkaRecord {
     var timestampMS: Int64 { unsafe rd_kafka_message_timestamp(message, nil) }
     var key: [UInt8]? { unsafe Self.bytes(message.pointee.key, message.pointee.key_len) }
 
+    func hasKey(_ bytes: [UInt8]) -> Bool {
+        guard let key = unsafe message.pointee.key else { return false }
+        return unsafe UnsafeRawBufferPointer(start: key, count: message.pointee.key_len).elementsEqual(bytes)
+    }
+
     /// Replaces the buffer's contents with the value; false for a tombstone.
     func copyValue(to buffer: inout [UInt8]) -> Bool {
         buffer.removeAll(keepingCapacity: true)
@@ -47,7 +52,9 @@ extension KafkaClient {
         case end(Int64)
     }
 
-    static func consumer(_ options: KafkaOptions, partitions: Int, bufferBytes: Int) throws(LeibrixError) -> KafkaClient
+    /// `waitMS` is how long the broker holds a fetch that finds nothing. Other requests queue behind it.
+    static func consumer(_ options: KafkaOptions, partitions: Int, bufferBytes: Int, waitMS: Int = KafkaLimits.fetchMS)
+        throws(LeibrixError) -> KafkaClient
     {
         let partitionBytes = bufferBytes / partitions
         return try KafkaClient(
@@ -55,7 +62,7 @@ extension KafkaClient {
             [
                 "isolation.level": "read_committed", "enable.partition.eof": "true", "auto.offset.reset": "error",
                 "enable.auto.commit": "false", "auto.commit.enable": "false", "enable.auto.offset.store": "false",
-                "fetch.wait.max.ms": "25", "fetch.error.backoff.ms": "25",
+                "fetch.wait.max.ms": String(waitMS), "fetch.error.backoff.ms": "25",
                 // A fetch comes on top of the queues, and is 50 MB by default.
                 "fetch.max.bytes": String(min(max(bufferBytes / 16, 1 << 20), 50 << 20)),
                 "queued.max.messages.kbytes": String(max(partitionBytes >> 10, 64)),
@@ -73,24 +80,24 @@ extension KafkaClient {
         return low..<max(low, high)
     }
 
-    /// The end of each of the first partitions, with one request a broker.
-    func ends(count: Int) throws(LeibrixError) -> [Int64] {
-        let list = unsafe makeList([Int64](repeating: -1, count: count))
+    /// The end of each of the first partitions of a share, with one request a broker.
+    func ends(count: Int, of share: PartitionShare) throws(LeibrixError) -> [Int64] {
+        let list = unsafe makeList([Int64](repeating: -1, count: count), of: share)
         defer { unsafe rd_kafka_topic_partition_list_destroy(list) }
         try check(unsafe rd_kafka_offsets_for_times(handle, list, KafkaLimits.requestMS))
         var ends = [Int64](repeating: 0, count: count)
         for index in 0..<count {
             try check(unsafe list.pointee.elems[index].err)
             let (partition, offset) = unsafe (list.pointee.elems[index].partition, list.pointee.elems[index].offset)
-            ends[Int(partition)] = offset
+            ends[share.slot(of: partition)] = offset
         }
         return ends
     }
 
     /// Starts a commit of each partition's offset to the client's group, which it does not join.
-    func startCommit(_ offsets: [Int64]) throws(LeibrixError) {
+    func startCommit(_ offsets: [Int64], of share: PartitionShare) throws(LeibrixError) {
         if unsafe replies == nil { unsafe replies = rd_kafka_queue_new(handle) }
-        let list = unsafe makeList(offsets)
+        let list = unsafe makeList(offsets, of: share)
         defer { unsafe rd_kafka_topic_partition_list_destroy(list) }
         try check(unsafe rd_kafka_commit_queue(handle, list, replies, nil, nil))
     }
@@ -103,10 +110,12 @@ extension KafkaClient {
         return true
     }
 
-    private func makeList(_ offsets: [Int64]) -> UnsafeMutablePointer<rd_kafka_topic_partition_list_t> {
+    private func makeList(_ offsets: [Int64], of share: PartitionShare)
+        -> UnsafeMutablePointer<rd_kafka_topic_partition_list_t>
+    {
         let list = unsafe rd_kafka_topic_partition_list_new(Int32(offsets.count))!
-        for (partition, offset) in offsets.enumerated() {
-            unsafe rd_kafka_topic_partition_list_add(list, topicName, Int32(partition)).pointee.offset = offset
+        for (slot, offset) in offsets.enumerated() {
+            unsafe rd_kafka_topic_partition_list_add(list, topicName, share.partition(at: slot)).pointee.offset = offset
         }
         return unsafe list
     }

@@ -46,13 +46,17 @@ final class MessageDecoder {
     private var text: RecordDecoder { json.text }
     private var avro: (key: AvroRowReader, value: AvroRowReader)?
     private var value: [UInt8] = []
+    private var keyCheck: KeyCheck?
 
-    init(_ options: KafkaOptions, _ columns: [DataType.Field], _ reader: inout OptionReader) throws(LeibrixError) {
+    init(_ options: KafkaOptions, _ columns: [DataType.Field], _ reader: inout OptionReader, shard: SourceShard? = nil)
+        throws(LeibrixError)
+    {
         try BatchBuilder.checkRead(columns)
         self.options = options
         let payload = columns.filter { Metadata(rawValue: $0.name) == nil }
         let all = payload + columns.filter { !payload.contains($0) }
         metadata = columns.compactMap { Metadata(rawValue: $0.name) }
+        keyCheck = KeyCheck(shard, all)
         order = columns.compactMap(all.firstIndex)
         builder = try BatchBuilder(all.map(\.type), capacity: KafkaLimits.partitionRows)
         let format: RecordFormat = if case .text(let format) = options.format { format } else { .json }
@@ -96,6 +100,7 @@ final class MessageDecoder {
         do {
             let isDelete = hasValue ? try readValue() : try readTombstone(record)
             try readMetadata(record, isDelete: isDelete)
+            if let fault = keyCheck?.fault(of: record, builder) { throw LeibrixError(.streamSchema, fault) }
             builder.endRow()
             return nil
         } catch let error as LeibrixError {

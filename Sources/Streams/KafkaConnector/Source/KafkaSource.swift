@@ -1,4 +1,4 @@
-// Reads every partition of a topic. Offsets are the source's position, so they are logged with the rows.
+// Reads every partition of a topic, or a task's. Offsets are the source's position, so they are logged with the rows.
 //
 // With a watermark, partitions are merged by event time, and change events otherwise by their records' timestamps. A
 // row leaves only when every partition with a backlog has a later one waiting, however unevenly the broker serves
@@ -10,7 +10,7 @@ internal import Connectors
 internal import Platform
 internal import PostgresInput
 
-final class KafkaSource: SourceConnector {
+final class KafkaSource: ShardableSource {
     private enum Start {
         case earliest, latest
         case time(milliseconds: Int64)
@@ -21,6 +21,8 @@ final class KafkaSource: SourceConnector {
 
     let schema: [DataType.Field]
     private let options: KafkaOptions
+    private let shard: SourceShard?
+    private let share: PartitionShare
     private let start: Start
     private let onDataLoss: DataLoss
     private let buffer: ConnectorMemory.Reservation
@@ -41,7 +43,7 @@ final class KafkaSource: SourceConnector {
     private let clock: Clock
     private var client: KafkaClient?
     private var readers: [PartitionReader] = []
-    /// As of the last poll, by partition.
+    /// As of the last poll, by slot.
     private var positions: [PartitionPosition] = []
     private var discoveryDue: UInt64 = 0
     private var turn = 0
@@ -52,11 +54,13 @@ final class KafkaSource: SourceConnector {
         throws(LeibrixError)
     {
         (schema, clock) = (spec.columns, context.clock)
+        (shard, share) = (context.shard, PartitionShare(context.shard))
+        if context.shard != nil { try Self.requireShardable(spec, runner) }
         var options = try KafkaOptions(spec, context, &reader)
         if reader.has("group.id") {
             let group = try reader.required("group.id", of: "KAFKA", example: "leibrix")
             options.properties["group.id"] = group
-            reporter = OffsetReporter(group: group)
+            reporter = OffsetReporter(group: group, share: share)
         }
         self.options = options
         let hasPartition = spec.columns.contains { $0.name == "_partition" }
@@ -68,12 +72,31 @@ final class KafkaSource: SourceConnector {
         start = try Self.start(&reader)
         onDataLoss = try reader.choice("on_data_loss", default: .fail)
         buffer = try context.reserveBuffer(KafkaLimits.bufferBytes, requested: try reader.size("buffer"), for: spec)
-        let decoder = try MessageDecoder(options, schema, &reader)
+        let decoder = try MessageDecoder(options, schema, &reader, shard: context.shard)
         self.decoder = decoder
         output = try BatchBuilder(schema.map(\.type), capacity: runner.batchRows)
         timeColumn = schema.firstIndex {
             $0.name.lowercased() == spec.eventTime?.lowercased() && $0.type.physicalWidth == 8
         }.map { decoder.order[$0] }
+    }
+
+    private static func requireShardable(_ spec: ConnectorSpec, _ runner: RunnerSettings) throws(LeibrixError) {
+        func refusal(_ what: String, _ hint: String) -> LeibrixError {
+            LeibrixError(.streamNotSupported, "a sharded source cannot have \(what)", hint: hint)
+        }
+        if runner.alignmentGroup != nil { throw refusal("an alignment_group", "Leave it out.") }
+        if runner.deadLetterPath != nil {
+            throw refusal("the option dead_letter", "Leave it out: each task keeps a file in its own folder.")
+        }
+        if spec.columns.contains(where: { $0.name == MessageDecoder.Metadata.topicOffset.rawValue }) {
+            throw refusal("the column _topic_offset", "Declare _partition and _offset instead.")
+        }
+    }
+
+    func partitionCount() throws(LeibrixError) -> Int {
+        let client = try KafkaClient(options)
+        guard let count = try client.partitionCount() else { throw client.missingTopic }
+        return Int(count)
     }
 
     private static func start(_ reader: inout OptionReader) throws(LeibrixError) -> Start {
@@ -92,8 +115,10 @@ final class KafkaSource: SourceConnector {
         reporter?.reset()
         _ = output.take()
         try decoder.open()
-        let count = try KafkaClient(options).partitionCount() ?? 1
-        client = try KafkaClient.consumer(options, partitions: Int(max(count, 1)), bufferBytes: buffer.bytes)
+        let count = share.count(among: try KafkaClient(options).partitionCount() ?? 1)
+        client = try KafkaClient.consumer(
+            options, partitions: max(count, 1), bufferBytes: buffer.bytes,
+            waitMS: shard == nil ? KafkaLimits.fetchMS : KafkaLimits.taskFetchMS)
     }
 
     func close() { (client, readers) = (nil, []) }
@@ -153,9 +178,18 @@ final class KafkaSource: SourceConnector {
             (notice, hasReportedSpelling) = (text, true)
         }
         let reached = readers.map(\.position)
-        if reached == positions, output.count == 0, notice == nil { return .idle }
+        if reached == positions, output.count == 0, notice == nil {
+            try shard?.runCheck { () throws(LeibrixError) in try isCaughtUp(client) }
+            return .idle
+        }
         positions = reached
         return .rows(SourceRows(output.take(), bad: bad, notice: notice.take()))
+    }
+
+    /// Asks the broker: what the last fetch has told may be minutes old.
+    private func isCaughtUp(_ client: KafkaClient) throws(LeibrixError) -> Bool {
+        guard !readers.isEmpty, readers.allSatisfy(\.isStarted) else { return false }
+        return zip(readers, try client.ends(count: readers.count, of: share)).allSatisfy { $0.position.next >= $1 }
     }
 
     private func takeHead(of reader: PartitionReader) -> BadRecord? {
@@ -196,7 +230,8 @@ final class KafkaSource: SourceConnector {
             if time <= earliest?.time ?? .max { earliest = (reader, time) }
         }
         guard hasEmpty, earliest?.reader.isHeadUnchecked == true else { return earliest?.reader }
-        for (reader, end) in zip(readers, try client.ends(count: readers.count)) { reader.checked(end: end) }
+        let ends = try client.ends(count: readers.count, of: share)
+        for (reader, end) in zip(readers, ends) { reader.checked(end: end) }
         return try nextReader(client)
     }
 
@@ -212,7 +247,7 @@ final class KafkaSource: SourceConnector {
     }
 
     private func discoverPartitions(_ client: KafkaClient, now: UInt64) throws(LeibrixError) {
-        let found = try client.partitions()
+        let found = try client.partitions().map { (count: share.count(among: $0.count), leaderless: $0.leaderless) }
         discoveryDue = now + KafkaLimits.discoveryNanos
         if found?.count ?? 0 < positions.count {
             // Brokers learn of a topic and its partitions at different times, so one answer proves nothing.
@@ -230,11 +265,12 @@ final class KafkaSource: SourceConnector {
             throw client.missingTopic
         }
         if count < positions.count { try dataLost("it was recreated with fewer partitions") }
-        for partition in 0..<count where partition >= readers.count || !readers[Int(partition)].isStarted {
+        for slot in 0..<count where slot >= readers.count || !readers[slot].isStarted {
+            let partition = share.partition(at: slot)
             guard let reader = try makeReader(partition, hasLeader: !leaderless.contains(partition), client) else {
                 break
             }
-            if partition < readers.count { readers[Int(partition)] = reader } else { readers.append(reader) }
+            if slot < readers.count { readers[slot] = reader } else { readers.append(reader) }
         }
     }
 
@@ -246,8 +282,8 @@ final class KafkaSource: SourceConnector {
             // The others must wait where its rows would be late, or its start is not known yet.
             if isOrdered || positions.isEmpty { throw client.unavailable("partition \(partition) has no leader") }
             notice = "partition \(partition) had no leader, and is read from when it has one"
-            guard partition < positions.count else { return nil }
-            let reader = PartitionReader(partition, at: positions[Int(partition)])
+            guard let saved = savedPosition(of: partition) else { return nil }
+            let reader = PartitionReader(partition, at: saved)
             reader.isStarted = false
             return reader
         }
@@ -257,11 +293,14 @@ final class KafkaSource: SourceConnector {
         return PartitionReader(partition, at: position)
     }
 
+    private func savedPosition(of partition: Int32) -> PartitionPosition? {
+        positions.dropFirst(share.slot(of: partition)).first
+    }
+
     private func resumePosition(of partition: Int32, holding offsets: Range<Int64>, _ client: KafkaClient)
         throws(LeibrixError) -> PartitionPosition
     {
-        if partition < positions.count {
-            let saved = positions[Int(partition)]
+        if let saved = savedPosition(of: partition) {
             if saved.next < offsets.lowerBound {
                 try dataLost(
                     "offsets \(saved.next) to \(offsets.lowerBound - 1) of partition \(partition) expired before they were read"

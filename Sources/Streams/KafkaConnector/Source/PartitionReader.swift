@@ -2,6 +2,18 @@ internal import Base
 internal import Columnar
 internal import Connectors
 
+/// The partitions that one source reads: all, or those of its task. They are numbered from 0, as slots.
+struct PartitionShare {
+    private let first: Int
+    private let step: Int
+
+    init(_ shard: SourceShard?) { (first, step) = (shard?.index ?? 0, shard?.count ?? 1) }
+
+    func partition(at slot: Int) -> Int32 { Int32(first + slot * step) }
+    func slot(of partition: Int32) -> Int { Int(partition) / step }
+    func count(among partitions: Int32) -> Int { (Int(partitions) - first + step - 1) / step }
+}
+
 /// How far a partition is read. The last record's offset and timestamp tell a recreated topic from the original.
 struct PartitionPosition: Equatable {
     var next: Int64

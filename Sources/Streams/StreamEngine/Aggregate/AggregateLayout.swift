@@ -15,6 +15,8 @@ struct AggregateLayout: Sendable, Hashable {
     var headerBytes = 0
     /// Which keys decide the core a group belongs to; none where one core has all.
     var partition: [Int] = []
+    /// Rows are partial aggregates of tasks, whose states are the last argument.
+    var mergesPartials = false
 
     init(keyKinds: [LaneKind], argumentKinds: [LaneKind]) {
         self.keyKinds = keyKinds

@@ -4,13 +4,14 @@ extension AggregateState {
     /// Adds rows `selection[0..<count]` of the arguments to the records beside them.
     @inline(__always)
     func update(_ records: Lane<Memory>, _ selection: Lane<Int32>, _ count: Int, _ chunk: Chunk) {
+        if mergesPartials { mergePartials(records, selection, count) }
         var index = 0
         while index < primitiveCount {
             let primitive = primitives[index]
-            if primitive.distinctSet < 0 {
-                apply(primitive, records, selection, count, chunk.weights, chunk.hasWeights)
-            } else {
+            if primitive.distinctSet >= 0 {
                 applyDistinct(primitive, records, selection, count, chunk)
+            } else if !mergesPartials {
+                apply(primitive, records, selection, count, chunk.weights, chunk.hasWeights)
             }
             index += 1
         }
@@ -29,10 +30,11 @@ extension AggregateState {
 
     /// Adds the next row of those that were looked up.
     func updateFound(_ record: Lane<Memory>, _ row: Lane<Int32>, _ chunk: Chunk) {
+        if mergesPartials { mergePartials(record, row, 1) }
         var index = 0
         while index < primitiveCount {
             let primitive = primitives[index]
-            if primitive.distinctSet < 0 || distinctSets[Int(primitive.distinctSet)].isNext(row[0]) {
+            if primitive.distinctSet < 0 ? !mergesPartials : distinctSets[Int(primitive.distinctSet)].isNext(row[0]) {
                 apply(primitive, record, row, 1, chunk.weights, chunk.hasWeights)
             }
             index += 1

@@ -21,6 +21,7 @@ final class AggregateState {
     private let finalCount: Int
     /// Whether a record's bytes behind its first word are what is saved of it.
     let isFlat: Bool
+    let mergesPartials: Bool
     let heapScratch = TextScratch()
     private let joined: [(result: Int, texts: JoinedTexts)]
     private var joinedBytes: [UInt8] = []
@@ -30,6 +31,7 @@ final class AggregateState {
     init(layout: AggregateLayout, limit: Int = StreamLimits.keysMax) {
         self.layout = layout
         self.limit = limit
+        mergesPartials = layout.mergesPartials
         trees = layout.primitives.filter(\.isTree).map { primitive in
             if case .pairTree(let kind, let other) = primitive.operation { return RowTree([kind, other]) }
             if case .tree(let kind) = primitive.operation { return RowTree([kind]) }

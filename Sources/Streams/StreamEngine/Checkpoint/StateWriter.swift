@@ -30,6 +30,15 @@ struct StateWriter {
         bytes.append(contentsOf: utf8)
     }
 
+    /// What was written, as a text whose bytes lie in `scratch`.
+    func text(in scratch: TextScratch) -> TextRef {
+        let place = scratch.take(max(bytes.count, 1))
+        unsafe bytes.withUnsafeBytes { source in
+            if let start = source.baseAddress { unsafe place.base.copyMemory(from: start, byteCount: source.count) }
+        }
+        return TextRef.over(place, count: bytes.count)
+    }
+
     /// Bytes as they are, without their length.
     mutating func append(_ other: [UInt8]) { bytes.append(contentsOf: other) }
 

@@ -63,7 +63,7 @@ enum Partitioning {
     }
 
     /// The column an expression is, as it is or as a wider integer: the lanes hold both alike.
-    private static func column(_ scalar: Scalar) -> Int? {
+    static func column(_ scalar: Scalar) -> Int? {
         switch scalar {
         case .column(let index, _): index
         case .cast(.column(let index, let from), let to, _): from.integerRange != nil && to.integerRange != nil ? index : nil

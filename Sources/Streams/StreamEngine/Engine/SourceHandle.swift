@@ -131,6 +131,9 @@ public final class SourceHandle: @unchecked Sendable {
         watermark(253_402_300_799_999_999 / source.tracker.microsPerUnit)
     }
 
+    /// `Int64.min` before the first.
+    package var currentWatermark: Int64 { engine.enter { source.tracker.watermark } }
+
     public var definition: SourceDefinition { source.definition }
 
     /// Rows pushed since the source was made.

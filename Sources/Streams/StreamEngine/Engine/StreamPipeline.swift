@@ -98,7 +98,11 @@ final class StreamPipeline {
     ) -> PipelineBuilder {
         var builder = PipelineBuilder(keysMax: options.keysMax, lateOutput: late, shared: shared, account: account)
         builder.clock = clock
-        builder.build(node, next: next, needed: Set(node.types.indices))
+        if options.split?.isInTask == true {
+            builder.buildCut(node, next: next)
+        } else {
+            builder.build(node, next: next, needed: Set(node.types.indices))
+        }
         return builder
     }
 

@@ -42,6 +42,11 @@ struct PipelineBuilder {
         make(node, next: Meter(watch, before: reader, isFirst: false), needed: needed)
     }
 
+    /// Builds a task's part of a query.
+    mutating func buildCut(_ node: PlanNode, next: Operator) {
+        build(node, next: add(CutOperator(next: next)), needed: Set(node.types.indices))
+    }
+
     private mutating func make(_ node: PlanNode, next: Operator, needed: Set<Int>) {
         switch node.kind {
         case .input: break
@@ -100,6 +105,10 @@ struct PipelineBuilder {
     private mutating func buildGroup(_ child: PlanNode, _ plan: AggregatePlan, _ mode: EmitMode, _ next: Operator) {
         let scalars = plan.keys + plan.arguments
         let input = AggregateInput(ProgramCompiler.compile(scalars, inputTypes: child.types), keyCount: plan.keys.count, argumentCount: plan.arguments.count)
+        if plan.isPartial {
+            let made = PartialOperator(input, layout: plan.layout, next: next)
+            return build(child, next: add(made), needed: columns(scalars))
+        }
         if let ttl = plan.ttl {
             let made = ExpiringGroupOperator(input, plan, ttl, mode: mode, limit: keysMax, next: next)
             return build(child, next: add(made), needed: columns(scalars))

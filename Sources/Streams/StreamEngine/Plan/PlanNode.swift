@@ -39,6 +39,8 @@ struct AggregatePlan: Sendable, Hashable {
     /// Without keys the one group is there before its first row.
     var isWhole = false
     var ttl: StateTTL?
+    /// In a task: states leave instead of results.
+    var isPartial = false
 }
 
 struct WindowPlan: Sendable, Hashable {

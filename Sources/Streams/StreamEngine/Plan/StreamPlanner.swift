@@ -22,6 +22,8 @@ public struct StreamOptions: Sendable, Hashable {
     public var isView = false
     /// Numerics of any size are read as DECIMAL(38,10).
     package var roundsNumerics = false
+    /// Set where only a part of the query runs here.
+    package var split: QuerySplit?
 
     public init(emit: EmitMode? = nil, latenessMicros: Int64 = 0, keysMax: Int = StreamLimits.keysMax) {
         self.emit = emit
@@ -70,7 +72,7 @@ struct StreamPlanner {
         (planned.node, planned.keyedTime) = try withKeyedTime(planned.node)
         try checkEmit(planned)
         try checkStateTTL(planned.node)
-        return planned
+        return try options.split?.applied(to: planned) ?? planned
     }
 
     /// An EMIT clause that nothing in the query heeds is refused.

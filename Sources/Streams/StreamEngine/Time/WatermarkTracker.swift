@@ -106,6 +106,9 @@ struct WatermarkTracker {
         watermark = max(watermark, delayed(least))
     }
 
+    /// What the rows alone make of the watermark; nil before the first.
+    var ofRows: Int64? { greatest == .min ? nil : delayed(greatest) }
+
     /// A watermark the producer says itself. It never goes back.
     mutating func set(_ value: Int64) { watermark = max(watermark, value) }
 

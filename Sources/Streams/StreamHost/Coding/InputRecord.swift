@@ -7,6 +7,7 @@
 //   kinds 4 and 5, of tables that streams follow: ChangeRecord; kind 6, with what lookups answered: AnsweredRecord
 //   time  (kind 7): i64 micros · u64 object · i64 event time, in the source's unit: no row before it will come
 //   begin (kind 8): i64 micros · u64 object: a stream gets the rows of the views that it reads
+//   cut   (kind 9): rows and event time from tasks: CutInbox
 internal import Base
 internal import Columnar
 internal import WriteAheadLog
@@ -20,6 +21,7 @@ enum InputRecord {
     static let answeredKind = LogKind(rawValue: 6)
     static let timeKind = LogKind(rawValue: 7)
     static let beginKind = LogKind(rawValue: 8)
+    static let cutKind = LogKind(rawValue: 9)
 
     static func rows(micros: Int64, object: Int64, position: String, _ batches: [Batch], packing: Bool) -> [UInt8] {
         var bytes: [UInt8] = []

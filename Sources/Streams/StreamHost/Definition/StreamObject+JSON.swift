@@ -17,6 +17,7 @@ extension StreamObject {
         if let meaning { members.append(.init("meaning", meaning.json)) }
         add("failure", failure)
         if let backing { members.append(.init("backing", backing.json)) }
+        if let sharding { members.append(.init("sharding", sharding.json)) }
         if !rules.isEmpty { members.append(.init("rules", rules.json)) }
         if kind == .sink { members.append(.init("copies_input", .bool(mayCopyInput))) }
         add("emit", emit.map(Self.text))
@@ -67,6 +68,8 @@ extension StreamObject {
             guard let meaning = QueryMeaning(json: written) else { return nil }
             self.meaning = meaning
         }
+        sharding = json["sharding"].flatMap { Sharding(json: $0) }
+        if sharding == nil, json["sharding"] != nil { return nil }
         isPaused = json["paused"] == .bool(true)
         stateTTLMicros = json["state_ttl"]?.integer
         lateName = json["late"]?.string

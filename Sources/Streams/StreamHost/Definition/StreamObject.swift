@@ -72,6 +72,9 @@ public struct StreamObject: Sendable, Hashable {
     /// ALTER SINK … PAUSE
     var isPaused = false
 
+    /// Set for a source with shards, and for what reads rows that are in its tasks.
+    package var sharding: Sharding?
+
     /// Why it could not be made again after a restart. It rests, and keeps its name, until it is made anew or dropped.
     public var failure: String?
 

@@ -14,12 +14,13 @@ package struct RemoteDefinition: Sendable {
 
     package init(_ host: StreamHost) { self.host = host }
 
-    /// `StreamHost.create`, after which a source has columns even if it named none, and a transactional sink has
-    /// reached its target.
+    /// `StreamHost.create`, after which a source has columns even if it named none, a transactional sink has reached
+    /// its target, and tasks run their part.
     package func create(_ wanted: StreamObject, orReplace: Bool, check: @escaping StopCheck) async throws(LeibrixError)
     {
         let object: StreamObject
         if wanted.connector == nil {
+            guard wanted.sharding == nil else { throw ShardPlanner.needsKafka }
             object = wanted
         } else {
             object = try await RemoteCall.run(on: Self.pool, check: check) { () throws(LeibrixError) in
@@ -31,13 +32,17 @@ package struct RemoteDefinition: Sendable {
             defer { if orReplace { ViewMaintenance(host).finish() } }
             try host.create(prepared: object, orReplace: orReplace)
         }
-        guard let runner = host.state.withLock({ $0.sinks[object.name] }), runner.writer.batching != nil else { return }
         do throws(LeibrixError) {
+            if let made = host.object(object.name) { try await TaskHome(host)?.waitUntilRunning(made, check: check) }
+            guard let runner = host.state.withLock({ $0.sinks[object.name] }), runner.writer.batching != nil else {
+                return
+            }
             try await RemoteCall.run(on: Self.pool, check: check) { () throws(LeibrixError) in
                 if let error = runner.waitUntilOpen() { throw error }
             }
         } catch {
-            try await host.pool.run { () throws(LeibrixError) in try host.drop(object.name, .sink, cascade: false) }
+            try await host.pool.run { () throws(LeibrixError) in try host.drop(object.name, object.kind, cascade: false)
+            }
             throw error
         }
     }
@@ -51,13 +56,18 @@ package struct RemoteDefinition: Sendable {
             SinkProgress(host).drain([old.name])
         }
         if object.kind == .lookup { try host.makeLookup(object).check() }
-        guard object.kind == .source, object.columns.isEmpty else { return object }
+        guard object.kind == .source else { return object }
+        if object.columns.isEmpty { object.columns = try inferredColumns(of: object, kind: kind) }
+        try ShardPlanner(host).prepare(&object)
+        return object
+    }
+
+    private func inferredColumns(of object: StreamObject, kind: String) throws(LeibrixError) -> [DataType.Field] {
         var context = ConnectorContext()
         host.grant(&context)
         var spec = ConnectorSpec(
             name: object.name, kind: kind, options: object.options, format: object.format, columns: [])
         spec.eventTime = object.eventTime?.column
-        object.columns = try host.configuration.connectors.inferColumns(spec, context)
-        return object
+        return try host.configuration.connectors.inferColumns(spec, context)
     }
 }

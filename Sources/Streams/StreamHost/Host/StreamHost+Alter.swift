@@ -147,6 +147,7 @@ extension StreamHost {
         guard let object = object(source), object.kind == .source else {
             throw LeibrixError(.streamUndefined, "source \"\(source)\" does not exist", hint: "SHOW SOURCES lists what there is.")
         }
+        try TaskDefinitions(self).requireWholeQueries()
         for batch in batches where !batch.columns.map(\.type).elementsEqual(object.columns.map(\.type)) {
             throw LeibrixError(
                 .streamSchema, "rows do not have the columns of source \"\(source)\"",

@@ -22,7 +22,7 @@ extension StreamHost {
     func create(prepared object: StreamObject, orReplace: Bool) throws(LeibrixError) {
         try checkRunning()
         var object = object
-        object.failure = nil
+        (object.failure, object.sharding) = (nil, object.kind == .source ? object.sharding : nil)
         object.meaning?.planVersion = .current
         if orReplace, object.query != nil, self.object(object.name) != nil {
             // What cannot be made must not take the place of what is there.
@@ -34,8 +34,12 @@ extension StreamHost {
         if object.kind == .sink, object.table == nil { object.mayCopyInput = !SinkInput.hasUniqueKey(object, self) }
         let failed = self.object(object.name).flatMap { $0.staysUntilReplaced ? $0 : nil }
         defer { if let failed { state.withLock { $0.objects[failed.name] = $0.objects[failed.name] ?? failed } } }
-        if !object.tables.isEmpty { return try createFollowing(object, orReplace: orReplace) }
-        try defining { () throws(LeibrixError) in try finish(begin(object, orReplace: orReplace)) }
+        if !object.tables.isEmpty {
+            return try createFollowing(ShardPlanner(self).placed(object), orReplace: orReplace)
+        }
+        try defining { () throws(LeibrixError) in
+            try finish(begin(ShardPlanner(self).placed(object), orReplace: orReplace))
+        }
     }
 
     /// What was made, before it is remembered.
@@ -181,16 +185,17 @@ extension StreamHost {
             let handle = try engine.source(source.name)
             state.withLock { $0.handles[source.name] = handle }
         }
-        for input in object.lookups {
+        try CutInbox.makeSources(of: object, self)
+        for (place, input) in object.lookups.enumerated() {
             let name = input.source(of: object.name)
-            let source = CheckedLookup(RelationLookup(database, input), rightsCheck(of: object.name))
+            let remote: (any LookupSource)? = try HomeLookup.table(for: object, input: place, self)
+            let source = remote ?? CheckedLookup(RelationLookup(database, input), rightsCheck(of: object.name))
             try engine.createLookup(name, input.columns, RecordedLookup(name, input.columns, source, lookups))
         }
     }
 
     func dropSources(_ object: StreamObject) {
-        for input in object.tables {
-            let name = input.source(of: object.name)
+        for name in object.tables.map({ $0.source(of: object.name) }) + object.cutSources {
             try? engine.drop(name)
             state.withLock { $0.handles[name] = nil }
         }
@@ -199,6 +204,7 @@ extension StreamHost {
 
     /// The sources, streams and tables that an object reads, in lower case; a table's source by its name in the engine.
     func inputs(of object: StreamObject, _ report: StreamEngineReport? = nil) -> [String] {
+        if let sharding = object.sharding, !object.cutSources.isEmpty { return sharding.inputs.keys.sorted() }
         let inputs = { [engine] (name: String) -> [String] in report?.inputs(of: name) ?? engine.inputs(of: name) }
         return switch object.kind {
         case .source, .late, .lookup: []

@@ -75,7 +75,8 @@ extension StreamHost {
         options.stateTTLMicros = object.stateTTLMicros
         options.hasPlainSums = object.meaning == nil
         options.roundsNumerics = object.meaning?.roundsNumerics ?? false
-        if object.kind == .view {
+        options.split = object.split
+        if object.kind == .view || object.sharding?.copy?.isOfView == true {
             options.isView = true
             options.groupEmit = .changes
             if options.emit == .onUpdate { options.emit = .changes }

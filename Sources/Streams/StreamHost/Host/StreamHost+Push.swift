@@ -17,6 +17,7 @@ extension StreamHost {
             throw LeibrixError(.streamUndefined, "source \"\(source)\" does not exist", hint: "SHOW SOURCES lists what there is.")
         }
         if object.failure != nil { throw Self.failed(object) }
+        if object.runsInTasks { throw ShardPlanner.insertion(into: object) }
         // A connector tries again by itself. While it waited here it could not be paused, dropped or shut down.
         if !position.isEmpty, isSinkBehind {
             throw LeibrixError(.streamRejected, "a sink is too far behind", hint: "leibrix.sinks shows its backlog.")
@@ -211,7 +212,7 @@ extension StreamHost {
         wakeSinks()
     }
 
-    private var isSinkBehind: Bool {
+    var isSinkBehind: Bool {
         state.withLock { state in
             !state.sinks.isEmpty && state.buffers.values.contains { $0.heldRows > StreamHostLimits.sinkLagRowsMax }
         }
@@ -231,8 +232,8 @@ extension StreamHost {
         let isWanted = state.withLock { state in
             !state.isClosed && (!state.timed.isEmpty || state.objects.values.contains { object in
                 if case .every? = object.emit { return true }
-                return object.eventTime?.idleMicros != nil
-            })
+                        return object.eventTime?.idleMicros != nil && !object.runsInTasks
+                    })
         }
         let expires = expiringState && state.withLock { ($0.hasStateTTL || lookups.backlog.rows > 0) && !$0.isClosed }
         guard isWanted || expires, !isTicking.exchange(true, ordering: .acquiringAndReleasing) else { return }
@@ -268,6 +269,7 @@ extension StreamHost {
         let object = try required(name)
         if object.failure != nil { throw Self.failed(object) }
         if let denial = denial(of: name) { throw denial }
+        if object.runsInTasks { throw ShardPlanner.subscription(to: object) }
         if object.kind == .source {
             throw LeibrixError(
                 .streamNotSupported, "\"\(name)\" is a source: its rows cannot be subscribed to",

@@ -237,6 +237,7 @@ extension StreamHost {
             let object = try InputRecord.object(payload)
             let types = state.withLock { $0.followedTypes(object) }
             take(try ChangeRecord(payload, types: types))
+        case InputRecord.cutKind: try CutInbox.replay(payload, self)
         case InputRecord.followKind: join(try FollowRecord(payload))
         case InputRecord.timeKind:
             let number = try InputRecord.object(payload)

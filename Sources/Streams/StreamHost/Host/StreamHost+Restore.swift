@@ -30,6 +30,7 @@ extension StreamHost {
     /// written rows behind it. What cannot be restored leaves the newest state.
     public func restore(checkpoint number: Int, isForced: Bool = false) throws(LeibrixError) -> Int64 {
         try defining { () throws(LeibrixError) in
+            try ShardPlanner(self).requireRestorable()
             guard let store = checkpointStore, let directory = configuration.directory else {
                 throw LeibrixError(.streamNoCheckpoint, "there are no checkpoints: the streams are in memory", hint: "Open the database with a directory.")
             }

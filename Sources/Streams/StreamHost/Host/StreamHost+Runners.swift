@@ -17,7 +17,7 @@ extension StreamHost {
         context.tableFormats = configuration.tableFormats
         grant(&context)
         (context.isNew, context.defersPlaceCheck) = (isNew, !isNew)
-        context.clock = configuration.clock
+        (context.clock, context.shard) = (configuration.clock, object.shard(of: configuration.taskRole?.task?.index))
         var spec = ConnectorSpec(
             name: object.name, kind: kind, options: object.options, format: object.format, columns: object.columns)
         spec.eventTime = object.eventTime?.column
@@ -32,7 +32,7 @@ extension StreamHost {
 
     /// Begins to read, at the position the log has.
     func startRunner(_ object: StreamObject, _ runner: SourceRunner) {
-        guard let handle = state.withLock({ $0.handles[object.name] }) else { return }
+        guard !object.runsInTasks, let handle = state.withLock({ $0.handles[object.name] }) else { return }
         runners.withLock { $0[object.name] = runner }
         let name = object.name
         var target = SourceTarget(position: handle.position) { [weak self] (batch, position) throws(LeibrixError) in
@@ -40,7 +40,7 @@ extension StreamHost {
             _ = try push(name, batch.map { [$0] } ?? [], position: position)
         } end: { [weak self] () throws(LeibrixError) in try self?.end(name) }
         target.mayRead = { [weak self] in self?.isAligned(name) ?? true }
-        target.readers = { [weak self] in self?.readers(of: object).count ?? 0 }
+        target.readers = { [weak self] in Set(self?.readers(of: object).map(\.origin) ?? []).count }
         runner.start(target)
     }
 

@@ -20,8 +20,8 @@ extension StreamHost {
             let changes = engine.changes(of: name) ?? .append
             let (writer, access, pacing) = try writer(object, columns, changes)
             let runner = SinkRunner(
-                object.name, writer, buffer, createdAt: object.createdAt, clock: configuration.clock, access: access,
-                pacing: pacing)
+                object.name, object.runsInTasks ? TaskSinkPlaceholder(writer) : writer, buffer,
+                createdAt: object.createdAt, clock: configuration.clock, access: access, pacing: pacing)
             runner.setPaused(object.isPaused)
             runner.setCheck(rightsCheck(of: object.name))
             state.withLock { $0.sinks[object.name] = runner }
@@ -37,6 +37,7 @@ extension StreamHost {
     private func writer(_ object: StreamObject, _ columns: [DataType.Field], _ changes: RowChanges)
         throws(LeibrixError) -> (any SinkWriter, ConnectorAccess, SinkPacing)
     {
+        if let writer = CutWriter(object, self) { return (writer, ConnectorAccess(), CutWriter.pacing) }
         if let table = object.table {
             guard let tables else { throw LeibrixError(.notSupported, "this host has no tables", hint: "Write into files.") }
             let writer = TableWriter(

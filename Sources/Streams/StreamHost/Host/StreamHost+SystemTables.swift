@@ -7,11 +7,10 @@ internal import Platform
 internal import TableEngine
 
 extension StreamHost {
-    /// leibrix.sources, streams, sinks, lookups, checkpoints, operators, materialized_views.
+    /// leibrix.sources, streams, sinks, lookups, checkpoints, operators, materialized_views, stream_tasks.
     public var systemTables: [SystemTable] {
-        [
-            sourcesTable, streamsTable, sinksTable, lookupsTable, checkpointsTable, operatorsTable,
-            materializedViewsTable,
+        [sourcesTable, streamsTable, sinksTable].map(TaskStatuses(self).completing) + [
+            lookupsTable, checkpointsTable, operatorsTable, materializedViewsTable, TaskStatuses(self).table,
         ]
     }
 
@@ -108,7 +107,7 @@ extension StreamHost {
     }
 
     /// How many rows had no value and were left out, and why the last: by the name of the stream in the engine.
-    private func rowFailures(_ report: StreamEngineReport) -> [String: String] {
+    func rowFailures(_ report: StreamEngineReport) -> [String: String] {
         var found: [String: (count: Int, code: String?)] = [:]
         for made in report.operators where made.failed > 0 {
             found[made.stream, default: (0, nil)].count += made.failed

@@ -62,6 +62,8 @@ public struct StreamHostConfiguration: Sendable {
     package var addressPolicy: @Sendable () -> AddressPolicy? = { nil }
     /// Tells the time; tests have their own.
     public var clock: Clock = .system
+    /// nil outside a cluster.
+    package var taskRole: TaskRole?
     /// Called at named steps; a test ends the process there.
     public var fault: @Sendable (String) -> Void = { _ in }
 

@@ -9,6 +9,7 @@ internal import Platform
 extension StreamHost {
     /// Checks what the statement says; nothing is read yet.
     func makeLookup(_ object: StreamObject) throws(LeibrixError) -> LookupTable {
+        if let table = try HomeLookup.table(for: object, self) { return table }
         var context = ConnectorContext()
         context.tableFormats = configuration.tableFormats
         grant(&context)

@@ -8,7 +8,8 @@ package enum SinkOptions {
     package static func change(_ changes: [SpecOption], of sink: StreamObject, text: String, _ host: StreamHost)
         throws(LeibrixError)
     {
-        guard let writer = host.state.withLock({ $0.sinks[sink.name] })?.writer as? TransactionalWriter else {
+        let running = host.state.withLock { $0.sinks[sink.name] }?.writer
+        guard let writer = ((running as? TaskSinkPlaceholder)?.writer ?? running) as? TransactionalWriter else {
             throw StreamHost.failure(of: sink) ?? TransactionalWriter.unalterable(changes[0])
         }
         try writer.check(changes, after: sink.options)

@@ -270,14 +270,21 @@ final class SinkRunner: Sendable {
     func flush(through position: Int64) -> Bool {
         if isPaused { return true }
         guard writer.batching != nil else { return isIdle && status.error == nil }
-        let (cursor, isOpen) = state.withLock { ($0.cursor, $0.isOpen) }
-        if isOpen, buffer.take(cursor, rowsMax: 1).entries.allSatisfy({ $0.position > position }) { return true }
+        if hasWritten(through: position) { return true }
         if commitsRarely, state.withLock({ $0.isOpen && $0.drainingCount == 0 && $0.status.error == nil }) {
             return true
         }
         state.withLock { $0.dueNanos = 0 }
         return false
     }
+
+    /// Whether the target has all rows up to a position, which is durable.
+    func hasWritten(through position: Int64) -> Bool {
+        let (cursor, isOpen) = state.withLock { ($0.cursor, $0.isOpen) }
+        return isOpen && buffer.take(cursor, rowsMax: 1).entries.allSatisfy { $0.position > position }
+    }
+
+    var isOpen: Bool { state.withLock { $0.isOpen } }
 
     private var commitsRarely: Bool { writer.batching?.intervalMS ?? 0 > StreamHostLimits.awaitedCommitIntervalMS }
 
