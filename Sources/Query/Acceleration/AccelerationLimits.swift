@@ -6,6 +6,8 @@ enum AccelerationLimits {
     static let joinedSingleEpochRowsMin = 2_000_000
     /// Rows for each group, below which neither a partial nor a rollup saves enough.
     static let reductionMin = 4
+    /// The same for the kernels: one thread merges their groups, each in the time that the plain plan takes for 8 rows.
+    static let kernelReductionMin: Int = 8
 
     /// With more groups in a row group, computing and merging partials takes several times as long as the plain query.
     static let rowGroupGroupsMax = 16_384

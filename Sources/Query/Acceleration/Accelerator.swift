@@ -41,7 +41,7 @@ public final class Accelerator: Sendable {
             let isLoneJoin = estimate.hasJoins && estimate.epochs == 1
             let rowsMin = isLoneJoin ? AccelerationLimits.joinedSingleEpochRowsMin : AccelerationLimits.datasetRowsMin
             if estimate.rows < rowsMin { return "the dataset has fewer than \(rowsMin) rows" }
-            if let groups = estimate.kernelGroups, groups * AccelerationLimits.reductionMin <= estimate.rows {
+            if let groups = estimate.kernelGroups, groups * AccelerationLimits.kernelReductionMin <= estimate.rows {
                 return nil
             }
             let reduces = estimate.sliceGroups * AccelerationLimits.reductionMin <= estimate.sliceRows

@@ -293,8 +293,8 @@ private:
 		                      aggregate->has_joins};
 		if (aggregate->kernel) {
 			// With a limit few groups are returned, but all are computed. Below a join they lose the join's filters.
-			auto all = kernel_groups * (aggregate->has_joins ? 4 : 1);
-			estimate.kernel_groups = 1 + (aggregate->top.count > 0 && aggregate->key_count == 1 ? all / 8 : all);
+			auto all = kernel_groups * (aggregate->has_joins ? 2 : 1);
+			estimate.kernel_groups = 1 + (aggregate->top.count > 0 && aggregate->key_count == 1 ? all / 16 : all);
 		}
 		std::unique_ptr<char, decltype(&free)> reason(state.admit(state.admit_context, &estimate), free);
 		auto name = !scan ? "the UNION ALL" : (scan->facts ? "table " : "dataset ") + scan->name;
