@@ -1,6 +1,8 @@
 """Random tiles for the scan kernels, lookups and reused plans, with appends and changes of zone: on against off.
 
-kernel_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
+kernel_sequences.py LEIBRIX FOLDER [QUERIES] [SEED] [THINNING]
+
+With THINNING the events have that many times fewer rows. Nearly all the time goes to the plain plans.
 """
 
 import os
@@ -15,6 +17,7 @@ from tiles import DAYS, day_rows, dice
 program, folder = sys.argv[1:3]
 count = int(sys.argv[3]) if len(sys.argv) > 3 else 100
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
+thinning = int(sys.argv[5]) if len(sys.argv) > 5 else 1
 dice.seed(seed)
 lake = f"{folder}/lake"
 
@@ -31,7 +34,7 @@ def change_data(admin):
 
 
 def set_up(admin):
-    tiles.create_lake(admin, lake)
+    tiles.create_lake(admin, lake, thinning)
     visits.create(admin, "plain", "events", "dialect = 'duckdb'")
 
 
@@ -77,7 +80,12 @@ def interpolate_decimals(server):
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
-    check("a selective filter gets an index", lambda: learn_index(running))
+    if thinning > 1:
+        # So few rows would earn no index.
+        for column in "account", "org", "person":
+            running.execute(f"CREATE INDEX ON events ({column})")
+    else:
+        check("a selective filter gets an index", lambda: learn_index(running))
 with Server(program, f"{folder}/server") as running:
     check("the index is there after a restart", lambda: keep_index(running))
     check("quantiles between two decimals agree", lambda: interpolate_decimals(running))

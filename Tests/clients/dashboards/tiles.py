@@ -13,9 +13,9 @@ FIRST_DAY, DAYS = dt.datetime(2025, 10, 24), 12
 ZONES = ["UTC", "UTC", "America/New_York", "Europe/Berlin", "Asia/Kathmandu", "America/St_Johns"]
 
 
-def day_rows(day, salt=0):
+def day_rows(day, salt=0, thinning=1):
     """Day 2 has two row groups, and day 3 is not in the order of time. Some columns are constant or NULL for a day."""
-    rows = 130_000 if day == 2 else 20_000
+    rows = (130_000 if day == 2 else 20_000) // thinning
 
     def draw(number, values, skew=1):
         share = f"hash(i * 32 + {number} + {(day * 10 + salt) << 24}) % 65521 / 65521"
@@ -202,9 +202,9 @@ def joined(fact):
     ]
 
 
-def create_lake(admin, lake):
+def create_lake(admin, lake, thinning=1):
     for day in range(DAYS):
-        visits.write(f"{lake}/events/{day}.parquet", day_rows(day))
+        visits.write(f"{lake}/events/{day}.parquet", day_rows(day, thinning=thinning))
     timeless = "SELECT * REPLACE (NULL::TIMESTAMP AS ts, NULL::TIMESTAMPTZ AS tz, NULL::DATE AS d)"
     visits.write(f"{lake}/events/timeless.parquet", f"{timeless} FROM ({day_rows(0, 2)}) LIMIT 70")
     # Some facts have no owner, and some owners no id or plan. The keys of `twice` repeat.
