@@ -65,6 +65,7 @@ public enum Bench {
                     ?? DashboardBench.run(context)
             }
         case "fresh": [try FreshBench(context).run()]
+        case "scale": [try ScaleBench.run(context)]
         case "load": [try LoadBench.run(context)]
         case "engine": [try TPCHBench.runInProcess(context)]
         case "tpch": [try TPCHBench.runOverTheWire(context)]

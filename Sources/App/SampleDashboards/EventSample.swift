@@ -88,13 +88,16 @@ package struct EventSample: Sendable {
     }
 
     /// The statements that serve the files, and return when they are loaded.
-    package var statements: [String] {
+    package var statements: [String] { statements(events: nil, items: nil) }
+
+    /// With further options for each of the two datasets.
+    package func statements(events: String?, items: String?) -> [String] {
         [
             "CREATE CATALOG IF NOT EXISTS product "
                 + "WITH (type = 'parquet', uri = \(sqlString("file://" + folder)), dialect = 'postgres')",
             "CREATE DATASET IF NOT EXISTS events FROM product.events "
-                + "WITH (time_column = 'occurred_at', granularity = 'day')",
-            "CREATE DATASET IF NOT EXISTS items FROM product.items",
+                + "WITH (time_column = 'occurred_at', granularity = 'day'\(events.map { ", " + $0 } ?? ""))",
+            "CREATE DATASET IF NOT EXISTS items FROM product.items\(items.map { " WITH (\($0))" } ?? "")",
             "REFRESH DATASET events", "REFRESH DATASET items",
         ]
     }

@@ -7,7 +7,7 @@ internal import Foundation
 internal import PostgresClient
 
 struct KafkaBench {
-    private static let kcat = "/usr/bin/kcat"
+    static let kcat = "/usr/bin/kcat"
     private static let windowMS = 1_000
 
     private let context: BenchContext

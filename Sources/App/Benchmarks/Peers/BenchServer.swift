@@ -29,10 +29,11 @@ final class BenchServer {
         port = try BenchServer.waitForPort(folder, child)
     }
 
-    private static func waitForPort(_ folder: String, _ child: ChildProcess) throws -> Int {
+    /// The port of a listener, once the process has written its file `ready`.
+    static func waitForPort(_ folder: String, _ child: ChildProcess, listener: String = "pg") throws -> Int {
         while true {
             if let text = try? String(contentsOfFile: "\(folder)/ready", encoding: .utf8), let ready = try? JSON.parse(text) {
-                let address = ready["pg"]?.string ?? ready["postgres"]?.string ?? ""
+                let address = ready[listener]?.string ?? ready["postgres"]?.string ?? ""
                 if let port = address.split(separator: ":").last.flatMap({ Int($0) }) { return port }
             }
             guard child.process.isRunning else {

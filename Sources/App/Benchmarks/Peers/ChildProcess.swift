@@ -32,10 +32,26 @@ final class ChildProcess {
     var peakResidentBytes: Int { bytes("VmHWM:") }
 
     /// User and system time so far.
-    var processorSeconds: Double {
-        let text = (try? String(contentsOfFile: "/proc/\(id)/stat", encoding: .utf8)) ?? ""
+    var processorSeconds: Double { Self.seconds(of: "\(id)", includesEndedChildren: false) }
+
+    /// With all its descendants, running or ended: tenants' processes, loaders, etcd.
+    var processorSecondsWithChildren: Double { Self.secondsWithChildren(of: "\(id)") }
+
+    private static func secondsWithChildren(of process: String) -> Double {
+        let threads = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(process)/task")) ?? []
+        let children = threads.flatMap { thread in
+            let path = "/proc/\(process)/task/\(thread)/children"
+            return ((try? String(contentsOfFile: path, encoding: .utf8)) ?? "").split(whereSeparator: \.isWhitespace)
+        }
+        return children.reduce(seconds(of: process, includesEndedChildren: true)) {
+            $0 + secondsWithChildren(of: String($1))
+        }
+    }
+
+    private static func seconds(of process: String, includesEndedChildren: Bool) -> Double {
+        let text = (try? String(contentsOfFile: "/proc/\(process)/stat", encoding: .utf8)) ?? ""
         let fields = text.split(separator: ")").last?.split(separator: " ") ?? []
-        return fields.dropFirst(11).prefix(2).compactMap { Double($0) }.reduce(0, +)
+        return fields.dropFirst(11).prefix(includesEndedChildren ? 4 : 2).compactMap { Double($0) }.reduce(0, +)
             / Double(sysconf(Int32(_SC_CLK_TCK)))
     }
 

@@ -20,6 +20,7 @@ package enum BenchOptions {
         ("residency", "a dataset with memory for a third of it, and fallback"),
         ("dashboard", "a wide, a customer and a narrow page with new filters, beside DuckDB and ClickHouse"),
         ("fresh", "the wide page over a changing mirror, and its lag, beside PostgreSQL and DuckDB"),
+        ("scale", "processor time of three workers beside one server's; a follower's lag"),
         ("load", "Parquet to READY, beside DuckDB's CREATE TABLE AS"),
         ("engine", "loading and the 22 queries in-process, without a server, beside DuckDB in memory"),
         ("tpch", "the 22 queries over the wire, beside DuckDB in memory"),

@@ -16,6 +16,7 @@ import Testing
     /// These repeat, with other drivers or sizes, what the remaining benchmarks and the client tests do.
     private static let soakOnly: Set = [
         "residency", "engine", "pgbench", "ycsb", "fetch", "isolation", "tenants", "memory", "connectors", "fresh",
+        "scale",
     ]
 
     @Test(arguments: Bench.all.map(\.name).filter { SeedRun.isSoak || !BenchTests.soakOnly.contains($0) })
