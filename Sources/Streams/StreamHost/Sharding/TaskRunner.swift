@@ -41,7 +41,7 @@ package final class TaskRunner: Sendable {
         state = Lock(State(report: TaskReport(group: context.group, index: context.index, term: context.term)))
         host.start()
         ticker.withLock {
-            $0 = Ticker(name: "task-report", milliseconds: TaskLimits.reportMS) { [weak self] in self?.exchange() }
+            $0 = Ticker(name: "task-report", milliseconds: TaskLimits.reportMS) { [weak self] in self?.tick() }
         }
     }
 
@@ -52,19 +52,29 @@ package final class TaskRunner: Sendable {
         host.close()
     }
 
-    private func exchange() {
+    private func tick() {
+        // DDL waits to hear that it was applied.
+        if exchange() { exchange() }
+    }
+
+    /// Returns whether the answer brought new definitions.
+    @discardableResult
+    private func exchange() -> Bool {
         guard let report = state.withLock({ $0.isClosed ? nil : makeReport(&$0) }),
             let answer = try? channel.call(TaskMessage.encode(.report, report.json))
-        else { return }
-        state.withLock { state in
-            guard !state.isClosed else { return }
+        else { return false }
+        return state.withLock { state in
+            guard !state.isClosed else { return false }
             for member in answer["times"]?.members ?? [] { offer(member.value.integer, to: member.name, &state) }
-            guard let version = answer["version"]?.string, let given = answer["definitions"]?.array else { return }
+            guard let version = answer["version"]?.string, let given = answer["definitions"]?.array else {
+                return false
+            }
             let objects = given.compactMap { StreamObject(json: $0) }
             // To leave one out would drop it.
-            guard objects.count == given.count else { return }
+            guard objects.count == given.count else { return false }
             (state.definitions, state.refusals) = (objects, TaskDefinitions(host).apply(objects))
             (state.report.version, state.report.statuses, state.turn) = (version, [:], 0)
+            return true
         }
     }
 
