@@ -39,8 +39,9 @@ struct MaterializedViewHandler: StatementWork {
         guard let host = context.server.streams, !changes.isEmpty || !ViewMaintenance(host).objects.isEmpty else {
             return nil
         }
+        let base = context.tables?.committedCatalog
         let parked = try await maintaining { (views, catalog) throws(LeibrixError) in
-            try views.prepare(changes, catalog)
+            try views.prepare(changes, catalog, base: base)
         }
         return Commit(host: host, parked: parked, dropped: changes.dropped)
     }

@@ -18,6 +18,15 @@ struct ViewBacking: Sendable, Hashable {
     /// The name of the stream, which stays when the view is renamed.
     static func streamName(_ view: TableID) -> String { "lbx_view_\(view.rawValue)" }
 
+    /// For catalogs that lack the view: whether what it may use differs between them.
+    func mayBeChanged(from old: TableCatalog, to new: TableCatalog) -> Bool {
+        let read = old.tables.filter { table in signature.contains { $0.hasPrefix("\(table.id.rawValue) [") } }
+        let viewed = old.views.filter { views[Self.key($0.schema, $0.name)] != nil }
+        return read.contains { new.table($0.id) != $0 } || viewed.contains { new.view($0.id)?.sql != $0.sql }
+            || old.functions.contains { new.function($0.id)?.behaviour != $0.behaviour }
+            || old.types.contains { type in !new.types.contains { $0.storedType == type.storedType } }
+    }
+
     /// nil where the catalog has no such materialized view.
     init?(_ id: TableID, in catalog: TableCatalog) {
         guard let own = catalog.view(id), own.isMaterialized else { return nil }

@@ -41,12 +41,20 @@ package struct ViewMaintenance: Sendable {
     package var objects: [StreamObject] { host.suspensions.rebuilt.withLock { $0 + host.objects } }
 
     /// Step 1. Returns the names that `finish` must be given.
-    package func prepare(_ changes: ViewChanges, _ catalog: TableCatalog) throws(LeibrixError) -> [String] {
+    /// `base` is `catalog` without the transaction's own definitions; nil where every view is to be compared.
+    package func prepare(_ changes: ViewChanges, _ catalog: TableCatalog, base: TableCatalog? = nil)
+        throws(LeibrixError) -> [String]
+    {
         let outdated = objects.filter { object in
             guard let backing = object.backing else {
                 return changes.dropped[object.name] == object.number && isRebuildable(object)
             }
-            return changes.created[backing.view] != nil || backing != ViewBacking(backing.view, in: catalog)
+            if changes.created[backing.view] != nil { return true }
+            let wanted = ViewBacking(backing.view, in: catalog)
+            guard backing != wanted else { return false }
+            // Another transaction may have made the difference, and then rebuilds the view itself.
+            guard let base, ViewBacking(backing.view, in: base) == wanted else { return true }
+            return backing.mayBeChanged(from: base, to: catalog)
         }
         let invalid = try withReaders(outdated + callersOfChangedFunctions(changes, catalog)).map(\.name)
         let created = changes.created.compactMap { CatalogViews(host).definition($0, in: catalog, $1) }
