@@ -127,6 +127,7 @@ REFUSED = {
     "cut.csv.gz": (gzip.compress(LONG.encode())[:50_000], "cut"),
     "cut.csv.zst": (zstandard.compress(LONG.encode())[:-9], "cut"),
     "cut.json": ('[{"a":1},\n{"a":2},\n', "cut"), "cut.xlsx": (workbook({"A": SALES})[:-30], "cut"),
+    "phonetic.xlsx": (workbook({"A": sheet([["a"], ['東京</t><rPh sb="0" eb="2"><t>トウキョウ</t></rPh><t>']])}), "A2"),
     "page.csv": ("<!DOCTYPE html>\n<p>Not found</p>\n", "HTML"),
     "pandas.json": ('{"a":{"0":1,"1":2},"b":{"0":3,"1":4}}', "orient"),
     "deep.json": ('{"a":' + "[" * 200_000 + "]" * 200_000 + "}", "1024 levels"),

@@ -44,6 +44,11 @@ struct SheetSurvey: Sendable {
                 guard tags.hasText, !hasValue else { break }
                 hasValue = true
                 try add(kind, row: row, column: column)
+            case "rPh":
+                // DuckDB would append it to the value. In shared strings, where Excel puts it, it is skipped.
+                throw LeibrixError(
+                    .invalidValue, "cell \(Self.letters(max(column, 0)))\(row) has phonetic text in an inline string",
+                    hint: "Save the workbook again with Excel or LibreOffice, or the sheet as CSV.")
             case "/c": if isFormula, !hasValue { uncomputedRow = uncomputedRow ?? row }
             default: break
             }
