@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import SQLSyntax
 
 extension TableDefinition {
@@ -7,6 +8,7 @@ extension TableDefinition {
     mutating func setRetention(_ options: [StatementOption]) throws(LeibrixError) {
         guard let first = options.first else { return }
         var reader = try OptionReader(options.map(\.spec), subject: "table")
+        for option in options { try Self.refuseAmbiguousUnit(option.spec) }
         let duration = try reader.duration("retain") ?? retention?.duration
         var column = retention?.column
         if let wanted = try reader.text("time_column") {
@@ -25,6 +27,16 @@ extension TableDefinition {
                 hint: "For example: (time_column = 'created_at', retain = '7 days').", position: first.name.position)
         }
         retention = TableRetention(column: column, duration: duration)
+    }
+
+    /// Units have no case, so `1M` would be a minute. Other systems read it as a month, and deleted rows are gone.
+    private static func refuseAmbiguousUnit(_ option: SpecOption) throws(LeibrixError) {
+        guard option.name == "retain", case .string(let text) = option.value,
+            text.split(whereSeparator: { !$0.isLetter }).contains("M")
+        else { return }
+        throw LeibrixError(
+            .invalidOption, "the unit M in retain could mean minutes or months", hint: "Write minutes or months.",
+            position: option.position)
     }
 }
 
