@@ -165,6 +165,10 @@ let rooms: [Room] = [
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
     ]),
+    Room(4, "Storage/Archive", uses: [
+        "Base", "Platform", "Columnar", "Reactor", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine",
+        "ObjectStore", "StreamHost",
+    ]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration"]),
     Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
     Room(4, "SQL/Session", uses: [
@@ -215,7 +219,7 @@ let rooms: [Room] = [
         "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "CHeap", "ResourceControl", "Confinement", "RemoteCalls",
-        "ObjectStore",
+        "ObjectStore", "Archive",
         "Acceleration",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
@@ -352,6 +356,8 @@ let coldTargets: [String: String] = [
     // Definitions, refreshes and start-up. The engines below them read and write the rows.
     "DatasetEngine": "-Osize", "ControlStore": "-Osize", "PostgresCatalog": "-Osize", "Workspace": "-Osize",
     "LakeFormats": "-Osize", "LakeConnector": "-Osize", "Leibrix": "-Osize", "leibrix-cli": "-Osize",
+    // Requests to an object store. Records are copied whole, and the table engine applies them.
+    "Archive": "-Osize",
     // The metadata of a commit to a lake. DuckDB writes the rows.
     "IcebergWriter": "-Onone",
     // Cgroups, when a process starts or a quota changes.

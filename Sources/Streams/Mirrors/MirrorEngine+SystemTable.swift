@@ -40,6 +40,7 @@ extension MirrorEngine {
 
     private func status(of mirror: MirroredTable) -> MirrorStatus {
         if let failure = mirror.origin.failure { return MirrorStatus(state: .stopped, error: failure) }
+        if suspension.withLock({ $0 }) != nil { return MirrorStatus(state: .paused) }
         if let reason = mirror.state.staleReason {
             guard let failure = taskFailure(of: mirror) else {
                 return MirrorStatus(state: .snapshotting, error: "it waits for a snapshot: \(reason)")

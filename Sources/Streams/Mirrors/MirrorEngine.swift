@@ -20,11 +20,16 @@ package final class MirrorEngine: Sendable {
     private let configuration: Configuration
     /// nil after `close`.
     private let workers = Lock<[String: CatalogWorker]?>([:])
+    /// Why no source is contacted; nil where mirrors run.
+    let suspension = Lock<LeibrixError?>(nil)
     var tables: TableEngine { configuration.tables }
 
     package init(_ tables: TableEngine, findDependent: @escaping FindDependent, makeSource: @escaping MakeSource) {
         configuration = Configuration(tables: tables, makeSource: makeSource, findDependent: findDependent)
     }
+
+    /// Before `start`, where the replication slots may be another server's. Statements on mirrors throw `reason`.
+    package func suspend(_ reason: LeibrixError) { suspension.withLock { $0 = reason } }
 
     package func start() {
         let catalogs = SlotMark.all(in: tables).map(\.catalog) + tables.catalog.tables.compactMap(\.mirror?.catalog)
@@ -137,6 +142,7 @@ package final class MirrorEngine: Sendable {
     private func retire(_ catalog: String) { workers.withLock { $0?.removeValue(forKey: catalog) }?.retire() }
 
     private func worker(_ catalog: String) throws(LeibrixError) -> CatalogWorker {
+        if let reason = suspension.withLock({ $0 }) { throw reason }
         let found = workers.withLock { workers in
             if workers?[catalog] == nil { workers?[catalog] = CatalogWorker(catalog, configuration) }
             return workers?[catalog]

@@ -64,7 +64,7 @@ package struct S3Client: Sendable {
     }
 
     /// The names below s3://bucket/folder. Neither they nor the folder may have characters that XML escapes.
-    func names(in folder: String) throws(LeibrixError) -> [String] {
+    package func names(in folder: String) throws(LeibrixError) -> [String] {
         let parts = folder.parts(between: "/")
         let prefix = parts.dropFirst(2).map { $0 + "/" }.joined()
         var keys: [String] = []

@@ -15,9 +15,9 @@ struct ClusterTables: Sendable {
         self.tenant = tenant == TenantRecord.defaultName ? nil : tenant
     }
 
-    /// Adds cluster_sessions, cluster_queries and cluster_audit, and completes datasets.
+    /// Adds cluster_sessions, cluster_queries, cluster_audit and cluster_archive, and completes datasets.
     func extending(_ tables: [SystemTable]) -> [SystemTable] {
-        let gathered = tables.filter { ["sessions", "queries", "audit"].contains($0.name) }.map(ofAllWorkers)
+        let gathered = tables.filter { ["sessions", "queries", "audit", "archive"].contains($0.name) }.map(ofAllWorkers)
         return tables.map { $0.name == "datasets" ? completed($0) : $0 } + gathered
     }
 

@@ -37,23 +37,35 @@ public struct CheckpointSettings: Sendable, Hashable {
         try require(credentialsFile != nil, "checkpoint.credentials_file is not set", "It holds KEY:SECRET.")
         try require(
             (1_000...86_400_000).contains(intervalMS), "checkpoint.interval is out of range", "Give 1s to 24h.")
-        try require(!isInCluster, "checkpoint.url is for a single server", "A cluster has standbys and leibrix backup.")
+        try require(!isInCluster, "checkpoint.url is for a single server", "A cluster has standbys, and archive.url.")
     }
 
     /// Reads the credentials each time, so that they can be rotated.
     func makeArchive() throws(LeibrixError) -> FolderArchive {
-        let text = String(decoding: try Files.read(credentialsFile ?? ""), as: UTF8.self)
+        let client = try S3Client.make(
+            "checkpoint", endpoint: endpoint, region: region, credentialsFile: credentialsFile ?? "")
+        return FolderArchive(
+            client, location: "s3://" + (url ?? "").parts(between: "/").dropFirst().joined(separator: "/"))
+    }
+}
+
+extension S3Client {
+    /// `group` is what the names of the three settings begin with.
+    static func make(_ group: String, endpoint: String?, region: String?, credentialsFile: String) throws(LeibrixError)
+        -> S3Client
+    {
+        let text = String(decoding: try Files.read(credentialsFile), as: UTF8.self)
         let words = text.filter { !$0.isWhitespace }.parts(between: ":")
         var values = Dictionary(uniqueKeysWithValues: zip(["key", "secret", "session_token"], words))
         (values["endpoint"], values["region"]) = (endpoint, region)
         var options = try OptionReader(
-            values.map { SpecOption($0, .string($1)) }, subject: "checkpoint", code: .configuration)
-        guard let url, (2...3).contains(words.count), let client = try S3Client(&options) else {
+            values.map { SpecOption($0, .string($1)) }, subject: group, code: .configuration)
+        guard (2...3).contains(words.count), let client = try S3Client(&options) else {
             throw LeibrixError(
-                .configuration, "checkpoint.credentials_file is malformed",
+                .configuration, "\(group).credentials_file is malformed",
                 hint: "Write KEY:SECRET or KEY:SECRET:SESSION_TOKEN.")
         }
-        return FolderArchive(client, location: "s3://" + url.parts(between: "/").dropFirst().joined(separator: "/"))
+        return client
     }
 }
 

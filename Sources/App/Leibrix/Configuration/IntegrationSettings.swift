@@ -8,6 +8,7 @@ public struct IntegrationSettings: Sendable {
     public var mysql: ListenAddress?
     public var tokens = TokenSettings()
     public var checkpoints = CheckpointSettings()
+    var archive = ArchiveSettings()
     var jdbc = JDBCSettings()
     /// Base URL of an OTLP/HTTP receiver; nil turns tracing off.
     public var traceEndpoint: String?

@@ -1,4 +1,5 @@
 // The one table of settings: --help, check-config, the reference page and the parser all read it.
+internal import Archive
 internal import TokenAuth
 
 extension Setting {
@@ -59,6 +60,30 @@ extension Setting {
             "File with KEY:SECRET or KEY:SECRET:SESSION_TOKEN for that bucket."),
         Setting(
             "checkpoint.interval", \.integrations.checkpoints.intervalMS, .duration, "Pause between two uploads."),
+        Setting(
+            "archive.url", \.integrations.archive.url, .text("URL"),
+            "s3://bucket/folder or file:///folder that every commit is uploaded to, by serve and workers."),
+        Setting(
+            "archive.endpoint", \.integrations.archive.endpoint, .url, default: "Amazon S3",
+            "Address of the archive's object store."),
+        Setting(
+            "archive.region", \.integrations.archive.region, .text("NAME"), default: "us-east-1",
+            "Region of the archive's bucket."),
+        Setting(
+            "archive.credentials_file", \.integrations.archive.credentialsFile, .path,
+            "File with KEY:SECRET or KEY:SECRET:SESSION_TOKEN for the archive's bucket."),
+        Setting(
+            "archive.interval", \.integrations.archive.options.intervalMS, .duration,
+            "Pause between two uploads. A follower looks four times as often."),
+        Setting("archive.retain", \.integrations.archive.options.retainMS, .duration, "How far back a restore can go."),
+        Setting(
+            "archive.backlog", \.integrations.archive.options.backlogBytes, .bytes,
+            "What each database keeps on disk while the archive is away. Beyond it the archive gets a gap."),
+        Setting(
+            "archive.max_lag", \.integrations.archive.lagMaxMS, .duration,
+            "A follower that is further behind is not ready."),
+        Setting(
+            "follow", \.integrations.archive.follow, .text("URL"), "Archive that serve follows as a read-only replica."),
         Setting("threads", \.threads, .count(1...1_024), default: "processors", "Threads that execute statements."),
         Setting("stream_cores", \.streamCores, .count(1...64), "Processors that keyed streams are spread over; with 1 they run where rows are pushed."),
         Setting(

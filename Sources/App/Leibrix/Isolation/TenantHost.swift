@@ -164,7 +164,10 @@ extension ServerParts {
         report.datasets = count
         report.residentBytes = datasets.residentBytes
         report.runsAlone = count > 0 || !streams.objects.isEmpty
-        report.isEmpty = count == 0 && home.isEmpty && tenants.isEmpty
+        report.isEmpty = count == 0 && home.mayClose && tenants.isEmpty
+        // Its last commits before a crash are still to be uploaded.
+        if archiving?.holdsConnectors == false, !report.isEmpty { report.runsAlone = true }
+        report.archive = archiving?.summary ?? ArchiveSummary()
         // On a worker, definitions are in the cluster's store.
         if let homes = tenants.homes { report.isEmpty = homes.isEmpty && report.residentBytes == 0 }
         report.counts = metrics.counts

@@ -11,6 +11,7 @@ struct TenantReport: Sendable {
     /// There are datasets or streams, which go on by themselves.
     var runsAlone = false
     var counts: [Count] = []
+    var archive = ArchiveSummary()
 
     /// A counter, or a histogram with the counts of its buckets.
     struct Count: Sendable {
@@ -27,7 +28,7 @@ struct TenantReport: Sendable {
     var json: JSON {
         [
             "resident": .integer(residentBytes), "datasets": .integer(Int64(datasets)), "empty": .bool(isEmpty),
-            "alone": .bool(runsAlone),
+            "alone": .bool(runsAlone), "archive": archive.json,
             "counts": .array(
                 counts.map { count in
                     let labels = count.labels.map { JSON.array([.string($0.name), .string($0.value)]) }
@@ -46,6 +47,7 @@ struct TenantReport: Sendable {
         datasets = Int(json["datasets"]?.integer ?? 0)
         isEmpty = json["empty"]?.bool ?? false
         runsAlone = json["alone"]?.bool ?? false
+        archive = ArchiveSummary(json: json["archive"])
         counts = (json["counts"]?.array ?? []).compactMap { count in
             guard let name = count["name"]?.string else { return nil }
             let labels = (count["labels"]?.array ?? []).compactMap { pair -> (name: String, value: String)? in

@@ -22,6 +22,7 @@ final class CatalogDescription: Sendable {
     private let tenant: String
     private let database: String
     private let ofCluster: [SystemTable]
+    private let archive: SystemTable
     let mirrors = Lock<SystemTable?>(nil)
     private let clusterTables: ClusterTables?
     private let quotas: QuotaSource
@@ -30,13 +31,14 @@ final class CatalogDescription: Sendable {
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = [
         "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
-        "dataset_indexes",
+        "dataset_indexes", "archive",
     ]
 
     init(
         _ engine: DatasetEngine?, _ tables: TableEngine, _ streams: StreamHost?, _ principals: PrincipalDirectory, tenant: String, database: String?,
-        _ quotas: QuotaSource, _ cluster: HomeKeeper?
+        _ quotas: QuotaSource, _ cluster: HomeKeeper?, archive: SystemTable
     ) {
+        self.archive = archive
         self.quotas = quotas
         ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant) } ?? []
         clusterTables = cluster.map { ClusterTables($0, tenant: tenant) }
@@ -96,7 +98,8 @@ final class CatalogDescription: Sendable {
     }
 
     private var localTables: [SystemTable] {
-        ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster).map(own).map(whole) + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
+        ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster + [archive]).map(own).map(whole)
+            + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
             + ofMirrors + audit
     }
 

@@ -77,6 +77,7 @@ public final class Server: Sendable {
         let gate = StartupGate()
         state.started(parts.servers) {
             parts.reasonsNotReady() + gate.reasons { parts.pendingAtStartup(configuration.cluster) }
+                + (parts.archiving?.reasonsNotReady ?? [])
         }
         Certificates.shared.publish(to: parts.metrics)
         parts.metrics.computed("leibrix_datasets_not_ready", "Datasets without a READY epoch.") {

@@ -38,9 +38,10 @@ final class ServerParts: Sendable {
     let processes: TenantProcesses?
     let rules: PlaceRules
     /// Whether a tenant's engines are in this process.
-    private let serves: @Sendable (String) -> Bool
+    let serves: @Sendable (String) -> Bool
     /// A worker's.
     let shards: ShardKeeper?
+    let archiving: Archiving?
     private let remoteCheckpoints = Lock<RemoteCheckpoints?>(nil)
     private let resourceWatch = Lock<ResourceWatch?>(nil)
 
@@ -52,15 +53,22 @@ final class ServerParts: Sendable {
         let directory = Files.absolute(configuration.dataDirectory ?? "")
         try Files.createDirectory(directory)
         let loan = DiskReserve(directory).borrow()
+        var configuration = configuration
+        let archiving = try Archiving(configuration.integrations.archive, directory: directory, cluster: cluster)
+        configuration.integrations.archive.running = archiving
+        // Tenants' processes would not hear of a follower's new datasets.
+        if archiving?.isFollower == true { configuration.tenantProgram = nil }
         let remote = try RemoteCheckpoints(
             configuration.integrations.checkpoints, directory: directory, isInCluster: cluster != nil)
         try remote?.restoreIfEmpty()
-        let store: any ControlStore = if let cluster { cluster } else { try SQLiteControlStore(directory: directory) }
+        let opened: any ControlStore = if let cluster { cluster } else { try SQLiteControlStore(directory: directory) }
+        let store = try archiving?.prepare(opened) ?? opened
         try Files.removeTree(directory + "/scratch")
         let context = cluster.map { ClusterContext(member: $0, feed: ClusterFeed(following: $0.client)) }
         try self.init(configuration, directory, store, nil, context, TenantRecord.defaultName)
         remoteCheckpoints.withLock { $0 = remote }
         remote?.start(metrics)
+        archiving?.start(self, store: store)
         loan?.end()
         // A database without a stream log is a temporary one, which is never started again.
         let watch = ResourceWatch(
@@ -74,7 +82,12 @@ final class ServerParts: Sendable {
     {
         let directory = Files.absolute(start.configuration.dataDirectory ?? "")
         let loan = DiskReserve(directory).borrow()
-        try self.init(start.configuration, directory, store, server, cluster, start.tenant)
+        var configuration = start.configuration
+        configuration.integrations.archive.running = try Archiving(
+            configuration.integrations.archive, directory: directory)
+        try configuration.integrations.archive.running?.requireOwnArchive()
+        try self.init(configuration, directory, store, server, cluster, start.tenant)
+        archiving?.start(self, store: nil)
         loan?.end()
         let watch = ResourceWatch(sql, datasets, reserve: nil)
         resourceWatch.withLock { $0 = watch }
@@ -85,8 +98,7 @@ final class ServerParts: Sendable {
         _ cluster: ClusterContext?, _ first: String
     ) throws(LeibrixError) {
         let (store, principals) = (server == nil ? records : nil, try PrincipalDirectory(store: records))
-        self.store = store
-        self.principals = principals
+        (self.store, self.principals, archiving) = (store, principals, configuration.integrations.archive.running)
         let rules = PlaceRules(principals, directory: directory, secrets: configuration.secrets)
         self.rules = rules
         if store != nil { try rules.keepEarlierPlaces(principals, variables: configuration.secrets.merging(configuration.variables) { $1 }) }
@@ -240,10 +252,12 @@ final class ServerParts: Sendable {
     /// The logs' last writes, and the right to the directory. Blocks.
     func close() {
         resourceWatch.withLock { $0.take() }?.stop()
+        archiving?.willClose()
         closeProcesses(deadlineMS: 0)
         tasks?.closeAll()
         home.close()
         tenants.close()
+        archiving?.close()
         remoteCheckpoints.withLock { $0 }?.close()
         store?.close()
         IntegrationSettings.flushTraces()

@@ -4,6 +4,7 @@ internal import Platform
 public final class ShutdownSignal: Sendable {
     private struct State {
         var count = 0
+        var isRestartAsked = false
         var waiting: CheckedContinuation<Void, Never>?
     }
 
@@ -29,12 +30,23 @@ public final class ShutdownSignal: Sendable {
         waiting?.resume()
     }
 
+    /// Ends `wait` without a signal.
+    package func askForRestart() {
+        state.withLock { state in
+            state.isRestartAsked = true
+            return state.waiting.take()
+        }?.resume()
+    }
+
+    /// A signal wins over a restart.
+    package var shouldRestart: Bool { state.withLock { $0.isRestartAsked && $0.count == 0 } }
+
     /// Returns once a signal has come.
     public func wait() async {
         await withCheckedContinuation { continuation in
             let came = state.withLock { state in
-                if state.count == 0 { state.waiting = continuation }
-                return state.count > 0
+                if state.count == 0, !state.isRestartAsked { state.waiting = continuation }
+                return state.waiting == nil
             }
             if came { continuation.resume() }
         }

@@ -33,6 +33,7 @@ final class TenantParts: Sendable {
     let relations: RelationCatalog
     let mirrors: MirrorEngine?
     private let tails: TailTrimmer?
+    private let archive: DatabaseArchiving
     /// nil outside a cluster.
     let coordinator: DatabaseCoordinator?
     /// nil outside a cluster, and in all databases but the first.
@@ -63,7 +64,8 @@ final class TenantParts: Sendable {
         var tableOptions = try Self.tables(
             folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory)
         tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
-        tables = try TableEngine(tableOptions)
+        archive = try DatabaseArchiving(tenant.name, name, configuration, tableOptions, home: storage.home)
+        tables = archive.tables
         coordinator = cluster.flatMap { [tables] homes in
             let place = TenantPlace(tenant.name, database: name)
             return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
@@ -89,7 +91,7 @@ final class TenantParts: Sendable {
         for schema in Self.schemas { relations.addSchema(schema) }
         let description = CatalogDescription(
             name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, quotas,
-            cluster)
+            cluster, archive: Archiving.systemTable(configuration.integrations.archive.running))
         self.description = description
         description.mirrors.withLock { [mirrors] in $0 = mirrors?.systemTable(tenant: tenant.name) }
         let relations = relations
@@ -106,18 +108,23 @@ final class TenantParts: Sendable {
             streams: streams, metrics: metrics,
             relationNumbers: Self.relationNumbers(in: catalog), home: home, tenant: isHome ? nil : tenant.name)
         let hasTables: @Sendable () -> Bool = { storage.home?.isClaimed ?? (configuration.gateways == nil) }
-        tails = streams == nil ? nil : TailTrimmer(tenant: tenant.name, datasets, tables, sql, isHome: hasTables)
+        let trims = streams != nil && sql.configuration.follower == nil
+        tails = !trims ? nil : TailTrimmer(tenant: tenant.name, datasets, tables, sql, isHome: hasTables)
         description.completed(by: sql)
         sql.mirrors.withLock { [mirrors] in $0 = mirrors }
         for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
+        try publishRelations(of: tenant, datasets)
+        try start(tenant, datasets, cluster, engine)
+    }
+
+    private func publishRelations(of tenant: TenantRecord, _ datasets: DatasetEngine) throws(LeibrixError) {
         try relations.publish(systemRows.relations)
-        if name == nil { try datasets.attach(relations, tenant: tenant.name) }
-        try tables.attach(relations) { tables, token, hidden in
+        if database == nil { try datasets.attach(relations, tenant: tenant.name) }
+        try tables.attach(relations) { [catalog, description] tables, token, hidden in
             catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
         }
-        try start(tenant, datasets, cluster)
     }
 
     private static func storage(
@@ -146,7 +153,9 @@ final class TenantParts: Sendable {
         }
     }
 
-    private func start(_ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?) throws(LeibrixError) {
+    private func start(_ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?, _ engine: Database)
+        throws(LeibrixError)
+    {
         if let cluster, database == nil {
             try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
         }
@@ -155,6 +164,7 @@ final class TenantParts: Sendable {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
         }
         try streams?.open()
+        try archive.start(streams, mirrors, sql, engine)
         try streams?.attach(relations)
         sql.renewViews()
         if let streams { ViewMaintenance(streams).recover() }
@@ -229,6 +239,7 @@ final class TenantParts: Sendable {
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.addressPolicy = { rules.addresses(of: tenant) }
         streams.connectors = configuration.connectors
+        configuration.integrations.archive.running?.adjust(&streams)
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)
         ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions)
         return streams
@@ -237,13 +248,18 @@ final class TenantParts: Sendable {
     /// Nothing was made here that is more than a definition's worth.
     var isEmpty: Bool { tables.catalog.tables.isEmpty && tables.catalog.views.isEmpty && streams?.objects.isEmpty ?? true }
 
+    /// It holds nothing, and an archive knows that.
+    var mayClose: Bool { isEmpty && archive.isSettled }
+
     /// The logs' last writes. Blocks.
     func close() {
         tails?.close()
         mirrors?.close()
         coordinator?.stop()
-        streams?.close()
-        tables.close()
+        archive.close(isEmpty: isEmpty) {
+            streams?.close()
+            tables.close()
+        }
     }
 
     /// After `close`, with nobody connected: lets go of what the engine's instance and its parts hold of each other, so that all of it ends. Blocks.
@@ -276,6 +292,7 @@ final class TenantParts: Sendable {
             configuration.features.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
         sql.cluster = cluster
         (sql.replicas, sql.isReplica) = (replicas, replicas != nil && cluster == nil)
+        sql.follower = configuration.integrations.archive.running?.followerControl(tenant.name, name)
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current

@@ -170,7 +170,8 @@ final class TenantService: TenantKeeper {
 
     private func isIdle(_ parts: TenantParts, _ place: TenantPlace) -> Bool {
         if place.isReplica { return parts.sql.ownSessionCount == 0 && homes?.isReplica(of: place.tenant) != true }
-        return parts.sql.ownSessionCount == 0 && parts.isEmpty && (place.database != nil || datasets.datasets(tenant: place.tenant).isEmpty)
+        return parts.sql.ownSessionCount == 0 && parts.mayClose
+            && (place.database != nil || datasets.datasets(tenant: place.tenant).isEmpty)
     }
 
     // MARK: What statements change

@@ -42,20 +42,52 @@ enum VerifyCommand: Command {
 
 enum RestoreCommand: Command {
     static let name = "restore"
-    static let summary = "Make a data directory of a backup."
-    static let usage = "BACKUP --data NEW [--to LSN|TIME] [--tenant NAME]"
+    static let summary = "Make a data directory of a backup, or of a log archive."
+    static let usage = "BACKUP|URL --data NEW [--to LSN|TIME] [--tenant NAME]"
     static let flags = [
         Arguments.Flag("data", placeholder: "NEW", "The directory to make; it must not hold a server's data."),
         Arguments.Flag("to", placeholder: "LSN|TIME", "Stop behind the last commit before: 0/2A001000, or 2026-11-21T14:00:00Z (UTC). [everything]"),
         Arguments.Flag("tenant", placeholder: "NAME", "Whose tables --to is for; the others' are restored whole. [every tenant's, for a time]"),
+        Arguments.Flag("archive-endpoint", placeholder: "URL", "For s3://bucket/folder: the object store. [Amazon S3]"),
+        Arguments.Flag("archive-region", placeholder: "NAME", "The bucket's region. [us-east-1]"),
+        Arguments.Flag("archive-credentials-file", placeholder: "PATH", "File with KEY:SECRET for the bucket."),
     ]
 
     static func run(_ arguments: Arguments) throws(LeibrixError) -> Int32 {
         let backup = try BackupText.operand(arguments, "a backup's directory")
         let data = try BackupText.required(arguments, "data")
+        if backup.hasPrefix("s3://") || backup.hasPrefix("file://") {
+            return try restore(archive: backup, data, arguments)
+        }
         for part in try ServerBackup.restore(backup, to: try goal(arguments.value("to")), tenant: arguments.value("tenant"), data: data) {
             Console.write("\(BackupText.tenant(part.folder)): every commit up to \(part.end)\n")
         }
+        return 0
+    }
+
+    private static func restore(archive url: String, _ data: String, _ arguments: Arguments) throws(LeibrixError)
+        -> Int32
+    {
+        let (text, settings) = (
+            arguments.value("to"),
+            ["archive.endpoint", "archive.region", "archive.credentials_file"].compactMap(Setting.named)
+        )
+        let micros = text.flatMap(BackupText.micros)
+        guard !arguments.has("tenant"), text == nil || micros != nil else {
+            throw LeibrixError(
+                .configuration, "an archive is restored whole, and --to must be a time",
+                hint: "Write --to 2026-11-21T14:00:00Z (UTC), and leave --tenant out.")
+        }
+        let flags = settings.compactMap { setting in
+            (arguments.value(String(setting.flag.dropFirst(2))) ?? Environment.variables[setting.variable]).map {
+                (name: setting.name, value: $0)
+            }
+        }
+        let loaded = try Configuration.load(flags: flags + [("data", data)], environment: [:], file: nil)
+        for line in try RestoredDirectory.make(from: url, until: micros, loaded.configuration) {
+            Console.write(line + "\n")
+        }
+        Console.write("Mirrors, sources, sinks and uploads are paused until leibrix resume --data \(data)\n")
         return 0
     }
 
@@ -85,8 +117,15 @@ enum BackupText {
 
     static func range(_ summary: TableBackup.Summary) -> String { "commits from \(summary.from) to \(summary.to) can be restored\n" }
 
-    /// YYYY-MM-DD, then T or a blank, HH:MM:SS and perhaps Z; in UTC.
+    /// YYYY-MM-DD, then T or a blank, HH:MM:SS, perhaps a fraction and perhaps Z; in UTC.
     static func micros(_ text: String) -> Int64? {
+        if let dot = text.lastIndex(of: "."), text[..<dot].count(where: { $0 == ":" }) == 2 {
+            let digits = text[dot...].dropFirst().dropLast(text.hasSuffix("Z") ? 1 : 0)
+            guard (1...9).contains(digits.count), digits.allSatisfy(\.isNumber),
+                let fraction = Int64((digits + "00000").prefix(6))
+            else { return nil }
+            return micros(String(text[..<dot])).map { $0 + fraction }
+        }
         let parts = text.split { !$0.isNumber }.compactMap { Int($0) }
         guard parts.count == 6, text.hasSuffix("Z") || text.last?.isNumber == true, (1...12).contains(parts[1]), (1...31).contains(parts[2]),
             parts[0] <= 9_999, parts[3] < 24, parts[4] < 60, parts[5] < 60

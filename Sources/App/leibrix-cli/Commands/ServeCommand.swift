@@ -1,4 +1,5 @@
 internal import Base
+internal import Glibc
 internal import Leibrix
 
 enum ServeCommand: Command {
@@ -18,9 +19,22 @@ enum ServeCommand: Command {
         let shutdown = ShutdownSignal(isService: true)
         var configuration = loaded.configuration
         configuration.tenantProgram = OwnProgram.path
+        configuration.allowFollowing { shutdown.askForRestart() }
         let server = try await Server.start(configuration)
         await shutdown.wait()
         await server.stop()
+        if shutdown.shouldRestart { try restart() }
         return 0
+    }
+
+    /// In the same process, so that a supervisor sees no exit.
+    private static func restart() throws(LeibrixError) {
+        // The threads of Swift's pool block signals, and the new program would inherit that.
+        var none = sigset_t()
+        unsafe pthread_sigmask(SIG_SETMASK, &none, nil)
+        let words = unsafe CommandLine.arguments.map { unsafe strdup($0) } + [nil]
+        unsafe execv(OwnProgram.path ?? "/proc/self/exe", words)
+        throw LeibrixError(
+            .io, "the server could not restart itself (errno \(errno))", hint: "Start it again with the same flags.")
     }
 }

@@ -98,6 +98,19 @@ public final class WorkerStore: ControlStore, ClusterMember {
 
     public var fence: Int64 { local.fence }
     public func load() throws(LeibrixError) -> ControlState { try local.load() }
+    package func revision() throws(LeibrixError) -> Int64 { try local.revision() }
+
+    /// The definitions as the cluster has them now, which this worker may not have heard yet. Blocks.
+    package func loadFromCluster() throws(LeibrixError) -> ControlState {
+        switch client.attempt({ () throws(EtcdError) in try readData() }) {
+        case .success(let (entries, revision)): return try ControlState(entries, keys, revision: revision)
+        case .failure(let error):
+            throw LeibrixError(
+                .notReady, "the cluster's store cannot be read: \(error.reason)",
+                hint: "leibrix status shows the masters.")
+        }
+    }
+
     public func nextVersion() throws(LeibrixError) -> Int64 { try local.nextVersion() }
 
     /// Throws what the leader refuses, and `notReady` while there is none.

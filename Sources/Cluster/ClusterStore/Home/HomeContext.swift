@@ -28,6 +28,13 @@ public struct HomeCopy: Sendable {
     /// Whether commits reach a standby that can take over.
     public var hasStandby: Bool { home.hasStandby }
 
+    /// Throws unless the cluster's store names this copy as the primary now. Blocks.
+    package func confirmPrimary() throws(LeibrixError) {
+        guard let id = try home.read().record?.primary?.id, disk.folder.hasSuffix("/" + id) else {
+            throw StoredHome.moved
+        }
+    }
+
     /// The record of a tenant that has no home. Throws `serializationFailure` if it has one. Blocks.
     public func readUnclaimed() throws(LeibrixError) -> StoredHome {
         let stored = try home.read()

@@ -39,7 +39,7 @@ package enum EngineWords {
         "nextval", "currval", "setval", "lastval", "pg_notify", "pg_advisory_lock", "pg_advisory_lock_shared", "pg_advisory_xact_lock",
         "pg_advisory_xact_lock_shared", "pg_try_advisory_lock", "pg_try_advisory_lock_shared", "pg_try_advisory_xact_lock",
         "pg_try_advisory_xact_lock_shared", "pg_advisory_unlock", "pg_advisory_unlock_shared", "pg_advisory_unlock_all", "pg_listening_channels",
-        "pg_cancel_backend", "pg_terminate_backend",
+        "pg_cancel_backend", "pg_terminate_backend", "pg_promote",
     ]
 
     /// PostgreSQL's match operators, as a whole match of `prefix` + pattern + ').*' .

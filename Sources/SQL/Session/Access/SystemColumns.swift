@@ -43,6 +43,9 @@ struct SystemColumns: Sendable {
     func audience(of column: String) -> Audience? { audiences[column] }
 
     private static let tables: [String: SystemColumns] = [
+        "archive": .init(
+            all: "tenant database role state timeline entry complete_at lag_ms backlog_bytes failures",
+            administrators: "error"),
         "assignments": .init(all: "tenant dataset worker serving"),
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
         "catalogs": .init(all: "tenant catalog type", administrators: "uri options"),

@@ -26,6 +26,10 @@ struct DatasetHandler: StatementWork {
     }
 
     func perform(_ statement: DatasetStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        switch statement {
+        case .showTables, .showCreate: break
+        default: try context.refuseReadOnly(statement.tag)
+        }
         let columns = Self.columns(of: statement)
         guard !columns.isEmpty else {
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in

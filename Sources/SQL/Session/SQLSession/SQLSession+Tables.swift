@@ -51,12 +51,16 @@ extension SQLSession {
         return begun
     }
 
-    var isReadOnly: Bool { transaction.isBlock ? transaction.isReadOnly : derived.isReadOnly }
+    var isReadOnly: Bool {
+        server.defaults.isFollower || (transaction.isBlock ? transaction.isReadOnly : derived.isReadOnly)
+    }
 
     func refuseReadOnly(_ command: String) throws(LeibrixError) {
         guard isReadOnly else { return }
-        throw LeibrixError(
-            .readOnlyTransaction, "cannot execute \(command) in a read-only transaction", hint: "SET TRANSACTION READ WRITE, or begin another.")
+        let hint =
+            server.defaults.isFollower
+            ? "This server is a follower: connect to the primary." : "SET TRANSACTION READ WRITE, or begin another."
+        throw LeibrixError(.readOnlyTransaction, "cannot execute \(command) in a read-only transaction", hint: hint)
     }
 
     /// Makes what was written last, and visible.

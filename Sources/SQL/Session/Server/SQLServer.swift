@@ -90,6 +90,7 @@ public final class SQLServer: DoorService {
         if tables != nil {
             try TableFunctions.install(into: database.connect(), SequenceCalls { registry.session(number: $0) })
         }
+        try FollowerFunctions.install(into: database.connect(), configuration.follower) { registry.session(number: $0) }
         try database.connect().sealSessionFunctions()
         try database.connect().installDialect()
         let connection = try database.connect()

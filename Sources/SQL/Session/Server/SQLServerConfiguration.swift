@@ -32,6 +32,8 @@ public struct SQLServerConfiguration: Sendable {
     public var replicas: (any ReplicaCoordinator)?
     /// It serves nothing but queries for the tenant's home, which is at another worker.
     public var isReplica = false
+    /// nil unless the server follows a log archive.
+    package var follower: (any FollowerControl)?
 
     public init() {}
 

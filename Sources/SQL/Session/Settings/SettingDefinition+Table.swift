@@ -92,7 +92,7 @@ extension SettingDefinition {
         .init("server_version_num", .fixed, "", "Server", "PostgreSQL's version spoken, as a number."),
         .init("server_encoding", .fixed, "UTF8", reported: true, "Server", "Encoding of stored texts."),
         .init("integer_datetimes", .fixed, "on", reported: true, "Server", "Timestamps are 64-bit integers."),
-        .init("in_hot_standby", .fixed, "off", reported: true, "Server", "This is no standby."),
+        .init("in_hot_standby", .fixed, "off", reported: true, "Server", "Whether the server is a read-only follower."),
         .init("is_superuser", .fixed, "off", reported: true, "Server", "Whether the user is an administrator."),
         .init("session_authorization", .fixed, "", reported: true, "Server", "The session's user."),
         .init("role", .text, "none", "Client", "The role whose rights count; none is the session's user."),

@@ -2,12 +2,15 @@
 struct SettingsDefaults: Sendable {
     var values: [String: String]
     var zones: TimeZoneNames
+    let isFollower: Bool
 
     init(_ configuration: SQLServerConfiguration, zones: TimeZoneNames) {
         values = Dictionary(uniqueKeysWithValues: SettingDefinition.all.map { ($0.name, $0.initial) })
         values["server_version"] = "\(configuration.compatibleVersion) (Leibrix \(configuration.productVersion))"
         values["server_version_num"] = String(configuration.compatibleVersionNumber)
         values["max_connections"] = String(configuration.connectionsMax)
+        isFollower = configuration.follower != nil
+        if isFollower { (values["in_hot_standby"], values["transaction_read_only"]) = ("on", "on") }
         self.zones = zones
     }
 

@@ -66,6 +66,11 @@ public final class SQLiteControlStore: ControlStore {
         }
     }
 
+    /// Of the last commit; far cheaper than `load`.
+    package func revision() throws(LeibrixError) -> Int64 {
+        try locked { database throws(LeibrixError) in try Self.number(database, "revision") }
+    }
+
     @discardableResult
     public func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
         try writing { database throws(LeibrixError) in

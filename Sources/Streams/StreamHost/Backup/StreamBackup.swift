@@ -79,15 +79,8 @@ public enum StreamBackup {
         _ newest: StreamBackupRecord.Checkpoint?, _ source: String, _ target: String, _ inherited: [String: StreamBackupRecord.Item]
     ) throws(LeibrixError) -> StreamBackupRecord {
         var record = StreamBackupRecord(checkpoint: newest)
-        var paths: [String] = []
-        if let newest {
-            for folder in try CheckpointStore(directory: source + "/checkpoints").folders(neededBy: newest.number) {
-                paths += try Files.list("\(source)/checkpoints/\(folder)").filter { !$0.isDirectory }.map { "checkpoints/\(folder)/\($0.name)" }
-            }
-            paths += try RowCheckpoints.files(neededBy: newest.number, in: source + "/host").map { "host/" + $0 }
-            paths += ["host/\(newest.number).rows", "host/\(newest.number).json"]
-        }
-        let states = try Files.list(source + "/host").map(\.name).filter { $0.hasPrefix("sink-") && $0.hasSuffix(".state") }.map { "host/" + $0 }
+        let paths = if let newest { try files(ofCheckpoint: newest.number, in: source) } else { [String]() }
+        let states = try sinkStates(in: source)
         for path in states + paths {
             // A checkpoint's files never change, and no number is used twice.
             if let known = inherited[path], !states.contains(path), Files.status(source + "/" + path)?.size == known.bytes {
@@ -97,6 +90,24 @@ public enum StreamBackup {
             }
         }
         return record
+    }
+
+    /// Paths below a host's directory, as the next.
+    static func files(ofCheckpoint number: Int, in source: String) throws(LeibrixError) -> [String] {
+        var paths: [String] = []
+        for folder in try CheckpointStore(directory: source + "/checkpoints").folders(neededBy: number) {
+            paths += try Files.list("\(source)/checkpoints/\(folder)").filter { !$0.isDirectory }.map {
+                "checkpoints/\(folder)/\($0.name)"
+            }
+        }
+        paths += try RowCheckpoints.files(neededBy: number, in: source + "/host").map { "host/" + $0 }
+        return paths + ["host/\(number).rows", "host/\(number).json"]
+    }
+
+    static func sinkStates(in source: String) throws(LeibrixError) -> [String] {
+        try Files.list(source + "/host").map(\.name).filter { $0.hasPrefix("sink-") && $0.hasSuffix(".state") }.map {
+            "host/" + $0
+        }
     }
 
     private static func follow(_ begun: Begun) {
@@ -189,7 +200,7 @@ public enum StreamBackup {
     }
 
     /// Up to where the tables' log is told in a record; nil for one that is not about tables.
-    private static func tablesPosition(_ kind: LogKind, _ payload: [UInt8]) -> UInt64? {
+    static func tablesPosition(_ kind: LogKind, _ payload: [UInt8]) -> UInt64? {
         switch kind {
         case InputRecord.changesKind, InputRecord.followKind:
             var offset = 24

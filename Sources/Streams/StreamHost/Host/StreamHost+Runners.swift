@@ -74,6 +74,7 @@ extension StreamHost {
     /// After a restart. A connector that cannot be made any more leaves its source without one, with a warning: rows may still be
     /// pushed, and a restart with what it lacks makes it again.
     func startRunners() {
+        if configuration.suspendsConnectors { return }
         for object in objects where object.kind == .source {
             do throws(LeibrixError) {
                 if let runner = try makeRunner(object, isNew: false) { startRunner(object, runner) }

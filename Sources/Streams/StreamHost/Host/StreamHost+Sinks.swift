@@ -23,6 +23,7 @@ extension StreamHost {
                 object.name, object.runsInTasks ? TaskSinkPlaceholder(writer) : writer, buffer,
                 createdAt: object.createdAt, clock: configuration.clock, access: access, pacing: pacing)
             runner.setPaused(object.isPaused)
+            if configuration.suspendsConnectors, isRecovering { runner.suspend() }
             runner.setCheck(rightsCheck(of: object.name))
             state.withLock { $0.sinks[object.name] = runner }
         } catch {

@@ -46,6 +46,8 @@ public struct StreamHostConfiguration: Sendable {
     public var hasIncrementalCheckpoints = true
     /// How long a stream may work on a record before it yields; 0: it never does.
     public var timeSliceMS = 0
+    /// The sources and sinks that exist when the host opens stay away from their systems, which another server may use.
+    package var suspendsConnectors = false
     /// Times the streams; tests have their own.
     package var taskClock: Clock = .system
     /// Connectors that CREATE SOURCE may name.

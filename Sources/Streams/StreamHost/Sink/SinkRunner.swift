@@ -14,6 +14,8 @@ final class SinkRunner: Sendable {
         var isScheduled = false
         var isStopped = false
         var isPaused = false
+        /// Paused, and its target is not opened either: that could fence or undo another writer.
+        var isSuspended = false
         var check: StreamRights.Check?
         /// What `check` said last. A sink that is denied waits as a paused one does.
         var denial: LeibrixError?
@@ -83,9 +85,13 @@ final class SinkRunner: Sendable {
     func setPaused(_ isPaused: Bool) {
         state.withLock { state in
             state.isPaused = isPaused
+            state.isSuspended = state.isSuspended && isPaused
             if !isPaused { state.pacing.succeeded() }
         }
     }
+
+    /// Until it is resumed.
+    func suspend() { state.withLock { ($0.isPaused, $0.isSuspended) = (true, true) } }
 
     func setCheck(_ check: @escaping StreamRights.Check) { state.withLock { $0.check = check } }
 
@@ -142,7 +148,9 @@ final class SinkRunner: Sendable {
         let now = clock.monotonicNanos()
         let end = writer.batching == nil ? 0 : buffer.end
         let isWanted = state.withLock { state -> Bool in
-            if state.isStopped || state.isScheduled || state.isPaused && state.isOpen { return false }
+            if state.isStopped || state.isSuspended || state.isScheduled || state.isPaused && state.isOpen {
+                return false
+            }
             guard state.pacing.mayWrite(now: now) else { return false }
             let backsOff = state.failures > 0 && !state.pacing.hasRetryPolicy
             if backsOff, now &- state.failedNanos < Self.retryNanos { return false }
@@ -317,7 +325,9 @@ final class SinkRunner: Sendable {
             // No later checkpoint would write what a dropped sink has collected.
             let collects = writer.preferredRows != nil || writer.batching != nil && !isInOutage
             if isDropped, collects { writeCollected() }
-            if isDropped { writer.forget() } else { writer.close() }
+            // What a suspended sink keeps in another system is another server's.
+            let isForeign = writer.batching != nil && state.withLock { $0.isSuspended }
+            if isDropped, !isForeign { writer.forget() } else { writer.close() }
             bell.ring()
         }
         // Again and again: the write may not have begun its statement yet.

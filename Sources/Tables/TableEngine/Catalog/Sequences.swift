@@ -42,6 +42,11 @@ final class Sequences: Sendable {
     func position(_ id: TableID) -> SequencePosition? { positions.withLock { $0[id] } }
     func remove(_ id: TableID) { positions.withLock { $0[id] = nil } }
     var all: [TableID: SequencePosition] { positions.withLock { $0 } }
+
+    func replace(with other: Sequences) {
+        let theirs = other.all
+        positions.withLock { $0 = theirs }
+    }
 }
 
 extension TableTransaction {

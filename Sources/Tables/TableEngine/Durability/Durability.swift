@@ -138,7 +138,7 @@ final class Durability: Sendable {
         }
     }
 
-    private static func restore(
+    static func restore(
         _ engine: TableEngine, _ manifest: CheckpointManifest, _ directory: String, _ state: inout Checkpointer.State
     ) throws(LeibrixError) {
         guard manifest.rowsPerGroup == engine.configuration.rowsPerGroup else {

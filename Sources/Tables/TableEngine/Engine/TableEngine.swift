@@ -16,6 +16,8 @@ public struct TableEngineConfiguration: Sendable {
     public var maintenanceMS = 0
     /// Whether worn row groups are emptied.
     public var compacts = true
+    /// Rows change through a `TableReplica` alone: the maintenance neither moves nor expires any.
+    package var isReplica = false
     /// Where the tables are durable: the log in `wal`, the checkpoint in `tables`. nil keeps everything in memory alone.
     public var directory: String?
     public var disk: any Disk = LinuxDisk()

@@ -15,6 +15,8 @@ final class LoadFiles: Sendable {
     /// The commit that names each file; `UInt64.max` while its transaction runs.
     private let kept = Lock<[String: UInt64]>([:])
     private let serial = Atomic<Int>(0)
+    /// Files of later commits wait for a log archive.
+    private let archived = Atomic<UInt64>(.max)
 
     private static let suffix = ".load" + GroupFile.segmentSuffix
 
@@ -67,7 +69,18 @@ final class LoadFiles: Sendable {
     }
 
     /// A checkpoint has the commits up to this one.
-    func forget(upTo commit: UInt64) { kept.withLock { $0 = $0.filter { $0.value > commit } } }
+    func forget(upTo commit: UInt64) {
+        let last = min(commit, archived.load(ordering: .relaxed))
+        kept.withLock { $0 = $0.filter { $0.value > last } }
+    }
+
+    func keep(after commit: UInt64) { archived.store(commit, ordering: .relaxed) }
+
+    /// Of commits that a log archive lacks.
+    var committedNames: Set<String> {
+        let last = archived.load(ordering: .relaxed)
+        return kept.withLock { Set($0.filter { $0.value > last && $0.value != .max }.keys) }
+    }
 
     /// After replay: deletes the files of transactions that never committed.
     func removeOrphans(besides checkpointed: Set<String>) throws(LeibrixError) {

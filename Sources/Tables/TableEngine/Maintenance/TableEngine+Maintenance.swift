@@ -13,7 +13,7 @@ extension TableEngine {
     /// One round over all tables. Called by the engine's own thread, and by tests. Takes each table's lock for a bounded number of
     /// rows at a time.
     public func maintain() {
-        let expiring = expireRows()
+        let expiring = configuration.isReplica ? [] : expireRows()
         let stores = liveStores()
         for store in stores {
             let horizon = snapshots.horizon(newest: snapshot)
@@ -37,7 +37,7 @@ extension TableEngine {
         }
         if needsRoom { try? checkpoint() }
         releaseCold(used: memory.used)
-        if configuration.compacts { for store in stores { compact(store) } }
+        if configuration.compacts, !configuration.isReplica { for store in stores { compact(store) } }
         checkSome()
         maintenanceRounds.add(1, ordering: .relaxed)
     }

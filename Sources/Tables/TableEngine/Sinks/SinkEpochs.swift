@@ -53,6 +53,11 @@ final class SinkEpochs: Sendable {
         }
     }
 
+    func replace(with other: SinkEpochs) {
+        let theirs = other.versions.withLock { $0 }
+        versions.withLock { $0 = theirs }
+    }
+
     func all(at snapshot: UInt64) -> [(name: String, epoch: UInt64)] {
         versions.withLock { versions in
             versions.compactMap { name, list in list.last { $0.number <= snapshot }?.epoch.map { (name, $0) } }.sorted { $0.0 < $1.0 }

@@ -36,7 +36,7 @@ final class Checkpointer: Sendable {
         var position: LSN
         /// Files of the last checkpoint.
         var files: [GroupKey: (rows: Int, file: String)] = [:]
-        /// Names that a backup is copying, by how many.
+        /// Names that are being uploaded, by how many.
         var held: [String: Int] = [:]
     }
 
@@ -59,10 +59,26 @@ final class Checkpointer: Sendable {
 
     /// Makes a checkpoint. One at a time; blocks on the disk. O(what changed since the last one, and row groups in all).
     func run(_ engine: TableEngine) throws(LeibrixError) {
-        try state.withLock { (state) throws(LeibrixError) in try run(engine, &state) }
+        try state.withLock { (state) throws(LeibrixError) in _ = try run(engine, &state) }
     }
 
-    private func run(_ engine: TableEngine, _ state: inout State) throws(LeibrixError) {
+    /// As `run`, and keeps the checkpoint's files.
+    func pin(_ engine: TableEngine) throws(LeibrixError) -> PinnedCheckpoint {
+        try state.withLock { (state) throws(LeibrixError) in
+            let pinned = PinnedCheckpoint(try run(engine, &state), self)
+            for file in pinned.files { state.held[file, default: 0] += 1 }
+            return pinned
+        }
+    }
+
+    /// The next checkpoint deletes those that it does not need.
+    func unpin(_ files: Set<String>) {
+        state.withLock { state in
+            for file in files { state.held[file] = state.held[file].flatMap { $0 > 1 ? $0 - 1 : nil } }
+        }
+    }
+
+    private func run(_ engine: TableEngine, _ state: inout State) throws(LeibrixError) -> CheckpointManifest {
         let version = engine.published.withLock { $0 }
         let horizon = engine.snapshots.horizon(newest: engine.snapshot)
         for store in version.stores.values { store.freezeFull(newest: engine.snapshot, horizon: horizon) }
@@ -106,6 +122,7 @@ final class Checkpointer: Sendable {
         try removeUnneeded(state)
         try mapWritten(plan, newest: engine.snapshot)
         faults.reach(.checkpointDone)
+        return manifest
     }
 
     private func publish(_ manifest: CheckpointManifest) throws(LeibrixError) {

@@ -11,7 +11,9 @@ internal import Synchronization
 internal import WriteAheadLog
 
 final class TableRecovery {
-    private let engine: TableEngine
+    private var engine: TableEngine
+    /// Set once others read the engine: it is given new definitions before they are committed.
+    private var live: ((TableCatalog) throws(LeibrixError) -> Void)?
     /// Commits up to here are in the checkpoint.
     private let checkpoint: UInt64
     private let loadFiles: LoadFiles
@@ -24,6 +26,13 @@ final class TableRecovery {
         self.loadFiles = loadFiles
         self.engine = engine
         self.checkpoint = checkpoint
+    }
+
+    var movedCount: Int { moved.values.reduce(0) { $0 + $1.count } }
+
+    /// Later commits go to an engine that has taken the tables over, and are numbered by it.
+    func goOn(in engine: TableEngine, willDefine: @escaping (TableCatalog) throws(LeibrixError) -> Void) {
+        (self.engine, live) = (engine, willDefine)
     }
 
     func apply(_ record: LogRecord) throws(LeibrixError) {
@@ -54,7 +63,7 @@ final class TableRecovery {
     }
 
     private func applyCommit(_ record: LogRecord) throws(LeibrixError) {
-        engine.commits.withLock { $0.start(after: record.transaction - 1) }
+        if live == nil { engine.commits.withLock { $0.start(after: record.transaction - 1) } }
         let transaction = try engine.begin()
         transaction.writesMirrors = true
         var reader = PayloadReader(record.payload)
@@ -73,8 +82,9 @@ final class TableRecovery {
             case CommitOperation.files: loadFiles.keep(try LoadedGroup.files(&reader), commit: record.transaction)
             case CommitOperation.loaded:
                 let loaded = try LoadedGroup(&reader)
-                movedGroups[loaded.table, default: [:]][loaded.saved.number] = try transaction.replay(
-                    loaded, from: loadFiles)
+                movedGroups[loaded.table, default: [:]][loaded.saved.number] =
+                    try live == nil
+                    ? transaction.replay(loaded, from: loadFiles) : transaction.insert(loaded, from: loadFiles)
             case CommitOperation.oldRows:
                 _ = try reader.skip(16)
                 _ = try reader.skip(Int(try reader.number(UInt32.self)))
@@ -89,7 +99,8 @@ final class TableRecovery {
             }
         }
         try define(&definitions, transaction)
-        try transaction.commitInMemory(number: record.transaction)
+        if transaction.hasDefined { try live?(transaction.catalog) }
+        try transaction.commitInMemory(number: live == nil ? record.transaction : nil)
     }
 
     /// Definitions of one commit, until something needs them.
@@ -113,7 +124,8 @@ final class TableRecovery {
                 stores[id] = try engine.makeStore(table)
             }
         }
-        for id in newRows { (moved[id], movedGroups[id]) = (nil, nil) }
+        let dropped = Set(moved.keys).union(movedGroups.keys).filter { transaction.catalog.table($0) == nil }
+        for id in newRows + dropped { (moved[id], movedGroups[id]) = (nil, nil) }
         for (id, store) in transaction.current.stores where !newRows.contains(id) {
             if let table = transaction.catalog.table(id) { _ = try transaction.adopt(table, store) }
         }
@@ -141,8 +153,10 @@ final class TableRecovery {
         var rows: [RowID] = []
         for _ in 0..<count {
             let logged = RowID(rawValue: try reader.number(UInt64.self))
+            // No later record names a row that has ended.
             rows.append(
-                moved[id]?[logged] ?? RowID(group: movedGroups[id]?[logged.group] ?? logged.group, slot: logged.slot))
+                moved[id]?.removeValue(forKey: logged)
+                    ?? RowID(group: movedGroups[id]?[logged.group] ?? logged.group, slot: logged.slot))
         }
         guard try transaction.delete(id, rows) == .done else { throw PayloadReader.damaged("a row that was ended is not there") }
     }

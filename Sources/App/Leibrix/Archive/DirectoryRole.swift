@@ -1,0 +1,51 @@
+// What a data directory is to an archive, in small files of their own, since this is needed before the control store.
+internal import Base
+internal import Columnar
+internal import Platform
+
+/// The file `archive-role`. A directory without it is an ordinary primary's.
+enum DirectoryRole: String {
+    case follower
+    /// It owns the archive, and has yet to restore it.
+    case promoting
+    /// A primary, which may still be started with `follow`.
+    case promoted
+    /// `leibrix restore` has not finished.
+    case restoring
+    /// Restored: mirrors, sources, sinks and uploads rest until `leibrix resume`.
+    case paused
+
+    private static func path(_ directory: String) -> String { directory + "/archive-role" }
+
+    static func of(_ directory: String) throws(LeibrixError) -> DirectoryRole? {
+        guard Files.exists(path(directory)) else { return nil }
+        guard let role = DirectoryRole(rawValue: String(decoding: try Files.read(path(directory)), as: UTF8.self))
+        else {
+            throw LeibrixError(
+                .configuration, "\(path(directory)) is damaged, or of a newer release",
+                hint: "Restore the archive again.")
+        }
+        return role
+    }
+
+    func assign(to directory: String) throws(LeibrixError) {
+        try Files.replace(Self.path(directory), with: Array(rawValue.utf8))
+    }
+
+    static func remove(from directory: String) throws(LeibrixError) {
+        try Files.remove(path(directory))
+        try Files.syncDirectory(of: path(directory))
+    }
+}
+
+/// The file `archive-owner`: the name under which a directory owns an archive. Backups leave it out.
+enum OwnerName {
+    /// Makes one unless there is one. A worker is `given` its cluster's.
+    static func of(_ directory: String, given: String? = nil) throws(LeibrixError) -> String {
+        let path = directory + "/archive-owner"
+        if !Files.exists(path) {
+            try Files.replace(path, with: Array((given ?? Value.hexadecimal(Random.bytes(16))).utf8))
+        }
+        return String(decoding: try Files.read(path), as: UTF8.self)
+    }
+}

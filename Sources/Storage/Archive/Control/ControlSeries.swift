@@ -1,0 +1,165 @@
+// Users, tenants, catalogs and datasets in an archive: `control/log/N` has all of them as of one time.
+package import Base
+internal import Catalog
+package import ControlStore
+internal import Platform
+
+package struct ControlSnapshot: Sendable {
+    /// Streams are defined in their database's entries, since they must fit its logs.
+    private static let streamsPrefix = "stream/"
+
+    var number = 0
+    var micros: Int64 = 0
+    package private(set) var records: [ControlKey: ControlRecord] = [:]
+
+    /// Without what one server has loaded of datasets.
+    package init(_ state: ControlState) {
+        var all: [ControlRecord] = state.tenants.values.map { .tenant($0.onOneServer) }
+        all += state.users.values.map { .user($0) }
+        all += state.catalogs.values.map { .catalog($0) }
+        all += state.datasets.values.filter { !$0.spec.isShard }.map {
+            .dataset(DatasetRecord(spec: $0.spec.onOneServer, createdMicros: $0.createdMicros))
+        }
+        all += state.settings.filter { !$0.key.hasPrefix(Self.streamsPrefix) }.map {
+            .setting(name: $0.key, value: $0.value)
+        }
+        for record in all { records[record.key] = record }
+    }
+
+    package var databases: [DatabaseName] {
+        records.values.flatMap { record -> [DatabaseName] in
+            guard case .tenant(let tenant) = record else { return [] }
+            return [DatabaseName(tenant.name, database: nil)]
+                + tenant.databases.map { DatabaseName(tenant.name, database: $0.name) }
+        }.sorted { $0.folder < $1.folder }
+    }
+
+    /// What gives a store these records. A dataset keeps what the store has loaded of it, unless it was made anew.
+    /// Deletions come first, and users go before their tenants and come after them.
+    package func writes(to state: ControlState) -> [ControlWrite] {
+        let present = ControlSnapshot(state).records
+        var deleted = present.keys.filter { records[$0] == nil }
+        var written: [ControlRecord] = []
+        for record in records.values where present[record.key] != record {
+            guard case .dataset(let wanted) = record, var known = state.datasets[wanted.spec.key] else {
+                written.append(record)
+                continue
+            }
+            if known.createdMicros != wanted.createdMicros { deleted.append(record.key) }
+            known.spec = wanted.spec
+            written.append(known.createdMicros == wanted.createdMicros ? .dataset(known) : record)
+        }
+        return deleted.sorted { $0.rank > $1.rank }.map { .delete($0) }
+            + written.sorted { $0.key.rank < $1.key.rank }.map { .put($0) }
+    }
+
+    var encoded: [UInt8] {
+        let json: JSON = [
+            "version": 1, "time": .integer(micros), "records": .array(records.values.map { ControlWrite.put($0).json }),
+        ]
+        return Array(json.text().utf8)
+    }
+
+    init?(number: Int, decoding bytes: [UInt8]) {
+        guard let json = try? JSON.parse(utf8: bytes), json["version"]?.integer == 1,
+            let micros = json["time"]?.integer,
+            let items = json["records"]?.array
+        else { return nil }
+        (self.number, self.micros) = (number, micros)
+        for item in items {
+            guard case .put(let record)? = ControlWrite(json: item) else { return nil }
+            records[record.key] = record
+        }
+    }
+}
+
+extension ControlKey {
+    /// Records refer only to those of lower ranks.
+    fileprivate var rank: Int {
+        switch self {
+        case .tenant: 0
+        case .user: 1
+        case .catalog: 2
+        default: 3
+        }
+    }
+}
+
+extension DatasetSpec {
+    /// Followers and restored directories are single servers, which hold a dataset whole.
+    fileprivate var onOneServer: DatasetSpec {
+        var spec = self
+        spec.sharding = nil
+        return spec
+    }
+}
+
+extension TenantRecord {
+    fileprivate var onOneServer: TenantRecord {
+        var tenant = self
+        for place in databases.indices { tenant.databases[place].homeID = nil }
+        return tenant
+    }
+}
+
+package struct ControlSeries: Sendable {
+    static let folder = "control"
+
+    let bucket: any Bucket
+
+    package init(_ bucket: any Bucket) { self.bucket = bucket }
+
+    func name(_ number: Int) -> String { "\(Self.folder)/log/\(sortable(number))" }
+
+    func numbers() throws(LeibrixError) -> [Int] { try bucket.names(in: Self.folder + "/log").compactMap { Int($0) } }
+
+    func snapshot(_ number: Int) throws(LeibrixError) -> ControlSnapshot {
+        guard let bytes = try bucket.read(name(number)), let snapshot = ControlSnapshot(number: number, decoding: bytes)
+        else { throw bucket.damaged(name(number)) }
+        return snapshot
+    }
+
+    /// nil for an empty archive.
+    package func latest() throws(LeibrixError) -> ControlSnapshot? {
+        guard let number = try numbers().last else { return nil }
+        return try snapshot(number)
+    }
+
+    /// The last of `numbers` that is not later; nil where all are.
+    func snapshot(at micros: Int64, among numbers: [Int]) throws(LeibrixError) -> ControlSnapshot? {
+        var (low, high, found) = (0, numbers.count, ControlSnapshot?.none)
+        while low < high {
+            let middle = (low + high) / 2
+            let candidate = try snapshot(numbers[middle])
+            if candidate.micros <= micros { (low, found) = (middle + 1, candidate) } else { high = middle }
+        }
+        return found
+    }
+
+    func head() throws(LeibrixError) -> Head? { try Head.read(Self.folder, bucket) }
+
+    package var empty: LeibrixError {
+        LeibrixError(
+            .notReady, "\(bucket.location) holds no archive",
+            hint: "Give the archive.url of a server that has uploaded.")
+    }
+
+    /// Deletes the snapshots that no restore to `cutoff` or later needs, and the databases that they alone name.
+    func expire(before cutoff: Int64) throws(LeibrixError) {
+        let numbers = try numbers()
+        guard let kept = try snapshot(at: cutoff, among: numbers), kept.number != numbers.first else { return }
+        var dropped = Set<DatabaseName>()
+        for number in numbers where number < kept.number { dropped.formUnion(try snapshot(number).databases) }
+        for number in numbers where number >= kept.number && !dropped.isEmpty {
+            dropped.subtract(try snapshot(number).databases)
+        }
+        for database in dropped {
+            // One of the same name may have been made a moment ago.
+            let series = Series(bucket, database)
+            guard try series.head().map({ $0.micros > 0 && $0.micros <= kept.micros }) ?? true else { continue }
+            let names = try bucket.names(in: series.folder).sorted { $0 == "head" && $1 != "head" }
+            for name in names { try bucket.delete("\(series.folder)/\(name)") }
+        }
+        for number in numbers where number < kept.number { try bucket.delete(name(number)) }
+    }
+}

@@ -1,0 +1,103 @@
+// A follower's control store: the archive's definitions, and the follower's own epochs of datasets.
+package import Base
+package import Catalog
+package import ControlStore
+internal import Platform
+
+package final class FollowerStore: ControlStore {
+    /// What the engines are to be told.
+    package struct Change: Sendable {
+        package var writes: [ControlWrite] = []
+        /// Datasets that the primary has loaded anew.
+        package var refreshed: [TenantName] = []
+    }
+
+    private struct Position {
+        var number = 0
+        var sourceMarks: [String: String] = [:]
+    }
+
+    private let local: SQLiteControlStore
+    private let series: ControlSeries
+    private let status: ArchiveStatus
+    private let position = Lock(Position())
+    /// Held over every commit, so that loads and the archive do not undo each other's part of a dataset's record.
+    private let wanted = Lock<ControlSnapshot?>(nil)
+
+    /// Takes the archive's newest definitions; throws where it has none or cannot be read. Blocks.
+    package init(_ local: SQLiteControlStore, _ bucket: any Bucket, _ status: ArchiveStatus) throws(LeibrixError) {
+        (self.local, series, self.status) = (local, ControlSeries(bucket), status)
+        guard let latest = try series.latest() else { throw series.empty }
+        try local.commit(withEpochs: latest.writes(to: try local.load()))
+        wanted.withLock { $0 = latest }
+        position.withLock { $0.number = latest.number }
+    }
+
+    package var fence: Int64 { local.fence }
+    package func load() throws(LeibrixError) -> ControlState { try local.load() }
+    package func nextVersion() throws(LeibrixError) -> Int64 { try local.nextVersion() }
+    package func close() { local.close() }
+
+    @discardableResult
+    package func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
+        try wanted.withLock { (wanted) throws(LeibrixError) in
+            var own: [ControlWrite] = []
+            for write in writes {
+                switch (write, write.key) {
+                case (.put(.dataset(var record)), let key):
+                    guard case .dataset(let defined)? = wanted?.records[key],
+                        defined.createdMicros == record.createdMicros
+                    else { continue }
+                    record.spec = defined.spec
+                    own.append(.put(.dataset(record)))
+                case (_, .epoch): own.append(write)
+                default:
+                    throw LeibrixError(
+                        .readOnlyTransaction, "a follower cannot change \(write.key.path)",
+                        hint: "Connect to the primary.")
+                }
+            }
+            return try local.commit(own)
+        }
+    }
+
+    /// Stores what has changed in the archive. A failure shows in the status. One thread at a time; blocks.
+    package func poll() -> Change {
+        var change = Change()
+        try? status.attempt { () throws(LeibrixError) in
+            guard let head = try series.head() else { return }
+            var known = position.withLock { $0 }
+            if head.next > known.number + 1, let latest = try series.latest() {
+                change.writes = try adopt(latest)
+                known.number = latest.number
+            }
+            for case .dataset(let name) in wanted.withLock({ $0?.records ?? [:] }).keys {
+                let path = ControlKey.dataset(name).path
+                guard let mark = head.sourceMarks[path] else { continue }
+                if known.sourceMarks.updateValue(mark, forKey: path) != mark { change.refreshed.append(name) }
+            }
+            position.withLock { [known] in $0 = known }
+            status.update { [known] in
+                ($0.entry, $0.completeMicros) = (known.number, max($0.completeMicros ?? 0, head.micros))
+            }
+        }
+        return change
+    }
+
+    private func adopt(_ snapshot: ControlSnapshot) throws(LeibrixError) -> [ControlWrite] {
+        try wanted.withLock { (wanted) throws(LeibrixError) in
+            let writes = snapshot.writes(to: try local.load())
+            try local.commit(writes)
+            wanted = snapshot
+            return writes
+        }
+    }
+}
+
+extension SQLiteControlStore {
+    /// While no engine runs, which would retire the epochs of datasets that go.
+    func commit(withEpochs writes: [ControlWrite]) throws(LeibrixError) {
+        let gone = try load().epochs.filter { writes.contains(.delete(.dataset($0.datasetKey))) }
+        try commit(writes + gone.map { .delete(ControlRecord.epoch($0).key) })
+    }
+}

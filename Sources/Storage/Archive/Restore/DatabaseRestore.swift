@@ -1,0 +1,147 @@
+// One database as of a time: the newest base that is not later, and its timeline's records up to that time, as the
+// checkpoints and logs of a data directory. The server that opens it recovers as after a crash.
+internal import Base
+internal import Platform
+internal import StreamHost
+internal import TableEngine
+internal import WriteAheadLog
+
+struct DatabaseRestore {
+    private struct Copy {
+        let start: LSN
+        var log: LogCopy
+        /// A record of a later time was met.
+        var isCut = false
+    }
+
+    private static let logFolders: [LogName: String] = [.tables: "wal", .streams: "streams/log"]
+
+    private let series: Series
+    private let name: DatabaseName
+    private let until: Int64?
+    private let directory: String
+    private let cache: String?
+    private var base: Base?
+    private var copies: [LogName: Copy] = [:]
+    private var sinkStates: [String: String] = [:]
+    /// Of its streams, as settings of a control store.
+    private(set) var definitions: [String: String] = [:]
+    private(set) var lastMicros: Int64?
+
+    init(_ series: Series, _ name: DatabaseName, until: Int64?, directory: String, cache: String?) {
+        (self.series, self.name, self.until, self.directory, self.cache) = (series, name, until, directory, cache)
+    }
+
+    private var limit: Int64 { until ?? .max }
+
+    /// False for a database that held nothing at the time.
+    mutating func run() throws(LeibrixError) -> Bool {
+        let head = try series.head()
+        guard let last = try series.last() else {
+            if head != nil { throw series.notUploaded }
+            return false
+        }
+        let first = try firstEntry(before: last)
+        if let base = first.base, base.micros <= limit { try begin(base, of: first) }
+        var completeMicros: Int64 = 0
+        for number in min(base?.firstEntry ?? first.number, first.number)...last.number {
+            let entry = number == first.number ? first : try series.required(number)
+            if entry.beginsTimeline, let next = entry.base, number > first.number || base == nil {
+                guard next.micros <= limit else {
+                    try requireNoGap(before: entry, next, since: completeMicros)
+                    return try finish()
+                }
+                try begin(next, of: entry)
+            }
+            try append(entry)
+            completeMicros = entry.completeMicros
+            let margin = copies[.tables]?.isCut == true ? 0 : ArchiveLimits.durabilityMicros
+            if number >= first.number, completeMicros - margin > limit { return try finish() }
+        }
+        let current = head?.next == last.number + 1 ? head : nil
+        if case let known = max(completeMicros, current?.micros ?? 0), let until, until > known,
+            current?.isClosed != true, copies[.tables]?.isCut != true
+        {
+            throw .outOfReach("the archive of \(name.description) ends at \(timeText(known))")
+        }
+        return try finish()
+    }
+
+    private func firstEntry(before last: Entry) throws(LeibrixError) -> Entry {
+        let marks = try series.bases().filter { $0.number <= last.number }
+        if let mark = marks.last(where: { $0.micros <= limit }) { return try series.required(mark.number) }
+        if let first = try series.entry(1) { return first }
+        guard let oldest = marks.first else { throw series.bucket.damaged(series.name(ofEntry: 1)) }
+        throw .outOfReach("the archive of \(name.description) begins at \(timeText(oldest.micros))")
+    }
+
+    /// The time lies before a timeline's base.
+    private func requireNoGap(before entry: Entry, _ next: Base, since micros: Int64) throws(LeibrixError) {
+        guard base != nil else {
+            // Commit 1 is the empty database.
+            if next.commit <= 1, next.notes?.definitions?.isEmpty ?? true { return }
+            throw .outOfReach("the archive of \(name.description) begins at \(timeText(next.micros))")
+        }
+        guard entry.followsGap, limit > micros, copies[.tables]?.isCut != true else { return }
+        throw .outOfReach(
+            "the archive of \(name.description) has a gap from \(timeText(micros)) to \(timeText(next.micros))")
+    }
+
+    private mutating func begin(_ base: Base, of entry: Entry) throws(LeibrixError) {
+        for part in ["tables", "wal", "streams"] { try Files.removeTree("\(directory)/\(part)") }
+        for (path, chunks) in base.files {
+            try series.download(chunks, to: "\(directory)/\(path)", cached: cache.map { "\($0)/\(path)" })
+        }
+        try series.download(base.manifest, to: "\(directory)/tables/\(PinnedCheckpoint.manifestName)", cached: nil)
+        copies = [:]
+        for (log, start) in base.starts {
+            guard let shape = entry.progress[log]?.shape, let folder = Self.logFolders[log] else {
+                throw series.bucket.damaged(series.name(ofEntry: entry.number))
+            }
+            copies[log] = Copy(start: start, log: try LogCopy(shape, in: "\(directory)/\(folder)", from: start))
+        }
+        (self.base, definitions, sinkStates) = (base, base.notes?.definitions ?? [:], base.notes?.sinkStates ?? [:])
+        lastMicros = nil
+    }
+
+    private mutating func append(_ entry: Entry) throws(LeibrixError) {
+        guard let base else { return }
+        if let notes = entry.notes, notes.micros > base.notes?.micros ?? 0, notes.micros <= limit {
+            (definitions, sinkStates) = (notes.definitions ?? definitions, notes.sinkStates ?? sinkStates)
+        }
+        for archived in try series.records(of: entry) {
+            let (log, record) = (archived.log, archived.record)
+            guard copies[log].map({ !$0.isCut && record.start >= $0.start }) == true else { continue }
+            guard record.micros <= limit else {
+                copies[log]?.isCut = true
+                continue
+            }
+            try copies[log]?.log.append(record)
+            guard log == .tables, let commit = TableExport.commit(of: record) else { continue }
+            lastMicros = record.micros
+            for file in try TableExport.files(of: record) where commit > base.commit {
+                guard let chunks = entry.files[file] else {
+                    throw series.bucket.damaged(series.name(ofEntry: entry.number))
+                }
+                try series.download(
+                    chunks, to: "\(directory)/tables/\(file)", cached: cache.map { "\($0)/tables/\(file)" })
+            }
+        }
+    }
+
+    private mutating func finish() throws(LeibrixError) -> Bool {
+        guard var tables = copies[.tables] else { return false }
+        try tables.log.finish()
+        if var streams = copies[.streams] {
+            try streams.log.finish()
+            try StreamExport.cut(log: directory + "/streams/log", from: streams.start, tablesEnd: tables.log.end)
+            try Files.createDirectory(directory + "/streams/host")
+            for (path, text) in sinkStates {
+                try Files.replace("\(directory)/streams/\(path)", with: Base64.decode(text) ?? [])
+            }
+            try Files.syncDirectory(of: directory + "/streams/.")
+        }
+        try Files.syncDirectory(of: directory + "/.")
+        return true
+    }
+}

@@ -1,0 +1,128 @@
+// The threads of one database's upload: one for its rounds, one that bounds the backlog however long a request hangs,
+// and at times one that deletes what has expired.
+internal import Base
+internal import Platform
+package import StreamHost
+package import TableEngine
+
+package final class DatabaseUploader: Sendable {
+    private struct Control {
+        var tickers: [Ticker] = []
+        var isClosing = false
+        var isClosed = false
+        /// nil while objects are being deleted.
+        var expiryMicros: Int64? = 0
+    }
+
+    private let engine: TableEngine
+    private let ownership: Ownership
+    private let home: (any ArchivedHome)?
+    private let options: ArchiveOptions
+    private let source: ArchiveSource
+    private let chunks: ChunkWriter
+    private let status: ArchiveStatus
+    private let writer: Lock<SeriesWriter>
+    private let control = Lock(Control())
+    private let background = BlockingPool(name: "archive-work", threads: 2)
+
+    /// Right after the engine has opened, before anybody commits. nil for one without a directory. Blocks on the disk.
+    package init?(
+        _ name: DatabaseName, _ engine: TableEngine, _ bucket: any Bucket, _ ownership: Ownership,
+        home: (any ArchivedHome)?,
+        _ options: ArchiveOptions, _ status: ArchiveStatus
+    ) {
+        guard let tables = TableExport(engine) else { return nil }
+        let series = Series(bucket, name)
+        let (source, chunks) = (ArchiveSource(tables), ChunkWriter(series))
+        (self.engine, self.ownership, self.home, self.options) = (engine, ownership, home, options)
+        (self.source, self.chunks, self.status) = (source, chunks, status)
+        writer = Lock(
+            SeriesWriter(series, source, chunks, options, status) { () throws(LeibrixError) in
+                try home?.confirmPrimary()
+                return try ownership.confirm()
+            })
+        refuseWritesIfDeposed()
+        // A full disk must not keep the database closed. The first round tries again.
+        try? status.attempt { () throws(LeibrixError) in try source.pinFirstCheckpoint() }
+    }
+
+    /// Once the streams are open, before they start. Blocks on the disk.
+    package func start(streams: StreamHost?) {
+        source.add(streams)
+        try? status.attempt { () throws(LeibrixError) in _ = try source.firstCapture() }
+        let tickers = [
+            Ticker(name: "archive", milliseconds: options.intervalMS) { [weak self] in self?.round() },
+            Ticker(name: "archive-limit", milliseconds: min(options.intervalMS, 1_000)) { [weak self] in self?.watch()
+            },
+        ]
+        control.withLock { $0.tickers = tickers }
+    }
+
+    /// Whether closing now would leave nothing behind.
+    package var isSettled: Bool {
+        let figures = status.figures
+        return figures.isIdle || figures.failures == 0 && figures.completeMicros != nil
+    }
+
+    /// Before the engines close. Blocks while a checkpoint is made.
+    package func willClose() {
+        control.withLock { control in
+            control.isClosing = true
+            control.tickers = []
+        }
+        source.stopCheckpoints()
+    }
+
+    /// After the engines have closed: a last round, which is waited for only so long.
+    package func close(isEmpty: Bool) {
+        guard !control.withLock({ exchange(&$0.isClosed, with: true) }), status.figures.failures == 0 else { return }
+        let done = Doorbell()
+        background.start { [self] in
+            round(closing: isEmpty)
+            done.ring()
+        }
+        done.wait(milliseconds: ArchiveLimits.closeMS)
+    }
+
+    private func round(closing isEmpty: Bool? = nil) {
+        guard home?.isClaimed ?? true else { return status.update { $0.isIdle = true } }
+        status.update { $0.isIdle = false }
+        writer.withLock { writer in
+            guard isEmpty != nil || !control.withLock({ $0.isClosing }) else { return }
+            try? status.attempt { () throws(LeibrixError) in try writer.round(closing: isEmpty) }
+        }
+        refuseWritesIfDeposed()
+    }
+
+    /// Clients must not be told of commits that the new primary will never have.
+    private func refuseWritesIfDeposed() {
+        guard ownership.isDeposed else { return }
+        engine.refuseWrites(ownership.deposed)
+        source.release()
+        status.update { $0.isFenced = true }
+    }
+
+    private func watch() {
+        let bytes = source.backlogBytes
+        status.update { $0.backlogBytes = bytes }
+        if bytes > options.backlogBytes {
+            Log.error("archive.backlog", status.subject, .number("dropped_bytes", bytes))
+            source.release()
+        }
+        let (now, figures) = (Clock.system.wallMicros(), status.figures)
+        guard figures.failures == 0, figures.completeMicros != nil,
+            control.withLock({ $0.expiryMicros ?? .max <= now && $0.expiryMicros.take() != nil })
+        else { return }
+        background.start { [self] in expire(at: now) }
+    }
+
+    private func expire(at now: Int64) {
+        do throws(LeibrixError) {
+            try chunks.expire(before: now - Int64(options.retainMS) * 1_000) { () throws(LeibrixError) in
+                try home?.confirmPrimary()
+                try ownership.confirm()
+            }
+        } catch { Log.warning("archive.expire", status.subject, .text("error", error.description)) }
+        control.withLock { $0.expiryMicros = now + options.baseMicros }
+    }
+}

@@ -1,0 +1,272 @@
+// Uploads one database, a round at a time.
+//
+// The log names rows by their places in the process that wrote it, and a restart gives rows other places. So each
+// opening begins a timeline: its first entry has a base, and the records behind it use that base's row ids.
+//
+// 1. Read the last entry, and then confirm that this process is the writer. Whoever takes over later either comes
+//    behind the next entry, or has its number first.
+// 2. If the last entry is of this writer's timeline, go on from it. That is all the recovery that a failed or
+//    doubtful request needs.
+// 3. Otherwise upload what the local logs have of the end of the old timeline, and begin a new one.
+internal import Base
+internal import Columnar
+internal import Platform
+internal import StreamHost
+internal import TableEngine
+internal import WriteAheadLog
+
+struct SeriesWriter: Sendable {
+    private struct Timeline {
+        let writer: String
+        /// Where its logs begin.
+        var starts: [LogName: LSN]
+        /// For each entry that a later base may need: where the logs ended with it.
+        var ends: [(number: Int, ends: [LogName: LSN])] = []
+    }
+
+    private struct LastBase {
+        var number = 0
+        var micros: Int64 = 0
+        var bytesSince = 0
+        var streams: StreamsVersion?
+    }
+
+    let series: Series
+    let source: ArchiveSource
+    let chunks: ChunkWriter
+    let options: ArchiveOptions
+    let status: ArchiveStatus
+    /// Returns the owner's epoch; throws unless this process is the one to write.
+    let confirm: @Sendable () throws(LeibrixError) -> Int
+    /// The entry to fill; nil where the end of the series must be read first.
+    private var next: Entry?
+    private var timeline: Timeline?
+    private var lastBase = LastBase()
+    private var sentNotes: StreamNotes?
+    private var heartbeatMicros: Int64 = 0
+
+    init(
+        _ series: Series, _ source: ArchiveSource, _ chunks: ChunkWriter, _ options: ArchiveOptions,
+        _ status: ArchiveStatus,
+        confirm: @escaping @Sendable () throws(LeibrixError) -> Int
+    ) {
+        (self.series, self.source, self.chunks, self.options) = (series, source, chunks, options)
+        (self.status, self.confirm) = (status, confirm)
+    }
+
+    /// Uploads all that is durable now. `closing` says whether the database is empty, for the last round. Blocks.
+    mutating func round(closing isEmpty: Bool? = nil) throws(LeibrixError) {
+        if !source.isHeld { (next, timeline) = (nil, nil) }
+        var entry = if let known = next.take() { known } else { try resume() }
+        let isHeartbeatDue =
+            isEmpty != nil || abs(Clock.system.wallMicros() - heartbeatMicros) >= options.heartbeatMicros
+        if isHeartbeatDue { _ = try confirm() }
+        let moment = try source.moment()
+        try upload(to: moment, &entry)
+        if isEmpty == nil, isBaseDue(entry, moment) { try uploadBase(&entry) }
+        if isHeartbeatDue {
+            try Head(next: entry.number, micros: moment.begunMicros, isClosed: isEmpty != nil, isEmpty: isEmpty == true)
+                .write(series.folder, series.bucket)
+            heartbeatMicros = moment.begunMicros
+        }
+        status.update { [entry] in
+            ($0.timeline, $0.entry, $0.completeMicros) = (entry.timeline, entry.number - 1, moment.begunMicros)
+        }
+        next = entry
+    }
+
+    // MARK: Timelines
+
+    private mutating func resume() throws(LeibrixError) -> Entry {
+        let last = try series.last()
+        let epoch = try confirm()
+        sentNotes = nil
+        if let last, last.writer == timeline?.writer {
+            try published(last)
+            return last.successor
+        }
+        // Readers then know that there is something to wait for.
+        if last == nil { try Head(next: 1, micros: 0).write(series.folder, series.bucket) }
+        if let mark = try series.bases().last { chunks.rebase(on: try series.entry(mark.number)) }
+        let capture = try source.firstCapture()
+        let previous =
+            if let last, last.epoch == epoch { try finishTimeline(last, before: capture) } else { last?.successor }
+        let (number, writer) = (previous?.number ?? 1, Value.hexadecimal(Random.bytes(8)))
+        var entry = Entry(number: number, epoch: epoch, timeline: number, writer: writer, commit: capture.tables.commit)
+        entry.followsGap = previous.map { $0.commit < capture.tables.commit } ?? false
+        entry.base = try base(of: capture, starts: capture.starts, firstEntry: number)
+        entry.completeMicros = capture.moment.begunMicros
+        for (name, start) in capture.starts {
+            entry.progress[name] = source.log(name).map { LogProgress(shape: $0.shape, end: start) }
+        }
+        do throws(LeibrixError) {
+            // In one entry: a base is of no use without the records up to its time.
+            _ = try add(through: capture.moment.ends, to: &entry, bytesMax: .max)
+        } catch {
+            source.dropFirstCapture()
+            throw error
+        }
+        timeline = Timeline(writer: writer, starts: capture.starts)
+        lastBase.streams = capture.streamsVersion
+        if entry.followsGap { Log.warning("archive.gap", status.subject, .number("timeline", number)) }
+        try publish(&entry)
+        Log.info("archive.timeline", status.subject, .number("timeline", number))
+        return entry
+    }
+
+    /// Step 3. Returns the entry that would come next.
+    private mutating func finishTimeline(_ last: Entry, before capture: Capture) throws(LeibrixError) -> Entry {
+        timeline = nil
+        var entry = last.successor
+        guard Set(last.progress.keys) == Set(capture.starts.keys),
+            last.progress.allSatisfy({ name, progress in source.log(name).map { continues(progress, $0) } ?? false })
+        else { return entry }
+        var ends = capture.moment.ends
+        ends[.tables] = capture.tables.position
+        while true {
+            var (filled, isDone) = (entry, false)
+            do throws(LeibrixError) {
+                isDone = try add(through: ends, to: &filled, bytesMax: ArchiveLimits.entryBytes, endsAtRestart: true)
+            } catch {
+                if error.code == .sourceUnavailable { throw error }
+                // A checkpoint has deleted a part of it. What is missing counts as a gap.
+                return entry
+            }
+            if !filled.payload.isEmpty { try publish(&filled) }
+            entry = filled
+            if isDone { return entry }
+        }
+    }
+
+    /// A standby that took over may lack the last records, and have others in their place.
+    private func continues(_ progress: LogProgress, _ log: WriteAheadLog) -> Bool {
+        let oldest = log.status.oldest
+        guard progress.shape == log.shape, oldest <= progress.end, progress.end <= log.durable else { return false }
+        guard let last = progress.last, last.start >= oldest else { return true }
+        do throws(LeibrixError) {
+            var reader = try log.read(from: last.start, holds: false)
+            let record = try reader.next()
+            return record?.micros == last.micros && record?.end == progress.end
+        } catch { return false }
+    }
+
+    // MARK: Records
+
+    private mutating func upload(to moment: Moment, _ entry: inout Entry) throws(LeibrixError) {
+        while try !add(through: moment.ends, to: &entry, bytesMax: ArchiveLimits.entryBytes) { try publish(&entry) }
+        if var notes = moment.notes {
+            if notes.definitions == sentNotes?.definitions { notes.definitions = nil }
+            if notes.sinkStates == sentNotes?.sinkStates { notes.sinkStates = nil }
+            if notes.definitions != nil || notes.sinkStates != nil { entry.notes = notes }
+        }
+        entry.completeMicros = moment.begunMicros
+        if !entry.payload.isEmpty || entry.notes != nil { try publish(&entry) }
+        sentNotes = moment.notes
+    }
+
+    /// False where the entry is full before the ends are reached.
+    private func add(
+        through ends: [LogName: LSN], to entry: inout Entry, bytesMax: Int, endsAtRestart: Bool = false
+    ) throws(LeibrixError) -> Bool {
+        // Streams first: the tables must never have rows of a sink that the streams' log lacks.
+        for name in [LogName.streams, .tables] {
+            guard let log = source.log(name), let end = ends[name], let start = entry.progress[name]?.end else {
+                continue
+            }
+            var reader = try log.read(from: start, holds: false)
+            while reader.position < end {
+                if entry.payload.count >= bytesMax { return false }
+                guard let record = try reader.next() else { break }
+                if name == .tables {
+                    if endsAtRestart, TableExport.changesRowIDs(record) { break }
+                    try addFiles(of: record, to: &entry)
+                }
+                ArchivedRecord(log: name, record: record).append(to: &entry.payload)
+                entry.progress[name]?.end = record.end
+                entry.progress[name]?.last = (record.start, record.micros)
+            }
+        }
+        return true
+    }
+
+    private func addFiles(of record: LogRecord, to entry: inout Entry) throws(LeibrixError) {
+        guard let commit = TableExport.commit(of: record), commit > entry.commit else { return }
+        for name in try TableExport.files(of: record) { entry.files[name] = try upload(tableFile: name) }
+        entry.commit = commit
+    }
+
+    private func upload(tableFile name: String) throws(LeibrixError) -> Chunks {
+        try chunks.upload("tables/" + name) { () throws(LeibrixError) in
+            try LinuxDisk().openFile(source.tables.directory + "/" + name, .read)
+        }
+    }
+
+    /// Leaves the next entry in its place.
+    private mutating func publish(_ entry: inout Entry) throws(LeibrixError) {
+        lastBase.bytesSince += entry.payload.count
+        if entry.payload.count > 2 * ArchiveLimits.entryBytes {
+            entry.payloadChunks = try chunks.upload(exchange(&entry.payload, with: []))
+        }
+        guard try series.append(entry) else {
+            _ = try confirm()
+            throw LeibrixError(
+                .objectInUse,
+                "another process has written \(series.bucket.location)/\(series.name(ofEntry: entry.number))",
+                hint: "The upload goes on behind it.")
+        }
+        try published(entry)
+        entry = entry.successor
+    }
+
+    private mutating func published(_ entry: Entry) throws(LeibrixError) {
+        guard entry.writer == timeline?.writer else { return }
+        if let base = entry.base {
+            let mark = Series.BaseMark(number: entry.number, firstEntry: base.firstEntry, micros: base.micros)
+            try series.bucket.write("\(series.folder)/\(mark.name)", [])
+            chunks.rebase(on: entry)
+            (lastBase.number, lastBase.micros, lastBase.bytesSince) = (entry.number, base.micros, 0)
+            timeline?.starts = base.starts
+            timeline?.ends.removeAll { $0.number < base.firstEntry }
+        }
+        timeline?.ends.append((entry.number, entry.progress.mapValues(\.end)))
+        source.dropFirstCapture()
+        source.advance(to: entry)
+    }
+
+    // MARK: Bases
+
+    private func isBaseDue(_ entry: Entry, _ moment: Moment) -> Bool {
+        if let old = lastBase.streams, let new = source.streamsVersion(at: moment), new.checkpoint != old.checkpoint,
+            new.voided != old.voided || new.definitions != old.definitions
+        {
+            return true
+        }
+        let entries = entry.number - 1 - lastBase.number
+        return entries >= ArchiveLimits.entriesPerBase || lastBase.bytesSince >= options.baseBytes
+            || entries > 0 && moment.begunMicros - lastBase.micros >= options.baseMicros
+    }
+
+    private mutating func uploadBase(_ entry: inout Entry) throws(LeibrixError) {
+        let capture = try source.capture()
+        try upload(to: capture.moment, &entry)
+        let starts = capture.starts.merging(timeline?.starts ?? [:], uniquingKeysWith: max)
+        let first = timeline?.ends.first { known in
+            known.ends.contains { name, end in end > starts[name] ?? end }
+        }
+        entry.base = try base(of: capture, starts: starts, firstEntry: first?.number ?? entry.number)
+        try publish(&entry)
+        lastBase.streams = capture.streamsVersion
+    }
+
+    private func base(of capture: Capture, starts: [LogName: LSN], firstEntry: Int) throws(LeibrixError) -> Base {
+        var files: [String: Chunks] = [:]
+        for name in capture.tables.files { files["tables/" + name] = try upload(tableFile: name) }
+        for (path, file) in capture.streams?.files ?? [:] {
+            files["streams/" + path] = try chunks.upload("streams/" + path) { () throws(LeibrixError) in file }
+        }
+        return Base(
+            micros: capture.micros, firstEntry: firstEntry, commit: capture.tables.commit,
+            manifest: try chunks.upload(capture.tables.manifest), files: files, starts: starts,
+            notes: capture.moment.notes)
+    }
+}
