@@ -21,6 +21,8 @@ public struct WorkerReport: Sendable, Hashable {
     public var parts: [HomeID: PartStatus] = [:]
     /// False for a release in which only tenants have homes.
     public var hostsParts = true
+    /// Of each dataset that is spread by date, the periods in its memory; nil for a release without such datasets.
+    public var periods: [String: Set<Int64>]? = [:]
 
     public init(
         name: String, address: String, capacityBytes: Int64 = 1, usedBytes: Int64 = 0, isDraining: Bool = false, version: String = "",
@@ -38,6 +40,8 @@ public struct WorkerReport: Sendable, Hashable {
     public func serves(_ home: HomeID) -> Bool {
         home.part == nil ? homes.contains(home.tenant) : parts[home]?.isServing ?? false
     }
+
+    public func holds(_ period: Int64, of dataset: String) -> Bool { periods?[dataset]?.contains(period) == true }
 
     /// The id of its newest whole copy.
     public func copy(of home: HomeID) -> String? { home.part == nil ? copies[home.tenant] : parts[home]?.copy }
@@ -58,8 +62,15 @@ public struct WorkerReport: Sendable, Hashable {
             "draining": .bool(isDraining), "version": .string(version), "link": .optional(link), "homes": .array(homes.sorted().map { .string($0) }),
             "copies": .object(copies.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
             "parts": hostsParts ? PartStatus.json(parts) : .null,
+            "periods": periodsJSON,
             "serving": .object(serving.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .integer($0.value)) }),
         ]
+    }
+
+    private var periodsJSON: JSON {
+        guard let periods else { return .null }
+        return .object(
+            periods.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string(PeriodList.text($0.value))) })
     }
 
     public init?(json: JSON) {
@@ -73,5 +84,8 @@ public struct WorkerReport: Sendable, Hashable {
         for member in json["copies"]?.members ?? [] { copies[member.name] = member.value.string }
         hostsParts = json["parts"]?.array != nil
         parts = PartStatus.all(in: json["parts"])
+        periods = json["periods"]?.members.map { members in
+            Dictionary(members.map { ($0.name, PeriodList.periods($0.value.string ?? "")) }) { $1 }
+        }
     }
 }
