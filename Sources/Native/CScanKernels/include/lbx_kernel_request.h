@@ -103,7 +103,8 @@ typedef enum lbx_measure_kind {
 	LBX_MEASURE_DISTINCT,
 	LBX_MEASURE_QUANTILE,
 	LBX_MEASURE_SQUARES, // their sum, of integers
-	LBX_MEASURE_MOMENTS
+	LBX_MEASURE_MOMENTS,
+	LBX_MEASURE_SET // the distinct values of an integer column themselves, by their low 32 bits
 } lbx_measure_kind;
 
 typedef struct lbx_kernel_quantile {
@@ -127,7 +128,8 @@ typedef struct lbx_kernel_moments {
 } lbx_kernel_moments;
 
 // A quantile's value is its two neighbours, 64 bits each, and its extra is the share of the second. Moments are extras
-// alone.
+// alone. A set's value is an address and a count: of words whose first bit stands for its extra, or, if that is
+// negative, of 32-bit values in any order and with duplicates.
 typedef struct lbx_kernel_result {
 	const lbx_kernel_value *values;
 	const bool *nulls;

@@ -102,6 +102,9 @@ struct Part {
         case (.max, _): return try Fold<Greatest>(measure, groups: groups, self)
         case (.quantile, _): return try Quantile(measure, groups: groups, self)
         case (.moments, _): return try Moments(measure, groups: groups, self)
+        case (.set, _):
+            if let dense = try DenseSets(input, groups: groups, self) { return dense }
+            return try ListedSets(input, groups: groups, self)
         case (.distinct, _):
             let numbering = try Numbering(input, self)
             return DistinctBitmaps.suits(numbering, groups: groups, rows: rowCount)

@@ -44,7 +44,7 @@ struct Lookup {
 }
 
 struct Measure {
-    enum Kind: UInt32 { case count, sum, min, max, distinct, quantile, squares, moments }
+    enum Kind: UInt32 { case count, sum, min, max, distinct, quantile, squares, moments, set }
 
     let kind: Kind
     let input: Input
