@@ -16,6 +16,16 @@ struct Sharding {
 	idx_t count;
 	column_t key;
 	string version;
+
+	// Of an integer-like column. With min > max there are only NULLs.
+	struct Bounds {
+		int64_t min, max;
+		bool has_nulls;
+	};
+	// Spread by date: `key` is the time column, `count` the workers, and each period has the bounds of its times.
+	bool is_spread = false;
+	vector<std::pair<int64_t, Bounds>> periods;
+	vector<Bounds> columns;
 };
 
 // See lbx_dataset. Empty for relations that are not accelerated.
@@ -57,6 +67,7 @@ public:
 	// Whether some group is absent.
 	bool is_partial = false;
 	bool IsAbsent(idx_t group) const { return !types.empty() && groups[group]->columns[0].encoding == LBX_ABSENT; }
+	bool IsSpread() const { return sharding && sharding->is_spread; }
 	bool IsOfTable() const { return statistics_version != 0; }
 	// Whether the group's statistics are those of exactly the rows that the snapshot sees.
 	bool HasExactStatistics(idx_t group) const {

@@ -10,7 +10,7 @@ extension RouteDecision {
         case .partials: "an earlier query computed some of its epochs"
         case .local where facts.readsRelations: "every relation it names is resident here"
         case .local: "it names no relation: the engine computes it"
-        case .stages: "a dataset it names is sharded: the workers of its shards run the stages below, this one the rest"
+        case .stages: "a dataset it names is sharded or spread: its workers run the stages below, this one the rest"
         case .split, .source: sourceReason
         }
     }

@@ -32,7 +32,8 @@ package struct RouteReport: Sendable {
 
     /// The rows of EXPLAIN ROUTE that follow the route and its relations.
     package func details(atMicros now: Int64) -> [(String, String)] {
-        let providers = decision.facts.providers.map {
+        // Other workers choose the providers of a spread dataset.
+        let providers = (decision.facts.isSharded ? nil : decision.facts.providers).map {
             "\($0.rollupEpochs) epochs from rollups; slices: \($0.cachedSlices) cached, "
                 + "\($0.statisticsSlices) from statistics, \($0.scannedSlices) scanned"
         }

@@ -25,12 +25,21 @@ extension ClusterReport {
     }
 
     private static func assignments(_ cluster: HomeKeeper) -> SystemTable {
-        let columns: [DataType.Field] = [.init("tenant", .varchar), .init("dataset", .varchar), .init("worker", .varchar), .init("serving", .boolean)]
+        let columns: [DataType.Field] = [
+            .init("tenant", .varchar), .init("dataset", .varchar), .init("worker", .varchar),
+            .init("serving", .boolean),
+            .init("period", .varchar), .init("range_start", .timestampTZ), .init("range_end", .timestampTZ),
+        ]
         return SystemTable(schema: "leibrix", name: "assignments", columns: columns) {
             let view = cluster.view
             return view.datasets.keys.sorted().flatMap { dataset -> [[Value]] in
-                let holders = view.holders(of: dataset)
-                return view.assigned(dataset).map { [.string(dataset.tenant), .string(dataset.name), .string($0), .boolean(holders.contains($0))] }
+                if view.isSpreadShard(dataset) { return view.copies(ofSpread: dataset).map(\.row) }
+                let (holders, names) = (
+                    view.holders(of: dataset), [Value.string(dataset.tenant), .string(dataset.name)]
+                )
+                return view.assigned(dataset).map {
+                    names + [.string($0), .boolean(holders.contains($0)), .null, .null, .null]
+                }
             }
         }
     }

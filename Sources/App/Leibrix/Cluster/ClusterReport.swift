@@ -72,7 +72,7 @@ public struct ClusterReport: Sendable {
             ),
             (
                 "datasets", ["tenant", "dataset", "state", "epochs", "rows", "copies", "workers"],
-                view.datasets.sorted { $0.key < $1.key }.map { dataset, ready in
+                view.datasets.filter { !view.isSpreadShard($0.key) }.sorted { $0.key < $1.key }.map { dataset, ready in
                     let holders = view.holders(of: dataset)
                     return [
                         dataset.tenant, dataset.name, ready.token == 0 ? "LOADING" : "READY", String(ready.epochs), String(ready.rows), String(holders.count),
@@ -89,7 +89,7 @@ public struct ClusterReport: Sendable {
                     ]
                 }
             ),
-        ]
+        ] + Self.spreadTables(view)
     }
 
     var homes: [HomeStatus] { HomeStatus.all(in: view) }

@@ -66,6 +66,7 @@ final class WorkerLinks: Sendable {
         case "standby": try await homes.follow(link, request)
         case "shard": try await parts.shards?.answer(link, request)
         case "task": try await parts.tasks?.serve(link, request, parts.tenants)
+        case "spread": try await parts.shards?.answerForPeriods(link, request)
         case "http":
             var record = try ConnectionRecord(json: request["record"] ?? .null)
             record.opening.key = key

@@ -82,7 +82,12 @@ final class WorkerTenants: Sendable {
         }
     }
 
-    func willRefresh(_ dataset: TenantName) { store.willRefresh(dataset) }
+    /// The process must know the set that was just noted: loading an earlier one now would turn the dataset back.
+    func willRefresh(_ dataset: TenantName) {
+        store.willRefresh(dataset)
+        if store.isShard(dataset) { sendAssignments() }
+    }
+
     func tellAll(_ name: String) { for process in processes { process.tell(name) } }
 
     /// Read and sent under one lock, so that an older state never follows a newer one.

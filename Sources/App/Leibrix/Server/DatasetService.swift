@@ -5,6 +5,7 @@ internal import Catalog
 internal import ClusterStore
 internal import Columnar
 internal import ControlStore
+internal import Coordination
 internal import DatasetEngine
 internal import DuckDBKit
 internal import Platform
@@ -116,11 +117,24 @@ final class DatasetService: DatasetDefinitions {
         if shards == nil, options.contains(where: { $0.name == "shards" || $0.name == "shard_by" }) {
             throw LeibrixError(.notSupported, "shards need workers, and one process serves this server's datasets", hint: "Leave shard_by and shards out.")
         }
+        if options.contains(where: { $0.name == "spread" }) { try checkSpread() }
         var options = options
         if let cluster, !options.contains(where: { $0.name == "replicas" }) {
             options.append(SpecOption("replicas", .integer(Int64(min(cluster.view.replicas, CatalogLimits.replicasMax)))))
         }
         return options
+    }
+
+    private func checkSpread() throws(LeibrixError) {
+        guard let cluster else {
+            throw LeibrixError(
+                .notSupported, "\"spread\" needs workers, and one process serves this server's datasets",
+                hint: "Leave spread out. With fallback = true the source answers for the epochs that do not fit.")
+        }
+        guard let old = cluster.view.workers.first(where: { $0.periods == nil }) else { return }
+        throw LeibrixError(
+            .notSupported, "worker \(old.name) runs a release without datasets that are spread by date",
+            hint: "Finish the upgrade first.")
     }
 
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {

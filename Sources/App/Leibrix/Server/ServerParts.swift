@@ -113,6 +113,7 @@ final class ServerParts: Sendable {
         engine.claimBudget = { quotas.claimDatasetMemory(held: $0, more: $1) }
         engine.loaderThreads = min(engine.loaderThreads, Int(principals.tenant(first)?.cpu ?? .max))
         engine.serves = serves
+        if let cluster { engine.placedPeriods = { cluster.feed.view.periods(of: $0, at: cluster.member.name) } }
         engine.ownsDirectory = store != nil
         let datasets = DatasetEngine(configuration: engine, store: principals.store)
         self.datasets = datasets

@@ -70,7 +70,7 @@ public final class ClusterFeed: Sendable {
         let exact = [keys.replicas, keys.home(tenant), keys.assignments + name, keys.leader, keys.partPlacer]
         let prefixes = [
             keys.workers, keys.drained, "\(keys.assignments)\(name)/", "\(keys.sets)\(name)/",
-            "\(keys.parts)\(name)/", "\(keys.wanted)\(name)/",
+            "\(keys.parts)\(name)/", "\(keys.wanted)\(name)/", "\(keys.spreads)\(name)/",
             "\(keys.records)tenants/\(name)/datasets/",
         ]
         let visible = Set(changed.filter { exact.contains($0) || prefixes.contains(where: $0.hasPrefix) }).sorted()

@@ -15,6 +15,9 @@ public struct ClusterView: Sendable {
     /// The last leader that placed parts.
     private(set) var partPlacer: String?
     private var assignments: [String: [String]] = [:]
+    /// Of the datasets that are spread by date, by their shards.
+    private(set) var spreadGranularities: [TenantName: Granularity] = [:]
+    private(set) var spreadPlacements: [TenantName: SpreadPlacement] = [:]
     /// Copies of a dataset that is made without `replicas`.
     public private(set) var replicas = 1
     /// Each tenant's datasets as workers' reports name them, with their own names in lower case.
@@ -89,6 +92,8 @@ public struct ClusterView: Sendable {
             map.parts[home] = value.map { HomeRecord($0) }
         } else if let home = ClusterKeys.part(key, after: keys.wanted) {
             map.wanted[home] = value
+        } else if let shard = ClusterKeys.tail(key, after: keys.spreads).flatMap(LeaderRecords.dataset) {
+            spreadPlacements[shard] = value.flatMap { try? JSON.parse($0) }.map { SpreadPlacement(json: $0) }
         } else if key == keys.partPlacer {
             partPlacer = value
         } else if key == keys.replicas {
@@ -109,6 +114,7 @@ public struct ClusterView: Sendable {
             tenants = tenants.filter { ControlKey.tenant($0.key).path != path }
             for dataset in datasets.keys where ControlKey.dataset(dataset).path == path {
                 datasets[dataset] = nil
+                spreadGranularities[dataset] = nil
                 names[dataset.tenant]?[LeaderRecords.name(dataset)] = nil
                 map.ready(ControlKey.part(dataset.tenant), dataset: LeaderRecords.name(dataset), token: nil)
             }
@@ -122,6 +128,8 @@ public struct ClusterView: Sendable {
                 names[dataset.spec.tenant, default: [:]][LeaderRecords.name(dataset.spec.key)] = dataset.spec
                     .qualifiedName.name.lowercased()
             }
+            let isSpreadShard = dataset.spec.isSpread && dataset.spec.isShard
+            spreadGranularities[dataset.spec.key] = isSpreadShard ? dataset.spec.granularity : nil
             if datasets[dataset.spec.key] == nil { datasets[dataset.spec.key] = ReadySummary() }
         default: break
         }
@@ -170,6 +178,7 @@ extension ClusterView {
 
     /// Whether a running worker that would take a dataset over from this one has yet to load it.
     public func awaitsSuccessor(of worker: String, for dataset: TenantName) -> Bool {
+        if isSpreadShard(dataset) { return hasLastCopy(worker, ofSpread: dataset) }
         var successors = assigned(dataset).filter { $0 != worker }
         if let home = map.homes[dataset.tenant], home.primary != nil,
             names[dataset.tenant]?[LeaderRecords.name(dataset)] != nil

@@ -197,6 +197,16 @@ struct WorkerRecords: Sendable {
         sets.filter { dataset, set in assigned != nil && holds(dataset) && datasets[dataset].map { $0.sourceMark != set.mark } ?? false }.keys.sorted()
     }
 
+    /// Of each spread dataset, the periods whose rows are here.
+    var periods: [String: Set<Int64>] {
+        var periods: [String: Set<Int64>] = [:]
+        for (key, record) in datasets where record.spec.isSpread && record.spec.isShard {
+            let held = (epochs[key] ?? [:]).values.filter { $0.state == .ready && $0.rows > 0 && $0.eviction == nil }
+            if !held.isEmpty { periods[LeaderRecords.name(key)] = Set(held.map { record.spec.period(of: $0.range) }) }
+        }
+        return periods
+    }
+
     /// Tokens of the sets that are read here as the cluster has them.
     func serving(_ published: [(dataset: TenantName, mark: String?)]) -> [String: Int64] {
         var serving: [String: Int64] = [:]

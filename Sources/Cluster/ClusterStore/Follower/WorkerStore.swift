@@ -184,13 +184,15 @@ public final class WorkerStore: ControlStore, ClusterMember {
         }
     }
 
+    public func isShard(_ dataset: TenantName) -> Bool { state.withLock { $0.datasets[dataset]?.spec.isShard == true } }
+
     /// Notes what is READY before a dataset's source is asked.
     public func willRefresh(_ dataset: TenantName) { state.withLock { $0.begun[dataset] = $0.sets[dataset]?.token ?? 0 } }
 
     /// Reports the worker under its lease. `published`: the datasets that can be read here, with the source's mark of what is read.
     public func report(_ report: WorkerReport, published: [(dataset: TenantName, mark: String?)]) {
         var report = report
-        report.serving = state.withLock { $0.serving(published) }
+        (report.serving, report.periods) = state.withLock { ($0.serving(published), $0.periods) }
         tie.report(report)
     }
 

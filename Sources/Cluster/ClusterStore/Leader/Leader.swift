@@ -11,6 +11,7 @@ final class Leader: Sendable {
     private struct State {
         var records = LeaderRecords()
         var machine: MasterMachine
+        var spreads: SpreadMachine
         var drained: Set<String> = []
         var reports: [String: WorkerReport] = [:]
         /// Requests by the revision that made them, which is their order.
@@ -19,6 +20,11 @@ final class Leader: Sendable {
         var parts = PartRecords()
         var replicas: String?
         var isKnown = false
+
+        init(_ configuration: MasterConfiguration) {
+            machine = MasterMachine(strategy: configuration.strategy, patienceMS: configuration.patienceMS)
+            spreads = SpreadMachine(patienceMS: configuration.patienceMS)
+        }
     }
 
     let store: EtcdControlStore
@@ -36,7 +42,7 @@ final class Leader: Sendable {
         self.configuration = configuration
         self.clock = clock
         self.onLost = onLost
-        state = Lock(State(machine: MasterMachine(strategy: configuration.strategy, patienceMS: configuration.patienceMS)))
+        state = Lock(State(configuration))
         let follower = ClusterFollower(store.client, keys: store.keys) { [weak self] news in
             guard let self else { return }
             self.pool.start { [weak self] in self?.heard(news) }
@@ -70,7 +76,7 @@ final class Leader: Sendable {
     }
 
     private func begin(_ state: inout State, _ entries: [EtcdEntry]) {
-        state = State(machine: MasterMachine(strategy: configuration.strategy, patienceMS: configuration.patienceMS))
+        state = State(configuration)
         state.records = LeaderRecords(entries, store.keys)
         for entry in entries { Self.apply(.put(entry), to: &state, store.keys, nowMS) }
         state.isKnown = true
@@ -121,6 +127,7 @@ final class Leader: Sendable {
             while let request = state.withLock({ state in state.requests.min { $0.key < $1.key }.map { state.requests.removeValue(forKey: $0.key) } ?? nil }) {
                 try answer(request)
             }
+            try placePeriods()
             try place()
             try placeParts()
         } catch {
@@ -188,6 +195,19 @@ final class Leader: Sendable {
             return
         }
         state.withLock { $0.records.done(change) }
+    }
+
+    private func placePeriods() throws(LeibrixError) {
+        let (keys, floor, now) = (store.keys, store.fence, nowMS)
+        let changes = state.withLock { state in
+            var workers = state.reports
+            for name in state.drained { workers[name]?.isDraining = true }
+            return state.records.spread(&state.spreads, over: Array(workers.values), keys, floor: floor, nowMS: now)
+        }
+        for change in changes where !change.operations.isEmpty {
+            _ = try store.commit([], change.operations)
+            state.withLock { $0.records.done(change) }
+        }
     }
 
     private func place() throws(LeibrixError) {

@@ -11,6 +11,8 @@ struct LeaderRecords: Sendable {
     /// The same, read: placement looks at all of them twice a second.
     private var parsed: [String: ControlRecord] = [:]
     private(set) var sets: [TenantName: EpochSet] = [:]
+    /// By the shard of each spread dataset.
+    private(set) var placements: [TenantName: SpreadPlacement] = [:]
     /// The largest token of a dataset that was dropped. One of the same name goes on from there, so that no worker's old copy passes for it.
     private var droppedToken: Int64 = 0
 
@@ -19,6 +21,7 @@ struct LeaderRecords: Sendable {
         var operations: [EtcdOperation] = []
         fileprivate var values: [String: String?] = [:]
         fileprivate var sets: [TenantName: EpochSet?] = [:]
+        fileprivate var placements: [TenantName: SpreadPlacement?] = [:]
         /// Of the READY set that the answer tells of.
         var token: Int64 = 0
     }
@@ -28,6 +31,9 @@ struct LeaderRecords: Sendable {
     init(_ entries: [EtcdEntry], _ keys: ClusterKeys) {
         for entry in entries {
             if let path = ClusterKeys.tail(entry.key, after: keys.records) { store(path, entry.value) }
+            if let shard = ClusterKeys.tail(entry.key, after: keys.spreads).flatMap(Self.dataset) {
+                placements[shard] = SpreadPlacement(json: (try? JSON.parse(entry.value)) ?? .null)
+            }
             guard let path = ClusterKeys.tail(entry.key, after: keys.sets), let set = EpochSet(entry.value), let name = Self.dataset(path) else { continue }
             sets[name] = set
         }
@@ -40,6 +46,7 @@ struct LeaderRecords: Sendable {
 
     mutating func done(_ change: Change) {
         for (path, value) in change.values { store(path, value) }
+        for (shard, placement) in change.placements { placements[shard] = placement }
         for (dataset, set) in change.sets {
             if set == nil { droppedToken = max(droppedToken, sets[dataset]?.token ?? 0) }
             sets[dataset] = set
@@ -103,7 +110,12 @@ struct LeaderRecords: Sendable {
         let rows = EpochSet.rows(proposal.epochs)
         var change = Change()
         switch ReadyRule.decide(old?.ready, proposed: proposal.mark, rows: rows, known: proposal.known) {
-        case .copy(let token): change.token = token
+        case .copy(let token):
+            change.token = token
+            if record.spec.isSpread, let old, case let set = old.sized(by: proposal.epochs), set != old {
+                change.sets[proposal.dataset] = set
+                change.operations = [.put(keys.set(proposal.dataset), set.text)]
+            }
         case .refuse(let reason):
             throw LeibrixError(.serializationFailure, "dataset \"\(proposal.dataset.name)\": \(reason)", hint: "It is loaded again by itself.")
         case .next:
@@ -112,10 +124,12 @@ struct LeaderRecords: Sendable {
             set.mark = proposal.mark
             set.worker = worker
             set.epochs = proposal.epochs
+            if record.spec.isSpread, let old { set = set.sized(by: old.epochs) }
             change.token = set.token
             change.sets[proposal.dataset] = set
             change.operations = [.put(keys.set(proposal.dataset), set.text)]
-            if let key = record.spec.wholeKey, var whole = whole(key, of: record.spec, with: set) {
+            if let key = record.spec.wholeKey, !record.spec.isSpread, var whole = whole(key, of: record.spec, with: set)
+            {
                 whole.token = max((sets[key]?.token ?? 0) + 1, floor)
                 change.sets[key] = whole
                 change.operations.append(.put(keys.set(key), whole.text))
@@ -142,7 +156,28 @@ struct LeaderRecords: Sendable {
         return whole
     }
 
+    /// Makes the candidate of a spread dataset's shard the dataset's READY set.
+    func serving(candidateOf shard: DatasetSpec, _ keys: ClusterKeys, floor: Int64) -> Change {
+        var change = Change()
+        guard let key = shard.wholeKey, let set = sets[shard.key], var whole = whole(key, of: shard, with: set) else {
+            return change
+        }
+        whole.token = max((sets[key]?.token ?? 0) + 1, floor, droppedToken + 1)
+        change.sets[key] = whole
+        change.operations = [.put(keys.set(key), whole.text)]
+        return change
+    }
+
     // MARK: - Placement
+
+    /// nil for a dataset that is gone.
+    func placing(_ shard: TenantName, _ placement: SpreadPlacement?, _ keys: ClusterKeys) -> Change {
+        let key = keys.spreads + Self.name(shard)
+        var change = Change()
+        change.placements[shard] = .some(placement)
+        change.operations = [placement.map { .put(key, $0.json.text()) } ?? .delete(.key(key))]
+        return change
+    }
 
     /// Tenants and datasets, by their keys below `assignments/`.
     func units(copies: Int, homes: [String: HomeRecord]) -> [String: MasterMachine.Unit] {
@@ -155,6 +190,10 @@ struct LeaderRecords: Sendable {
                 units[name] = .init(
                     copies: dataset.spec.replicas, bytes: dataset.spec.isSharded ? 0 : set?.epochs.reduce(0) { $0 + $1.bytes } ?? 0,
                     ready: set.map { [name: $0.token] } ?? [:], parent: ControlKey.part(dataset.spec.tenant))
+                if dataset.spec.isSpread {
+                    units[name]?.spread(dataset.spec, over: placements)
+                    continue
+                }
                 guard let sharding = dataset.spec.sharding, let index = sharding.index else { continue }
                 // A tenant's shards of one number stay together, which co-located joins need.
                 let family = "\(ControlKey.part(dataset.spec.tenant))//\(sharding.count)"

@@ -11,6 +11,7 @@
 //   drained/{worker}                 a worker that is to hold nothing
 //   assignments/{tenant}             where a tenant's sessions begin, and its datasets until they are placed
 //   assignments/{tenant}/{dataset}   who is to hold a dataset
+//   spreads/{tenant}/{dataset}#0     which workers hold which periods of a dataset that is spread by date
 //   replicas                         the leader's cluster.replicas, for datasets that are made without a number of their own
 //   homes/{tenant}                   where its tables and streams are; workers change it by compare-and-set
 //   parts/{tenant}/{part}            the same for a database or a stream task with a home of its own
@@ -38,6 +39,7 @@ public struct ClusterKeys: Sendable, Hashable {
     var workers: String { prefix + "workers/" }
     var drained: String { prefix + "drained/" }
     var assignments: String { prefix + "assignments/" }
+    var spreads: String { prefix + "spreads/" }
     var replicas: String { prefix + "replicas" }
     var homes: String { prefix + "homes/" }
     var parts: String { prefix + "parts/" }

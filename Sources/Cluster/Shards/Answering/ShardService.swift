@@ -48,25 +48,44 @@ final class ShardService: Sendable {
     }
 
     private func stage(_ link: Link, _ request: ShardRequest, _ slot: RunSlot) async throws(LeibrixError) {
-        running.withLock { $0 += 1 }
-        defer { running.withLock { $0 -= 1 } }
         let plan = try await link.receive(patienceNanos: UInt64(configuration.patienceMS) * 1_000_000, bytesMax: ShardLimits.frameBytesMax)
         var shards: [String: RelationSnapshot] = [:]
         for version in request.versions { shards[version.dataset.name] = try snapshot(version, request.index) }
-        let engine = try engine(request.shards[0].tenant)
+        let rows = { @Sendable [shards] in shards }
+        try await run(plan, of: request.shards[0].tenant, slot, over: rows) {
+            (piece, _) async throws(LeibrixError) in
+            try await link.send(piece + [ShardFrame.piece.rawValue])
+        }
+    }
+
+    /// Runs a stage on the tenant's threads, where it also calls `rows`, and hands out the pieces of its answer.
+    func run(
+        _ plan: [UInt8], of tenant: String, _ slot: RunSlot,
+        over rows: @escaping @Sendable () throws(LeibrixError) -> [String: RelationSnapshot],
+        emit: (_ piece: [UInt8], _ isLast: Bool) async throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) {
+        running.withLock { $0 += 1 }
+        defer { running.withLock { $0 -= 1 } }
+        let engine = try engine(tenant)
         guard engine.pool.queued < ShardLimits.queuedStagesMax else { throw LeibrixError(.queueFull, "too many stages wait at a worker", hint: "Try again later.") }
         // Ending a query waits for its threads, which a loop must not.
-        defer { engine.pool.start { _ = slot.run.withLock { $0.take() } } }
-        let next = { @Sendable [shards, accelerator = datasets.accelerator] () throws(LeibrixError) -> [UInt8]? in
-            let run = if let run = slot.run.withLock({ $0 }) { run } else { try engine.makeRun(plan, over: shards) }
+        defer { if slot.run.withLock({ $0 != nil }) { engine.pool.start { _ = slot.run.withLock { $0.take() } } } }
+        let next = { @Sendable [accelerator = datasets.accelerator] () throws(LeibrixError) -> ([UInt8], Bool) in
+            let run = if let run = slot.run.withLock({ $0 }) { run } else { try engine.makeRun(plan, over: rows()) }
             slot.run.withLock { $0 = run }
             // An aggregate has read all its input before it gives its first piece.
             let plans = try run.plan(admitting: accelerator.makeAdmission()).map(accelerator.plan)
             for plan in plans { accelerator.start(plan) }
             defer { for plan in plans { accelerator.finish(plan) } }
-            return try run.next()
+            let piece = try run.next() ?? []
+            if run.isFinished { slot.run.withLock { $0 = nil } }
+            return (piece, run.isFinished)
         }
-        while let piece = try await engine.pool.run(next) { try await link.send(piece + [ShardFrame.piece.rawValue]) }
+        while true {
+            let (piece, isLast) = try await engine.pool.run(next)
+            try await emit(piece, isLast)
+            if isLast { return }
+        }
     }
 
     /// Another one once the tenant's bounds have changed.
@@ -94,7 +113,7 @@ final class ShardService: Sendable {
     }
 }
 
-private final class RunSlot: Sendable {
+final class RunSlot: Sendable {
     let run = Lock<StageRun?>(nil)
 
     @Sendable func interrupt() { run.withLock { $0?.interrupt() } }

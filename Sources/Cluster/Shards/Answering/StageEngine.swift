@@ -8,6 +8,8 @@ final class StageEngine: Sendable {
     let configuration: DatabaseConfiguration
     let pool: BlockingPool
     private let opened = Lock<(database: Database, catalog: RelationCatalog)?>(nil)
+    /// Opening a connection takes as long as a small stage.
+    private let idle = IdleConnections()
 
     init(_ configuration: DatabaseConfiguration) {
         self.configuration = configuration
@@ -17,7 +19,10 @@ final class StageEngine: Sendable {
     /// Blocks.
     func makeRun(_ request: [UInt8], over shards: [String: RelationSnapshot]) throws(LeibrixError) -> StageRun {
         let (database, catalog) = try open()
-        return try StageRun(request, over: shards, database, catalog)
+        let connection = if let kept = idle.all.withLock({ $0.popLast() }) { kept } else { try database.connect() }
+        return StageRun(request, over: shards, connection, catalog) { [idle, most = pool.threadsMax] connection in
+            idle.all.withLock { if $0.count < most { $0.append(connection) } }
+        }
     }
 
     private func open() throws(LeibrixError) -> (database: Database, catalog: RelationCatalog) {
@@ -33,4 +38,8 @@ final class StageEngine: Sendable {
             return opened ?? made
         }
     }
+}
+
+private final class IdleConnections: Sendable {
+    let all = Lock<[Connection]>([])
 }

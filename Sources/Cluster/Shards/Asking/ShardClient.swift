@@ -33,8 +33,7 @@ final class ShardClient: @unchecked Sendable {
     }
 
     /// Runs a stage at every shard. Any thread; does not wait.
-    func dispatch(_ stage: StageGather) {
-        let versions = stage.versions.sorted().compactMap { (try? JSON.parse($0)).flatMap(ShardedVersion.init(json:)) }
+    func dispatch(_ stage: StageGather, _ versions: [ShardedVersion]) {
         let links = Links()
         let wanted = Set(stage.keys.map { ShardKey.index(of: $0, count: stage.shards) })
         Task(executorPreference: loop) { [self] in
@@ -86,7 +85,7 @@ final class ShardClient: @unchecked Sendable {
             defer { asked[worker.name]? -= 1 }
             do throws(LeibrixError) { return try await ask(worker, request, body, links, receive) } catch {
                 // What is wrong with the statement is wrong at every copy.
-                guard [.io, .notReady, .shuttingDown, .corruptSegment, .protocolViolation, .undefinedDataset].contains(error.code) else { throw error }
+                guard error.isOfOneCopy else { throw error }
                 if error.code == .io, !links.isEnded { shunnedUntilNanos[worker.name] = loop.nowNanos + ShardLimits.shunNanos }
                 reason = "worker \(worker.name): \(error.message)"
                 receive(nil)
@@ -122,5 +121,12 @@ final class ShardClient: @unchecked Sendable {
             case nil: throw LeibrixError(.protocolViolation, "its answer cannot be read", hint: "Bring all workers to one release.")
             }
         }
+    }
+}
+
+extension LeibrixError {
+    /// Whether another worker's copy may answer where this one failed.
+    var isOfOneCopy: Bool {
+        [.io, .notReady, .shuttingDown, .corruptSegment, .protocolViolation, .undefinedDataset].contains(code)
     }
 }

@@ -15,6 +15,7 @@ public final class ShardKeeper: Sendable {
     private let datasets: DatasetEngine
     private let client: ShardClient
     private let service: ShardService
+    private let spread: SpreadKeeper
     private let pool = BlockingPool(name: "shards", threads: 2)
     /// Datasets that are being looked at. One look at a time keeps an older state from being published after a newer one.
     private let busy = Lock<Set<TenantName>>([])
@@ -28,17 +29,34 @@ public final class ShardKeeper: Sendable {
         self.datasets = datasets
         client = try ShardClient(configuration, secret: store.secret)
         service = ShardService(configuration, datasets)
+        spread = SpreadKeeper(configuration, store, datasets, service, on: client.loop, pool)
     }
 
     public var runningStages: Int { service.running.withLock { $0 } }
 
     /// Lets the statements of the connection's instance read sharded datasets.
     public func install(into connection: Connection) {
-        connection.installStages(exchangeBytesMax: configuration.exchangeBytesMax) { [client] in client.dispatch($0) }
+        @Sendable func version(_ text: String) -> ShardedVersion? {
+            (try? JSON.parse(text)).flatMap(ShardedVersion.init(json:))
+        }
+        let (shards, periods) = (client, spread.client)
+        connection.installStages(
+            exchangeBytesMax: configuration.exchangeBytesMax,
+            workers: { text, needed in version(text).map { periods.workers(for: needed, of: $0) } ?? "" },
+            dispatch: { stage in
+                let versions = stage.versions.sorted().compactMap(version)
+                guard let first = versions.first, first.workers != nil else { return shards.dispatch(stage, versions) }
+                periods.dispatch(stage, first)
+            })
     }
 
     /// Serves a request of kind "shard".
     public func answer(_ link: Link, _ request: JSON) async throws(LeibrixError) { try await service.answer(link, request) }
+
+    /// Serves a link of kind "spread" until its caller closes it.
+    public func answerForPeriods(_ link: Link, _ request: JSON) async throws(LeibrixError) {
+        try await spread.service.serve(link, tenant: request["tenant"]?.string ?? "")
+    }
 
     /// To be called several times a second.
     public func tick() {
@@ -48,7 +66,8 @@ public final class ShardKeeper: Sendable {
             return due <= now
         }
         if isDue { service.closeIdleEngines() }
-        for (record, published) in datasets.shardedDatasets {
+        spread.tick()
+        for (record, published) in datasets.shardedDatasets where !record.spec.isSpread {
             let key = record.spec.key
             if isDue, !isWhole(record) { for shard in record.spec.shards { datasets.catchUp(shard.key) } }
             let isNewer = store.readyMark(key) != published
@@ -69,7 +88,9 @@ public final class ShardKeeper: Sendable {
     }
 
     /// A shard is on its way to a worker, or one of its copies was faster than another.
-    private static func passes(_ error: LeibrixError) -> Bool { error.code == .outOfReach || error.code == .serializationFailure }
+    static func passes(_ error: LeibrixError) -> Bool {
+        error.code == .outOfReach || error.code == .serializationFailure
+    }
 
     private func isWhole(_ record: DatasetRecord) -> Bool {
         store.readyMark(record.spec.key).map { mark in record.spec.shards.allSatisfy { store.readyMark($0.key) == mark } } ?? false
@@ -104,6 +125,7 @@ public final class ShardKeeper: Sendable {
 
     /// Returns when statements here read what the source has now. Throws what fails a shard's load.
     public func refresh(_ record: DatasetRecord) async throws(LeibrixError) {
+        if record.spec.isSpread { return try await spread.refresh(record) }
         let (key, version) = (record.spec.key, ShardedVersion(record))
         var deadline: UInt64?
         var reason = "they read different states of a source that keeps changing"

@@ -11,5 +11,14 @@ enum ShardLimits {
     static let idleEngineNanos: UInt64 = 300_000_000_000
     /// A tenant's stages that may wait for a thread at one worker.
     static let queuedStagesMax = 1_024
+    /// How long a statement asks again for a period that is just moving.
+    static let movingNanos: UInt64 = 2_000_000_000
+    /// How often REFRESH asks the holders of a spread dataset whether they have loaded.
+    static let followNanos: UInt64 = 500_000_000
+    /// How often a spread dataset's holders are asked whether their loads fail.
+    static let checkNanos: UInt64 = 3_000_000_000
+    /// Links to one worker that are kept for a tenant's next stages, and for how long. The worker waits twice as long.
+    static let idleLinksMax: Int = 16
+    static let idleLinkNanos: UInt64 = 30_000_000_000
     static let frameBytesMax = Int(Int32.max)
 }

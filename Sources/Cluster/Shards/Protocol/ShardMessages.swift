@@ -20,16 +20,24 @@ struct ShardedVersion: Sendable {
     /// Tells it from an earlier dataset of its name.
     let createdMicros: Int64
     let mark: String
+    /// Of a dataset that is spread by date: who held its periods when this state was published.
+    var workers: [String]?
 
     init(_ record: DatasetRecord, mark: String = "") { (dataset, createdMicros, self.mark) = (record.spec.key, record.createdMicros, mark) }
 
-    var json: JSON { ["tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "created": .integer(createdMicros), "mark": .string(mark)] }
+    var json: JSON {
+        [
+            "tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "created": .integer(createdMicros),
+            "mark": .string(mark), "workers": workers.map { .array($0.map { .string($0) }) } ?? .null,
+        ]
+    }
 
     init?(json: JSON) {
         guard let tenant = json["tenant"]?.string, let name = json["dataset"]?.string, let created = json["created"]?.integer, let mark = json["mark"]?.string else {
             return nil
         }
         (dataset, createdMicros, self.mark) = (TenantName(tenant, name), created, mark)
+        workers = json["workers"]?.array?.compactMap(\.string)
     }
 }
 

@@ -45,6 +45,20 @@ struct ParquetAdapter: SourceAdapter {
         return SourcePoll(mark: mark, snapshotID: mark, files: files)
     }
 
+    /// A folder that has only grown is at an earlier state without its newest files.
+    func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError)
+        -> SourcePoll?
+    {
+        var files = newest.files
+        for _ in 0..<DatasetLimits.laterFilesMax {
+            guard files.count > 1, let last = files.indices.max(by: { (files[$0].age, $0) < (files[$1].age, $1) })
+            else { break }
+            files.remove(at: last)
+            if MarkHash.of(files.map(\.mark)) == mark { return SourcePoll(mark: mark, snapshotID: mark, files: files) }
+        }
+        return nil
+    }
+
     private func files(of table: [String], _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
         try SourceAdapters.requireFolder(root, catalog)
         let base = ([root] + table).joined(separator: "/")

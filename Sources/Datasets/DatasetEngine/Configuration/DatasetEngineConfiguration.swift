@@ -43,6 +43,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var willRefresh: @Sendable (_ dataset: TenantName) -> Void = { _ in }
     /// In a cluster: the source's mark of the set that is READY there.
     public var readyMark: @Sendable (_ dataset: TenantName) -> String? = { _ in nil }
+    /// The periods of a spread dataset that are placed on this worker; nil while the cluster has not said.
+    public var placedPeriods: @Sendable (_ dataset: TenantName) -> Set<Int64>? = { _ in nil }
     /// Whether rollups are chosen from the queries that are seen.
     public var learnsRollups = true
     public var clock: Clock

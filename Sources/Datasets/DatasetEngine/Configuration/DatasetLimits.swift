@@ -71,4 +71,10 @@ public enum DatasetLimits {
     static let shardPatienceMS: Int64 = 60_000
     /// How long a shard's state can be read after its dataset has gone on to another.
     static let shardGraceMS: Int64 = 30_000
+    /// Rows that one load takes over from other workers. A load is lost when the dataset is refreshed before it ends.
+    static let movedRowsMax: Int64 = 10_000_000
+    /// Snapshots of some of its periods that a holder keeps for one state of a spread dataset.
+    static let sharesMax: Int = 16
+    /// How many of a Parquet folder's newest files are left out to find the state that another worker has read.
+    static let laterFilesMax: Int = 64
 }

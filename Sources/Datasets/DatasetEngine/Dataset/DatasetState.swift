@@ -8,7 +8,9 @@ struct DatasetState: Sendable {
     var record: DatasetRecord
     var epochs: [EpochVersion: ResidentEpoch] = [:]
     /// What the attached instances see; nil until the first whole set is READY.
-    var published: RelationSnapshot?
+    var published: RelationSnapshot? { didSet { periods = nil } }
+    /// `published` by period, once a stage has asked for it.
+    private var periods: HeldPeriods?
     var lane = RefreshLane()
     var schedule: PollSchedule
     /// Of the last refresh; nil after one that succeeded.
@@ -30,7 +32,7 @@ struct DatasetState: Sendable {
     /// The definition that CREATE OR REPLACE is loading. It is stored by the flip that makes its epochs READY.
     var replacement: DatasetSpec?
     /// Of a shard: states that were replaced here while stages may still ask for them, the oldest first.
-    var earlier: [(mark: String, snapshot: RelationSnapshot, untilMS: Int64)] = []
+    var earlier: [(mark: String, snapshot: RelationSnapshot, untilMS: Int64, periods: HeldPeriods?)] = []
     /// Of a sharded dataset: the epochs that its shards have together.
     var shardedEpochs: [EpochRecord] = []
 
@@ -42,7 +44,16 @@ struct DatasetState: Sendable {
 
     /// Before `published` or its mark becomes another.
     mutating func keepForStages(nowMS: Int64) {
-        if spec.isShard, let mark = record.sourceMark, let published { earlier.append((mark, published, nowMS + DatasetLimits.shardGraceMS)) }
+        guard spec.isShard, let mark = record.sourceMark, let published else { return }
+        let periods = heldPeriods()
+        earlier.append((mark, published, nowMS + DatasetLimits.shardGraceMS, periods))
+    }
+
+    /// nil unless it is the shard of a spread dataset, and published.
+    mutating func heldPeriods() -> HeldPeriods? {
+        guard periods == nil, spec.isSpread, spec.isShard, let published else { return periods }
+        periods = HeldPeriods(published, record, epochs.values.filter { $0.machine.state == .ready })
+        return periods
     }
 
     var spec: DatasetSpec { record.spec }

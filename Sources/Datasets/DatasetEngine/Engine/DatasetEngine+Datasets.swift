@@ -24,7 +24,7 @@ extension DatasetEngine {
         guard spec.sharding == nil || SourceAdapters.make(catalog, configuration).marksAreExact else {
             throw LeibrixError(
                 .notSupported, "several workers cannot read one snapshot of a \(catalog.type.rawValue) catalog",
-                hint: "Shard tables of iceberg, delta and parquet catalogs.")
+                hint: "Shard or spread tables of iceberg, delta and parquet catalogs.")
         }
         let asked = withDialect(spec, catalog)
         let found = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
@@ -79,7 +79,8 @@ extension DatasetEngine {
     public func alterDataset(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
         try await update(key) { spec throws(LeibrixError) in try spec.altered(by: options) }
-        if record(key)?.spec.retain != nil { request(key, isForced: false, waiter: nil) }
+        guard let spec = record(key)?.spec, spec.retain != nil else { return }
+        for spec in [spec] + spec.shards { request(spec.key, isForced: false, waiter: nil) }
     }
 
     /// Takes the dataset away at once; its memory and files go when the last statement that reads it ends.

@@ -104,7 +104,10 @@ extension DatasetEngine {
             let executors = state.withLock { state -> [EngineState.Executor] in
                 guard var dataset = state.datasets[key], dataset.generation == plan.generation else { return [] }
                 isThere = true
-                dataset.keepForStages(nowMS: steadyMS)
+                // Periods that a worker gives away at one state are served by others already.
+                if !record.spec.isSpread || record.sourceMark != dataset.record.sourceMark {
+                    dataset.keepForStages(nowMS: steadyMS)
+                }
                 let spec = dataset.spec
                 dataset.record = record
                 // It may have been altered since the commit.

@@ -11,6 +11,15 @@ internal import Platform
 extension DatasetEngine {
     /// A snapshot of these epochs that counts as one pin of each until it is let go of.
     func makeSnapshot(_ record: DatasetRecord, _ epochs: [ResidentEpoch]) throws(LeibrixError) -> RelationSnapshot {
+        let (key, versions) = (record.spec.key, epochs.map(\.record.versionKey))
+        // Other workers answer for the epochs of a spread dataset that are not here.
+        let shown = epochs.filter { !record.spec.isSpread || $0.record.eviction == nil }
+        return try Self.snapshot(record, shown) { [weak self] in self?.released(key, versions) }
+    }
+
+    static func snapshot(_ record: DatasetRecord, _ epochs: [ResidentEpoch], onRelease: @escaping @Sendable () -> Void)
+        throws(LeibrixError) -> RelationSnapshot
+    {
         let relation = record.columns.map { RelationColumn($0.name, $0.type) }
         let sorted = epochs.sorted(by: Self.isEarlier)
         var groups: [RowGroup] = []
@@ -21,10 +30,7 @@ extension DatasetEngine {
             groups += epoch.record.absentGroups(in: record)
             identity.epochs.append((id, groups.count - before))
         }
-        let (key, versions) = (record.spec.key, epochs.map(\.record.versionKey))
-        let snapshot = try RelationSnapshot(columns: relation, rowGroups: groups) { [weak self] in
-            self?.released(key, versions)
-        }
+        let snapshot = try RelationSnapshot(columns: relation, rowGroups: groups, onRelease: onRelease)
         snapshot.identify(as: identity)
         if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
         return snapshot

@@ -35,7 +35,7 @@ extension DatasetEngine {
             .init("replicas", .bigInt), .init("fallback", .boolean), .init("epochs", .bigInt), .init("rows", .bigInt),
             .init("bytes", .bigInt), .init("snapshot_id", .varchar), .init("created_at", .timestampTZ),
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
-            .init("dialect", .varchar), .init("on_limit", .varchar),
+            .init("dialect", .varchar), .init("on_limit", .varchar), .init("spread", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
             let found = shown { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
@@ -58,8 +58,10 @@ extension DatasetEngine {
             .optional(
                 dataset.failure?.message ?? dataset.record.leftOutReason
                     ?? spec.tail.flatMap { _ in dataset.tailProblem }),
-            .boolean(dataset.isReread), .optional(spec.sharding?.column), .optional(spec.sharding.map { Int64($0.count) }),
+            .boolean(dataset.isReread), .optional(spec.hashSharding?.column),
+            .optional(spec.hashSharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
+            .optional(spec.sharding?.spread),
         ]
     }
 

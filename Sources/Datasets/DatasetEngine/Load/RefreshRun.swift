@@ -23,6 +23,7 @@ struct RefreshRun: Sendable {
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
         if replacement != nil || dataset.record.isOutdated { return true }
+        if dataset.spec.isSpread { return try needsSpreadLoad(dataset) }
         if engine.wantedEvictions(dataset) != dataset.evictedStarts { return true }
         let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog, wanted: wantedMark(dataset)) }
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
@@ -49,7 +50,7 @@ struct RefreshRun: Sendable {
     }
 
     /// Whether an epoch has left the retention window while the source stayed the same.
-    private func isPastWindow(_ dataset: DatasetState) -> Bool {
+    func isPastWindow(_ dataset: DatasetState) -> Bool {
         guard let retain = dataset.spec.retain else { return false }
         let ranges = dataset.ready.compactMap(\.range)
         guard let newest = ranges.map(\.endMS).max(),
@@ -110,15 +111,32 @@ struct RefreshRun: Sendable {
     ) throws(LeibrixError) -> Bool {
         var dataset = try unpinnedDataset()
         dataset.record = record
+        if record.spec.isSpread { return try loadPlacedPeriods(dataset, loadID, reloadsAll: reloadsAll, &planned) }
         let (isPartial, evictions) = (refusal != nil || dataset.isPartial, engine.wantedEvictions(dataset))
         // An evicted epoch that the loader is not told of is planned as a new one.
         let ready = dataset.ready.filter { $0.eviction == nil || evictions.containsStart(of: $0.range) }
-        let request: JSON = [
-            "partial": .bool(isPartial),
-            "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
-            "ready": .array(ready.map(\.json)), "now_ms": .integer(engine.nowMS), "all": .bool(reloadsAll),
-            "wanted": .optional(wantedMark(dataset)),
+        let options: JSON = [
+            "partial": .bool(isPartial), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
         ]
+        return try load(dataset, loadID, ready: ready, options: options, &planned) {
+            (plan, loader) throws(LeibrixError) in
+            guard isPartial else { return }
+            try fit(&plan, loader, refusal: refusal)
+            let gone = Set(try unpinnedDataset().ready.map(\.versionKey)).subtracting(plan.kept)
+            plan.retired = gone.map { ($0, "replaced by a newer load, or gone from the source") }
+        }
+    }
+
+    /// Has a loader plan beside the epochs that are `ready`, and performs what `cut` leaves of its plan.
+    func load(
+        _ dataset: DatasetState, _ loadID: Int64, ready: [EpochRecord], options: JSON, _ planned: inout [PlannedEpoch],
+        cut: (inout LoadOutline, LoaderWorker) throws(LeibrixError) -> Void
+    ) throws(LeibrixError) -> Bool {
+        let common: JSON = [
+            "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
+            "ready": .array(ready.map(\.json)), "now_ms": .integer(engine.nowMS),
+        ]
+        let request = JSON.object((common.members ?? []) + (options.members ?? []))
         try engine.configuration.check(catalog)
         return try engine.loader.use(key.tenant, dataset: key.name) { loader throws(LeibrixError) in
             try engine.setRunning(key, generation, loader)
@@ -132,11 +150,7 @@ struct RefreshRun: Sendable {
             try checkEpochs(plan)
             let epochs = plan.loads.count + plan.kept.count
             if epochs > dataset.ready.count { try engine.configuration.admitEpochs?(key, epochs) }
-            if isPartial {
-                try fit(&plan, loader, refusal: refusal)
-                let gone = Set(try unpinnedDataset().ready.map(\.versionKey)).subtracting(plan.kept)
-                plan.retired = gone.map { ($0, "replaced by a newer load, or gone from the source") }
-            }
+            try cut(&plan, loader)
             return try perform(plan, loadID, loader)
         }
     }

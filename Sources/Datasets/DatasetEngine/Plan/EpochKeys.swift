@@ -66,7 +66,7 @@ struct EpochKeys: Sendable {
         }
         dimensions = found
         combinations = EpochPlan.combinations(found)
-        if let sharding = spec.sharding {
+        if let sharding = spec.hashSharding {
             let index = try ShardKey.index(Self.column(sharding.column, columns), count: sharding.count)
             shardPredicate = sharding.index.map { "\(index) = \($0)" }
         }

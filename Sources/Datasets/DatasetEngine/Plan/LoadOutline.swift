@@ -41,7 +41,8 @@ struct LoadOutline: Sendable {
 extension LoadPlan {
     var outline: LoadOutline {
         LoadOutline(
-            dataset: dataset, snapshotID: table.snapshotID, mark: table.mark, timeColumn: keys.timeColumn, columns: columns, loads: loads,
+            dataset: dataset, snapshotID: table.snapshotID, mark: SpreadMark(source: table.mark, sinceMS: sinceMS).text,
+            timeColumn: keys.timeColumn, columns: columns, loads: loads,
             kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
             reusesRows: !kept.isEmpty || append != nil, fileNotes: table.fileNotes)
     }

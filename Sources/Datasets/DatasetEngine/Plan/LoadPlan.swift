@@ -19,6 +19,8 @@ struct LoadPlan: Sendable {
     var append: Append?
     /// The source has epochs that are neither in `loads` nor in `kept`.
     var isPartial = false
+    /// Of a spread dataset with `retain`: where its window begins.
+    var sinceMS: Int64?
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }

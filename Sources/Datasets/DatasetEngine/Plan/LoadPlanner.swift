@@ -14,6 +14,8 @@ struct LoadPlanner {
     var dataDirectory = ""
     /// False where the rows of `ready` may not be in their segments.
     var mayAppend = true
+    /// The state of a spread dataset that another worker has loaded. At that snapshot its window is this one's too.
+    var followed: SpreadMark?
 
     private var spec: DatasetSpec { record.spec }
 
@@ -26,7 +28,8 @@ struct LoadPlanner {
         let survey =
             if let append { try append.survey(keys, connection) } else { try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection) }
         try survey.check(against: table)
-        let cutoff = cutoffMS(of: survey, keys)
+        let cutoff =
+            if let followed, followed.source == table.mark { followed.sinceMS } else { cutoffMS(of: survey, keys) }
         if let cutoff {
             let filter = DatasetSpec.TimeFilter(startMS: max(cutoff, spec.filter.startMS ?? cutoff), endMS: spec.filter.endMS)
             keys = try EpochKeys(spec: spec, filter: filter, columns: table.columns)
@@ -35,6 +38,8 @@ struct LoadPlanner {
         var plan = LoadPlan(
             dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [], append: append)
         assign(wanted, survey, widened, cutoff, &plan)
+        // Not the cutoff itself, which may move without dropping an epoch.
+        if spec.isSpread, let cutoff { plan.sinceMS = wanted.first?.slot.range?.startMS ?? cutoff }
         return plan
     }
 

@@ -36,7 +36,7 @@ struct Occupancy {
 
 extension DatasetState {
     /// Whether some of its epochs are only at the source.
-    var isPartial: Bool { epochs.values.contains { $0.record.eviction != nil } }
+    var isPartial: Bool { !spec.isSpread && epochs.values.contains { $0.record.eviction != nil } }
     var residentBytes: Int64 { epochs.values.reduce(0) { $0 + $1.bytes } }
     var evictedStarts: Set<Int64> { Set(ready.compactMap { $0.eviction == nil ? nil : $0.range?.startMS }) }
 

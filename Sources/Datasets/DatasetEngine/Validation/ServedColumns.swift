@@ -31,6 +31,8 @@ struct ServedColumns {
         }
     }
 
+    var bounds: [ValueBounds] { sums.map { ValueBounds($0.statistics(distinct: 0), rows: rows) } }
+
     /// nil when every column can be the source's, else which cannot, and why.
     func disagreement(with table: SourceTable) -> String? {
         let isAll = !table.hasDeletions && table.rowsTotal == rows

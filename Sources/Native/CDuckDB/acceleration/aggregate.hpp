@@ -3,6 +3,8 @@
 #pragma once
 #include "kernels/kernel_plan.hpp"
 
+#include "duckdb/common/serializer/memory_stream.hpp"
+
 namespace lbx {
 
 // Numbers for the strings of a column, the same in all its epochs, so that bitmaps of them can be merged.
@@ -111,6 +113,8 @@ struct EpochAggregate {
 	bool has_joins = false;
 	// As an ordinary aggregate, by each shard or each branch of a UNION ALL.
 	bool is_computed_elsewhere = false;
+	// At a holder of a spread dataset: the partials go to the worker that planned it, and are merged with others.
+	bool is_sent = false;
 	// The query of CREATE ROLLUP, whose terms must also serve rows that are not loaded yet.
 	bool is_declaration = false;
 	vector<lbx_slice> slices;
@@ -158,6 +162,18 @@ duckdb::ScalarFunction FilterMarkerFunction();
 // source.cpp: the operator that gives the partials of aggregate number `index` of the connection's facts.
 unique_ptr<duckdb::LogicalOperator> MakePartialSource(ClientContext &context, idx_t index, idx_t table);
 duckdb::TableFunction PartialSourceFunction();
+// The same rows without a plan, with small partials merged.
+vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate);
+
+// remote.cpp: an aggregate over a spread dataset, whose holders compute its partials.
+// Whether the expression, as a term, means the same there.
+bool CanBeSent(ClientContext &context, const Expression &expression);
+// Blocks until all have answered.
+vector<KernelResult> AskHolders(ClientContext &context, const EpochAggregate &aggregate);
+string DescribeHolders(ClientContext &context, const EpochAggregate &aggregate);
+// At a holder, over its rows.
+shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, duckdb::MemoryStream &stream,
+                                         const shared_ptr<Snapshot> &rows);
 
 // merge.cpp
 struct MergeOptions {

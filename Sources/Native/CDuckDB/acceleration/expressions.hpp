@@ -64,6 +64,11 @@ Zone ZoneOf(const lbx_row_group &group, column_t column);
 // Those of all rows in memory that any run of the plan may read, which for a table are not just today's.
 Zone PlannedZone(const Snapshot &dataset, column_t column);
 
+// The epochs of a dataset, or the periods of one that is spread.
+inline idx_t EpochCount(const Snapshot &dataset) {
+	return dataset.IsSpread() ? dataset.sharding->periods.size() : dataset.dataset.epochs.size();
+}
+
 // 0 for a type that is no date or timestamp.
 int64_t TicksPerDay(const LogicalType &type);
 // The widest bucket, up to a day, in which a unit such as 'month' or 'hour' is constant. 0 for seconds and the unknown.

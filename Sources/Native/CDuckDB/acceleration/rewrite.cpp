@@ -16,6 +16,8 @@ constexpr idx_t INLINED_COLUMNS_MAX = 1000;
 // Up to so many combinations of the dimensions' rows, grouping by their keys is cheap.
 constexpr double GROUPED_KEYS_MAX = 16384;
 
+constexpr const char *NOT_AT_HOLDERS = "an expression is computed where the session is";
+
 // A table's rows of now serve for estimates alone: the plan relies on its facts. Null if they cannot be read.
 shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
 	auto scan = ScanOf(*input);
@@ -58,7 +60,7 @@ public:
 		  table(optimizer.binder.GenerateTableIndex()),
 		  aggregate(make_shared_ptr<EpochAggregate>(dataset, ExpressionSettings::Of(context))),
 		  splitter(context, *aggregate, input_table, table) {
-		aggregate->is_computed_elsewhere = !scan || (dataset->sharding && !state.declares);
+		aggregate->is_computed_elsewhere = !scan || (dataset->sharding && !dataset->IsSpread() && !state.declares);
 		aggregate->is_declaration = state.declares;
 		aggregate->has_joins = JoinCount() > 0;
 		if (scan) {
@@ -78,6 +80,9 @@ public:
 			return "its rows are not those of one scan";
 		}
 		auto reason = CollectSimplified({});
+		if (reason.empty() && !ReachesHolders(filters.expressions)) {
+			return NOT_AT_HOLDERS;
+		}
 		if (reason.empty() && !has_left_condition) {
 			aggregate->conditions = std::move(filters.expressions);
 			aggregate->lacks_filter = true;
@@ -99,12 +104,15 @@ public:
 		if (auto reason = CollectSimplified(implied); !reason.empty()) {
 			return reason;
 		}
+		if (!ReachesHolders(filters.expressions)) {
+			return NOT_AT_HOLDERS;
+		}
 		for (idx_t i = 0; aggregate->IsTemplate() && i < filters.expressions.size(); i++) {
 			aggregate->conditions.push_back(filters.expressions[i]->Copy());
 		}
 		splitter.AddFilters(std::move(filters.expressions), copies.expressions);
 		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
-		is_split_exactly = options.may_split_exactly && IsPlainAggregate() &&
+		is_split_exactly = options.may_split_exactly && !IsRemote() && IsPlainAggregate() &&
 		                   std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set);
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly &&
 		    dimension_keys <= GROUPED_KEYS_MAX) {
@@ -121,6 +129,10 @@ public:
 		if (ComputesCorrelatedColumn()) {
 			return "a correlated subquery reads an expression";
 		}
+		auto stays = [&](const Term &term) { return term.role != LBX_FILTER && !CanBeSent(context, *term.expression); };
+		if (IsRemote() && std::any_of(aggregate->terms.begin(), aggregate->terms.end(), stays)) {
+			return NOT_AT_HOLDERS;
+		}
 		aggregate->Finish();
 		if (!scan && aggregate->key_count == 0 && !IsTotal()) {
 			return "a branch without rows would give a group";
@@ -133,6 +145,10 @@ public:
 		if (reason.empty()) {
 			aggregate->slice_groups = MinValue<double>(groups, dataset->RowCount());
 			aggregate->estimated_rows = EstimateRows(groups);
+			if (IsRemote()) {
+				// It served for the estimates. Each holder plans its own.
+				aggregate->kernel = nullptr;
+			}
 			Commit();
 		}
 		return reason;
@@ -141,10 +157,19 @@ public:
 private:
 	static bool IsCall(const Expression &copy) { return copy.GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE; }
 
+	// Whether the holders of a spread dataset compute the partials.
+	bool IsRemote() const { return dataset->IsSpread() && !state.declares; }
+
+	bool ReachesHolders(const vector<Bound> &conditions) const {
+		auto can_be_sent = [&](const Bound &condition) { return CanBeSent(context, *condition); };
+		return !IsRemote() || std::all_of(conditions.begin(), conditions.end(), can_be_sent);
+	}
+
 	// Of the partials together. The kernels give one row for each group where the slices would give many.
 	idx_t EstimateRows(double slice_groups) const {
 		constexpr double TOP_ROWS = 4096;
-		auto rows = MinValue<double>(slice_groups * aggregate->slices.size(), dataset->RowCount());
+		auto slices = IsRemote() ? EpochCount(*dataset) : aggregate->slices.size();
+		auto rows = MinValue<double>(slice_groups * slices, dataset->RowCount());
 		if (aggregate->kernel) {
 			rows = MinValue(rows, aggregate->top.count > 0 ? aggregate->top.count + TOP_ROWS : kernel_groups);
 		}
@@ -202,7 +227,7 @@ private:
 		}
 		aggregate->kernel = KernelPlan::Of(context, *aggregate);
 		kernel_groups = aggregate->kernel ? splitter.AllGroups() : 0;
-		if (aggregate->has_exact_keys && ranked.IsValid()) {
+		if (aggregate->has_exact_keys && ranked.IsValid() && !IsRemote()) {
 			auto &outputs = aggregate->outputs;
 			auto output = std::find(outputs.begin(), outputs.end(), ranked.GetIndex()) - outputs.begin();
 			aggregate->top = {uint32_t(limit.count), uint32_t(output - aggregate->key_count), limit.is_ascending};
@@ -282,12 +307,12 @@ private:
 	}
 
 	string Admit(double groups) {
-		idx_t rows = dataset->RowCount(), epochs = MaxValue<idx_t>(dataset->dataset.epochs.size(), 1);
+		idx_t rows = dataset->RowCount(), epochs = MaxValue<idx_t>(EpochCount(*dataset), 1);
 		auto slice_rows = MinValue<idx_t>(rows / epochs, LBX_ROW_GROUP_ROWS);
 		// A table's row groups are epochs only by name: its rows lie in no useful order.
 		lbx_estimate estimate{aggregate->dataset.c_str(),
 		                      rows,
-		                      dataset->IsOfTable() ? 1 : epochs,
+		                      dataset->IsOfTable() && !dataset->IsSpread() ? 1 : epochs,
 		                      slice_rows,
 		                      idx_t(MinValue<double>(groups, slice_rows)),
 		                      aggregate->has_joins};
@@ -375,7 +400,8 @@ private:
 
 	// In a template, the place in the path behind the filter that stands for the statement's own. Otherwise 0.
 	idx_t EndOfMarkedFilter() const {
-		for (idx_t i = 0; state.part == LBX_PLAN_TEMPLATE && scan && !dataset->sharding && i < path.size(); i++) {
+		bool is_template = state.part == LBX_PLAN_TEMPLATE && !aggregate->is_computed_elsewhere;
+		for (idx_t i = 0; is_template && i < path.size(); i++) {
 			auto &op = **path[i];
 			if (op.type == Op::LOGICAL_FILTER && FunctionName(*op.expressions[0]) == FILTER_MARKER) {
 				return i + 1;
@@ -429,7 +455,8 @@ private:
 			auto copy = Inline(expression);
 			return splitter.IsOfDataset(*copy) ? std::move(copy) : nullptr;
 		};
-		bool may_look_up = !aggregate->is_computed_elsewhere && !state.declares && !splitter.is_null_filled;
+		bool may_look_up =
+			!aggregate->is_computed_elsewhere && !IsRemote() && !state.declares && !splitter.is_null_filled;
 		for (idx_t i = 1; may_look_up && i < path.size(); i++) {
 			if (auto dimension = Dimension::Of(context, path, i, over_fact)) {
 				dimension_keys *= dimension->rows->RowCount();

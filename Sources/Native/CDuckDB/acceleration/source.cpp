@@ -4,6 +4,8 @@
 
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
+#include "duckdb/parallel/task_executor.hpp"
+#include "duckdb/parallel/task_scheduler.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -15,10 +17,12 @@ constexpr idx_t ROWS_PER_THREAD = 250000;
 
 struct SourceData final : TableFunctionData {
 	SourceData(ClientContext &context, idx_t index)
-		: index(index), aggregate(FactsState::Of(context)->facts->aggregates[index]) {}
+		: context(context), index(index), aggregate(FactsState::Of(context)->facts->aggregates[index]) {}
 	unique_ptr<FunctionData> Copy() const override { return make_uniq<SourceData>(*this); }
 	bool Equals(const FunctionData &other) const override { return index == other.Cast<SourceData>().index; }
 
+	// A plan lives no longer than its connection.
+	ClientContext &context;
 	const idx_t index;
 	const shared_ptr<EpochAggregate> aggregate;
 };
@@ -74,9 +78,8 @@ vector<KernelResult> RunKernelSteps(ClientContext &context, const EpochAggregate
 	return results;
 }
 
-unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &context, TableFunctionInitInput &input) {
+unique_ptr<SourceState> StartSteps(ClientContext &context, const shared_ptr<EpochAggregate> &planned) {
 	auto state = make_uniq<SourceState>();
-	auto &planned = input.bind_data->Cast<SourceData>().aggregate;
 	state->aggregate = planned->IsTemplate() ? InstanceOf(context, planned) : planned;
 	auto &aggregate = *state->aggregate;
 	state->dataset = aggregate.Dataset();
@@ -88,7 +91,8 @@ unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &context, TableFu
 			state->assignment->steps.back().is_kernel = aggregate.kernel != nullptr;
 		}
 	}
-	state->from_kernels = RunKernelSteps(context, aggregate, *state->assignment);
+	state->from_kernels = state->dataset->IsSpread() ? AskHolders(context, aggregate)
+	                                                 : RunKernelSteps(context, aggregate, *state->assignment);
 	for (auto &step : state->assignment->steps) {
 		if (step.is_kernel) {
 			continue;
@@ -97,18 +101,22 @@ unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &context, TableFu
 		state->rows += step.cached ? step.cached->bytes : step.rows;
 		state->unmerged_steps += step.is_merged;
 	}
-	return std::move(state);
+	return state;
 }
 
-shared_ptr<Partial> RunStep(ClientContext &context, TableFunctionInput &input, Assignment &assignment, idx_t index) {
+unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &context, TableFunctionInitInput &input) {
+	return StartSteps(context, input.bind_data->Cast<SourceData>().aggregate);
+}
+
+shared_ptr<Partial> RunStep(ClientContext &context, SourceState &state, SourceThread &thread, idx_t index) {
+	auto &assignment = *state.assignment;
 	auto &step = assignment.steps[index];
 	if (step.cached) {
 		return step.cached;
 	}
-	auto &thread = input.local_state->Cast<SourceThread>();
 	auto &runner = step.rollup ? thread.over_rollup : thread.over_dataset;
 	if (!runner || (step.rollup && runner->source != step.rollup)) {
-		runner = make_uniq<StepRunner>(context, *input.global_state->Cast<SourceState>().aggregate, step.rollup);
+		runner = make_uniq<StepRunner>(context, *state.aggregate, step.rollup);
 	}
 	auto partial = runner->Run(step);
 	if (!step.rollup) {
@@ -134,10 +142,8 @@ void RetainMerged(SourceState &state, const EpochAggregate &aggregate, Partial &
 }
 
 // Null at the end. A thread's merged steps come last, as one partial.
-shared_ptr<Partial> NextPartial(ClientContext &context, TableFunctionInput &input) {
-	auto &state = input.global_state->Cast<SourceState>();
+shared_ptr<Partial> NextPartial(ClientContext &context, SourceState &state, SourceThread &thread) {
 	auto &aggregate = *state.aggregate;
-	auto &thread = input.local_state->Cast<SourceThread>();
 	if (auto index = state.next_from_kernels++; index < state.from_kernels.size()) {
 		return std::move(state.from_kernels[index].partial);
 	}
@@ -145,7 +151,7 @@ shared_ptr<Partial> NextPartial(ClientContext &context, TableFunctionInput &inpu
 		if (state.assignment->steps[index].is_kernel) {
 			continue;
 		}
-		auto partial = RunStep(context, input, *state.assignment, index);
+		auto partial = RunStep(context, state, thread, index);
 		if (!state.assignment->steps[index].is_merged) {
 			return partial;
 		}
@@ -171,7 +177,7 @@ void ReadSource(ClientContext &context, TableFunctionInput &input, DataChunk &ou
 	auto &thread = input.local_state->Cast<SourceThread>();
 	for (idx_t bytes = 0; output.size() < STANDARD_VECTOR_SIZE && bytes < CHUNK_BYTES;) {
 		if (!thread.partial || thread.position == thread.partial->rows.size()) {
-			if (!(thread.partial = NextPartial(context, input))) {
+			if (!(thread.partial = NextPartial(context, input.global_state->Cast<SourceState>(), thread))) {
 				return;
 			}
 			thread.position = 0;
@@ -189,7 +195,71 @@ void ReadSource(ClientContext &context, TableFunctionInput &input, DataChunk &ou
 	}
 }
 
+// Takes steps until none is left. Neighbouring partials become one while their groups are few.
+class MergingTask final : public BaseExecutorTask {
+public:
+	MergingTask(TaskExecutor &executor, ClientContext &context, SourceState &state,
+	            vector<shared_ptr<Partial>> &results)
+		: BaseExecutorTask(executor), context(context), state(state), results(results) {}
+
+	void ExecuteTask() override {
+		SourceThread thread;
+		for (shared_ptr<Partial> partial; (partial = NextPartial(context, state, thread));) {
+			if (context.interrupted) {
+				throw InterruptException();
+			}
+			Add(std::move(partial));
+		}
+		Flush();
+	}
+
+private:
+	void Add(shared_ptr<Partial> partial) {
+		if (!merged && first && first->rows.size() + partial->rows.size() <= STANDARD_VECTOR_SIZE) {
+			merged = make_uniq<Totals>(*state.aggregate, true);
+			merged->Merge(*std::exchange(first, nullptr));
+		}
+		if (!merged || !merged->Merge(*partial)) {
+			Flush();
+			first = std::move(partial);
+		}
+	}
+
+	void Flush() {
+		if (auto done = merged ? std::exchange(merged, nullptr)->Finish() : std::exchange(first, nullptr)) {
+			results.push_back(std::move(done));
+		}
+	}
+
+	ClientContext &context;
+	SourceState &state;
+	vector<shared_ptr<Partial>> &results;
+	// At most one of the two is set: a partial that stays alone is not copied.
+	shared_ptr<Partial> first;
+	unique_ptr<Totals> merged;
+};
+
 } // namespace
+
+vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate) {
+	auto state = StartSteps(context, aggregate);
+	auto &scheduler = TaskScheduler::GetScheduler(context);
+	vector<vector<shared_ptr<Partial>>> results(MinValue<idx_t>(state->MaxThreads(), scheduler.NumberOfThreads()));
+	TaskExecutor executor(scheduler);
+	if (results.size() == 1) {
+		MergingTask(executor, context, *state, results[0]).ExecuteTask();
+		return std::move(results[0]);
+	}
+	for (auto &own : results) {
+		executor.ScheduleTask(make_uniq<MergingTask>(executor, context, *state, own));
+	}
+	executor.WorkOnTasks();
+	vector<shared_ptr<Partial>> all;
+	for (auto &own : results) {
+		all.insert(all.end(), own.begin(), own.end());
+	}
+	return all;
+}
 
 TableFunction PartialSourceFunction() {
 	TableFunction function("lbx_partial_aggregate", {}, ReadSource, nullptr, StartSource);
@@ -211,7 +281,11 @@ TableFunction PartialSourceFunction() {
 	};
 	function.to_string = [](TableFunctionToStringInput &input) {
 		InsertionOrderPreservingMap<string> result;
-		result["Relation"] = input.bind_data->Cast<SourceData>().aggregate->relation;
+		auto &data = input.bind_data->Cast<SourceData>();
+		result["Relation"] = data.aggregate->relation;
+		if (auto dataset = data.aggregate->snapshot.lock(); dataset && dataset->IsSpread()) {
+			result["Stage"] = DescribeHolders(data.context, *data.aggregate);
+		}
 		return result;
 	};
 	// The optimizer copies and compares plans in their serialized form.

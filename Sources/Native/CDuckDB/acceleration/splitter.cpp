@@ -108,7 +108,7 @@ bool TermSplitter::IsCalendarRange(const Expression &condition, lbx_time_range &
 		return false;
 	}
 	auto time = aggregate.time_column.GetIndex();
-	Zone all{INT64_MAX, INT64_MIN, false};
+	auto all = dataset->IsSpread() ? PlannedZone(*dataset, time) : Zone{INT64_MAX, INT64_MIN, false};
 	for (idx_t group = 0; group < dataset->GroupCount(); group++) {
 		auto zone = ZoneOf(dataset->Group(group), time);
 		all = {MinValue(all.min, zone.min), MaxValue(all.max, zone.max), all.has_nulls || zone.has_nulls};
@@ -273,7 +273,9 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 		return choice.case_checks.size() == 1 && otherwise && otherwise->IsNull() &&
 		       FitsBitmap(*choice.case_checks[0].then_expr);
 	}
-	if (!ColumnOf(argument) || dataset->sharding || aggregate.is_computed_elsewhere || !IsOpaque(argument, false)) {
+	// Each process has its own numbers for strings.
+	bool merges = !dataset->sharding || (dataset->IsSpread() && argument.return_type.IsIntegral());
+	if (!ColumnOf(argument) || !merges || aggregate.is_computed_elsewhere || !IsOpaque(argument, false)) {
 		return false;
 	}
 	auto column = ColumnOf(argument)->binding.column_index;
@@ -376,7 +378,7 @@ double TermSplitter::AllGroups() const {
 		} else if (term.role == LBX_KEY && HasLookup(*term.expression)) {
 			product *= EstimateValues(term);
 		} else if (term.role == LBX_KEY) {
-			product *= MaxValue(EstimateValues(term), 1.0) * dataset->dataset.epochs.size();
+			product *= MaxValue(EstimateValues(term), 1.0) * EpochCount(*dataset);
 		}
 	}
 	return MinValue<double>(product, dataset->RowCount());
@@ -389,6 +391,11 @@ double TermSplitter::EstimateValues(const Term &key) const {
 	}
 	if (auto lookup = LookupOf(*key.expression)) {
 		return lookup->Load(context)->value_count + 1;
+	}
+	if (key.is_bucket && dataset->IsSpread() && aggregate.time_column == dataset->sharding->key &&
+	    EpochCount(*dataset) > 0) {
+		auto &usual = dataset->sharding->periods[EpochCount(*dataset) / 2].second;
+		return (double(usual.max) - double(usual.min)) / key.grain;
 	}
 	if (dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
 		return SAMPLE_ROWS;

@@ -26,6 +26,10 @@ Zone ZoneOf(const lbx_row_group &group, column_t column) {
 }
 
 Zone PlannedZone(const Snapshot &dataset, column_t column) {
+	if (dataset.IsSpread()) {
+		auto &known = dataset.sharding->columns[column];
+		return {known.min, known.max, known.has_nulls};
+	}
 	if (dataset.IsOfTable()) {
 		auto known = dataset.ColumnStatistics(column);
 		if (KindOf(dataset.types[column]) != LBX_VALUE_INTEGER || !NumericStats::HasMinMax(*known)) {

@@ -250,6 +250,12 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 	}
 }
 
+// Before stages are cut, or after. The per-epoch aggregate of a spread dataset needs none.
+static bool MayHaveStage(LogicalOperator &op) {
+	return (ScanOf(op) && ScanOf(op)->entry->Shards()) || op.type == LogicalOperatorType::LOGICAL_EXTENSION_OPERATOR ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return MayHaveStage(*child); });
+}
+
 static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 	auto state = FactsState::Of(input.context);
 	if (!state || !state->facts) {
@@ -261,7 +267,8 @@ static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOpe
 	// Stages are cut from DuckDB's own operators.
 	auto &relations = state->facts->relations;
 	auto is_sharded = [](auto &relation) { return relation.numbers.kind == LBX_SHARDED_DATASET; };
-	if (!state->facts->aggregates.empty() && std::none_of(relations.begin(), relations.end(), is_sharded)) {
+	bool has_stages = std::any_of(relations.begin(), relations.end(), is_sharded) && MayHaveStage(*plan);
+	if (!state->facts->aggregates.empty() && !has_stages) {
 		small::UseSmallOperators(input.context, plan);
 	}
 }

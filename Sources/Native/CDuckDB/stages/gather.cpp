@@ -1,5 +1,6 @@
 // A stage in the plan of the worker that asks: its inputs run first, then it is dispatched, and no row goes on before every shard has answered to its end. So
 // another copy of a shard can begin again, and a statement never sees a part. It waits without a thread; what it holds counts against the memory limit.
+#include "../postgres/dialect.hpp"
 #include "stages.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
@@ -7,6 +8,7 @@
 #include "duckdb/parallel/meta_pipeline.hpp"
 #include "duckdb/parallel/pipeline.hpp"
 
+#include <condition_variable>
 #include <optional>
 
 namespace lbx {
@@ -39,6 +41,9 @@ struct Answers {
 		if (woken) {
 			woken->Callback();
 		}
+		if (wakes || !goes_on) {
+			changed.notify_all();
+		}
 		return goes_on;
 	}
 
@@ -50,6 +55,8 @@ struct Answers {
 	bool is_finished = false;
 	ErrorData error;
 	std::optional<InterruptState> waiting;
+	// For a statement that waits on its own thread.
+	std::condition_variable changed;
 };
 
 } // namespace lbx
@@ -124,6 +131,22 @@ struct GatherState final : public GlobalSourceState {
 	DataChunk chunk;
 };
 
+void Send(const Stage &stage, MemoryStream &bytes, const shared_ptr<Answers> &answers) {
+	vector<const char *> versions;
+	for (auto &version : stage.versions) {
+		versions.push_back(version.c_str());
+	}
+	auto &calls = stage.dispatcher->calls;
+	if (bytes.GetPosition() > calls.exchange_bytes_max / stage.shards) {
+		throw InvalidInputException(BeyondExchange(stage));
+	}
+	lbx_stage_request request{bytes.GetData(), bytes.GetPosition(), uint32_t(stage.shards), versions.data(),
+	                          versions.size()};
+	request.keys = stage.keys.data();
+	request.key_count = stage.keys.size();
+	calls.dispatch(calls.context, &request, new lbx_gather{answers});
+}
+
 class PhysicalGather final : public PhysicalOperator {
 public:
 	PhysicalGather(PhysicalPlan &plan, LogicalOperator &op, Stage stage)
@@ -131,10 +154,7 @@ public:
 	string GetName() const override { return "GATHER"; }
 	InsertionOrderPreservingMap<string> ParamsToString() const override {
 		InsertionOrderPreservingMap<string> result;
-		result["Stage"] = StringUtil::Join(stage.steps, ", ") + " at " + std::to_string(stage.shards) + " shards; " + stage.reason;
-		if (!stage.keys.empty()) {
-			result["Stage"] += "; pruned by the shard key";
-		}
+		result["Stage"] = DescribeStage(stage);
 		SetEstimatedCardinality(result, estimated_cardinality);
 		return result;
 	}
@@ -173,25 +193,14 @@ public:
 private:
 	void Dispatch(ClientContext &context, const shared_ptr<Answers> &answers) const {
 		MemoryStream stream(BufferAllocator::Get(context));
-		WriteSettings(stream, context);
+		WriteSettings(stream, context, RequestKind::PLAN, DialectState::Of(context)->IsPostgres(context));
 		stream.WriteData(const_data_ptr_cast(stage.plan.data()), stage.plan.size());
 		for (auto &input : children) {
 			auto &rows = input.get().sink_state->Cast<PhysicalBroadcast::State>().rows;
 			stream.WriteData(rows.GetData(), rows.GetPosition());
 			EndRows(stream);
 		}
-		vector<const char *> versions;
-		for (auto &version : stage.versions) {
-			versions.push_back(version.c_str());
-		}
-		auto &calls = stage.dispatcher->calls;
-		if (stream.GetPosition() > calls.exchange_bytes_max / stage.shards) {
-			throw InvalidInputException(BeyondExchange(stage));
-		}
-		lbx_stage_request request{stream.GetData(), stream.GetPosition(), uint32_t(stage.shards), versions.data(), versions.size()};
-		request.keys = stage.keys.data();
-		request.key_count = stage.keys.size();
-		calls.dispatch(calls.context, &request, new lbx_gather{answers});
+		Send(stage, stream, answers);
 	}
 };
 
@@ -216,6 +225,40 @@ Plan MakeGather(LogicalOperator &fragment, Stage stage) {
 	return make_uniq<LogicalGather>(fragment, std::move(stage));
 }
 
+void AwaitStage(ClientContext &context, const Stage &stage, MemoryStream &request,
+                const std::function<void(DataChunk &)> &receive) {
+	GatherState state;
+	auto answers = state.answers = make_shared_ptr<Answers>(stage, BufferAllocator::Get(context));
+	Send(stage, request, answers);
+	{
+		// lbx_gather_poll wakes it too.
+		std::unique_lock<std::mutex> guard(answers->lock);
+		answers->changed.wait(guard, [&] { return answers->is_finished || context.interrupted; });
+		if (!answers->is_finished) {
+			throw InterruptException();
+		}
+	}
+	if (answers->error.HasError()) {
+		answers->error.Throw();
+	}
+	while (state.Next(context)) {
+		receive(state.chunk);
+	}
+}
+
+string DescribeStage(const Stage &stage) {
+	auto steps = StringUtil::Join(stage.steps, ", ");
+	if (!stage.is_spread) {
+		return steps + " at " + std::to_string(stage.shards) + " shards; " + stage.reason +
+		       (stage.keys.empty() ? "" : "; pruned by the shard key");
+	}
+	auto &calls = stage.dispatcher->calls;
+	std::unique_ptr<char, decltype(&free)> workers(
+		calls.workers(calls.context, stage.versions[0].c_str(), stage.keys.data(), stage.keys.size()), free);
+	return steps + " over " + std::to_string(stage.keys.size()) + " of " + std::to_string(stage.periods) +
+	       " periods at " + workers.get() + "; " + stage.reason;
+}
+
 } // namespace lbx
 
 using namespace lbx;
@@ -226,6 +269,7 @@ bool lbx_gather_add(lbx_gather *gather, uint32_t shard, const uint8_t *bytes, si
 		if ((answers.bytes += size) > answers.stage.dispatcher->calls.exchange_bytes_max) {
 			throw InvalidInputException(BeyondExchange(answers.stage));
 		}
+		answers.pieces.resize(MaxValue<idx_t>(answers.pieces.size(), shard + 1));
 		answers.pieces[shard].push_back(answers.allocator.Allocate(size));
 		memcpy(answers.pieces[shard].back().get(), bytes, size);
 	});
@@ -234,6 +278,7 @@ bool lbx_gather_add(lbx_gather *gather, uint32_t shard, const uint8_t *bytes, si
 void lbx_gather_reset(lbx_gather *gather, uint32_t shard) {
 	auto &answers = *gather->answers;
 	answers.Change(false, [&] {
+		answers.pieces.resize(MaxValue<idx_t>(answers.pieces.size(), shard + 1));
 		for (auto &piece : answers.pieces[shard]) {
 			answers.bytes -= piece.GetSize();
 		}

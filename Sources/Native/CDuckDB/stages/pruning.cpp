@@ -62,7 +62,11 @@ bool CollectShardKeys(LogicalOperator &op, vector<uint64_t> &keys) {
 		return std::all_of(op.children.begin(), op.children.end(), collect);
 	}
 	auto &get = op.Cast<LogicalGet>();
-	auto filter = get.table_filters.filters.find(get.bind_data->Cast<ScanBindData>().entry->Shards()->key);
+	auto sharding = get.bind_data->Cast<ScanBindData>().entry->Shards();
+	if (sharding->is_spread) {
+		return false;
+	}
+	auto filter = get.table_filters.filters.find(sharding->key);
 	auto values = filter == get.table_filters.filters.end() ? vector<Value>() : ListedKeys(*filter->second);
 	for (auto &value : values) {
 		keys.push_back(ShardKeyNumber(value));

@@ -121,7 +121,8 @@ private:
 		}
 		Spread spread{sharding->count, {}};
 		auto &columns = get.GetColumnIds();
-		for (idx_t i = 0; i < columns.size(); i++) {
+		// Each spread dataset has a placement of its own, so equal times need not be at one worker.
+		for (idx_t i = 0; i < columns.size() && !sharding->is_spread; i++) {
 			if (columns[i].GetPrimaryIndex() == sharding->key) {
 				spread.keys.emplace(get.table_index, i);
 			}
@@ -308,6 +309,12 @@ private:
 			auto &get = op.Cast<LogicalGet>();
 			NoteScan(context, get, true);
 			stage.versions.push_back(ShardingOf(get)->version);
+			// Without keys no join is co-located, so this is the stage's only scan.
+			if (ShardingOf(get)->is_spread) {
+				stage.is_spread = true;
+				stage.periods = ShardingOf(get)->periods.size();
+				stage.keys = PeriodsOf(context, get);
+			}
 			stage.steps.push_back("scan " + get.bind_data->Cast<ScanBindData>().name);
 		} else if (op.children.size() == 2) {
 			stage.steps.push_back(has_input ? "broadcast join" : "co-located join");
@@ -323,7 +330,21 @@ private:
 	unordered_map<LogicalOperator *, Plan> inputs;
 };
 
+void CutStages(OptimizerExtensionInput &input, Plan &plan) {
+	Splitter(input).Run(plan);
+}
+
 } // namespace
+
+const Dispatcher &DispatcherOf(ClientContext &context) {
+	for (auto &extension : OptimizerExtension::Iterate(context)) {
+		if (extension.optimize_function == CutStages) {
+			return static_cast<const Dispatcher &>(*extension.optimizer_info);
+		}
+	}
+	throw InvalidInputException("LBX-5005: a dataset that is spread over workers cannot be read here");
+}
+
 } // namespace lbx
 
 using namespace lbx;
@@ -331,12 +352,24 @@ using namespace lbx;
 void lbx_stages_install(duckdb_connection connection, const lbx_dispatcher *dispatcher) {
 	OptimizerExtension extension;
 	extension.optimizer_info = make_shared_ptr<Dispatcher>(*dispatcher);
-	extension.optimize_function = [](OptimizerExtensionInput &input, Plan &plan) { Splitter(input).Run(plan); };
+	extension.optimize_function = CutStages;
 	OptimizerExtension::Register(DBConfig::GetConfig(*reinterpret_cast<Connection *>(connection)->context), std::move(extension));
 }
 
 void lbx_snapshot_set_shards(lbx_snapshot *snapshot, uint32_t count, uint32_t key, const char *version) {
 	snapshot->snapshot->sharding = make_uniq<Sharding>(Sharding{count, key, version});
+}
+
+void lbx_snapshot_set_periods(lbx_snapshot *snapshot, const int64_t *numbers, const lbx_value_bounds *periods,
+                              size_t count, const lbx_value_bounds *columns) {
+	auto &sharding = *snapshot->snapshot->sharding;
+	sharding.is_spread = true;
+	for (idx_t i = 0; i < count; i++) {
+		sharding.periods.push_back({numbers[i], {periods[i].min, periods[i].max, periods[i].has_nulls}});
+	}
+	for (idx_t i = 0; i < snapshot->snapshot->ColumnCount(); i++) {
+		sharding.columns.push_back({columns[i].min, columns[i].max, columns[i].has_nulls});
+	}
 }
 
 uint64_t lbx_snapshot_distinct(const lbx_snapshot *snapshot, uint32_t column) {

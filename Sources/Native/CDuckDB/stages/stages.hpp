@@ -1,6 +1,7 @@
 // What the parts of stages share. Every item below is one object of DuckDB's binary serialisation.
 //
 //   request   settings; plan; for each input of the plan, in the order of a walk from its root: rows
+//             or, for a spread dataset: settings; a per-epoch aggregate (acceleration/remote.cpp)
 //   answer    pieces, each: rows, then u64 rows that were scanned for them
 //   rows      u8 1 and a chunk, any number of times; u8 0
 //
@@ -39,6 +40,9 @@ struct Stage {
 	string reason;
 	// As in lbx_stage_request.
 	vector<uint64_t> keys;
+	bool is_spread = false;
+	// Of a spread dataset, all that there are.
+	idx_t periods = 0;
 };
 
 // An operator of ours in the place of another, with that one's columns.
@@ -60,9 +64,21 @@ private:
 
 // gather.cpp: what stands for `fragment` in the plan. Its children are to be the inputs.
 Plan MakeGather(duckdb::LogicalOperator &fragment, Stage stage);
+// Dispatches a stage outside a pipeline, and blocks until it is answered. `receive` may keep a chunk's vectors.
+void AwaitStage(ClientContext &context, const Stage &stage, duckdb::MemoryStream &request,
+                const std::function<void(DataChunk &)> &receive);
+// For EXPLAIN.
+string DescribeStage(const Stage &stage);
+// split.cpp. Throws in an instance without stages.
+const Dispatcher &DispatcherOf(ClientContext &context);
 
 // pruning.cpp: the shard keys that the filters of all its scans leave. Empty if one of them may read any.
 vector<uint64_t> ShardKeys(duckdb::LogicalOperator &fragment);
+// The periods of a spread dataset in which a row may pass the filters of the scan.
+vector<uint64_t> PeriodsOf(ClientContext &context, duckdb::LogicalGet &scan);
+// The same for a range of the time column, and conditions whose columns are numbered as the dataset's.
+vector<uint64_t> PeriodsOf(ClientContext &context, const Snapshot &dataset, int64_t low, int64_t high,
+                           const vector<const duckdb::Expression *> &conditions);
 
 // partials.cpp. The first puts an aggregate for each shard below this one, which then merges. Where that cannot be, it changes nothing and names the function.
 string SplitAggregate(ClientContext &context, duckdb::Binder &binder, duckdb::LogicalAggregate &aggregate);
@@ -84,8 +100,10 @@ void WriteChunk(duckdb::MemoryStream &stream, DataChunk &chunk);
 void EndRows(duckdb::MemoryStream &stream);
 // False at the end of the rows.
 bool ReadChunk(duckdb::MemoryStream &stream, DataChunk &chunk);
-void WriteSettings(duckdb::MemoryStream &stream, ClientContext &context);
-void ApplySettings(duckdb::MemoryStream &stream, duckdb::Connection &connection);
+enum class RequestKind : uint8_t { PLAN, AGGREGATE };
+void WriteSettings(duckdb::MemoryStream &stream, ClientContext &context, RequestKind kind, bool is_postgres);
+// Returns what follows them.
+RequestKind ApplySettings(duckdb::MemoryStream &stream, duckdb::Connection &connection);
 // The expression as a shard will have it; null where it would not mean the same there.
 unique_ptr<duckdb::Expression> Shipped(ClientContext &context, const duckdb::Expression &expression);
 

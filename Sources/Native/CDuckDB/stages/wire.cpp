@@ -31,7 +31,7 @@ bool ReadChunk(MemoryStream &stream, DataChunk &chunk) {
 	return true;
 }
 
-void WriteSettings(MemoryStream &stream, ClientContext &context) {
+void WriteSettings(MemoryStream &stream, ClientContext &context, RequestKind kind, bool is_postgres) {
 	Value zone, rows_max;
 	context.TryGetCurrentSetting("TimeZone", zone);
 	ClientConfig::GetConfig(context).GetUserVariable(ScanBudget::VARIABLE, rows_max);
@@ -41,27 +41,34 @@ void WriteSettings(MemoryStream &stream, ClientContext &context) {
 	writer.WriteProperty(101, "zone", zone);
 	writer.WriteProperty(102, "rows_max", rows_max);
 	writer.WriteProperty(103, "day_order", uint8_t(DialectState::Of(context)->order));
-	writer.WritePropertyWithDefault(104, "postgres", DialectState::Of(context)->IsPostgres(context), false);
+	writer.WritePropertyWithDefault(104, "postgres", is_postgres, false);
+	writer.WritePropertyWithDefault(105, "aggregate", kind == RequestKind::AGGREGATE, false);
 	writer.End();
 }
 
-void ApplySettings(MemoryStream &stream, Connection &connection) {
+RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 	BinaryDeserializer reader(stream);
 	reader.Begin();
 	auto engine = reader.ReadProperty<string>(100, "engine");
 	if (engine != DuckDB::LibraryVersion()) {
 		throw InvalidInputException("LBX-5004: the stage was planned by DuckDB %s\nBring all workers to one release.", engine);
 	}
-	auto set = connection.Query("SET TimeZone = " + reader.ReadProperty<Value>(101, "zone").ToSQLString());
-	if (set->HasError()) {
-		set->ThrowError();
+	Value zone = reader.ReadProperty<Value>(101, "zone"), own_zone;
+	connection.context->TryGetCurrentSetting("TimeZone", own_zone);
+	if (zone.ToString() != own_zone.ToString()) {
+		auto set = connection.Query("SET TimeZone = " + zone.ToSQLString());
+		if (set->HasError()) {
+			set->ThrowError();
+		}
 	}
 	ClientConfig::GetConfig(*connection.context).SetUserVariable(ScanBudget::VARIABLE, reader.ReadProperty<Value>(102, "rows_max"));
 	auto dialect = DialectState::Of(*connection.context);
 	dialect->order = lbx_day_order(reader.ReadProperty<uint8_t>(103, "day_order"));
 	bool is_postgres = reader.ReadPropertyWithExplicitDefault(104, "postgres", false);
 	dialect->dialect = is_postgres ? LBX_DIALECT_TRANSLATED : LBX_DIALECT_DUCKDB;
+	bool is_aggregate = reader.ReadPropertyWithExplicitDefault(105, "aggregate", false);
 	reader.End();
+	return is_aggregate ? RequestKind::AGGREGATE : RequestKind::PLAN;
 }
 
 static bool IsEngines(const Function &function) {

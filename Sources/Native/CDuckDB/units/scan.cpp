@@ -10,6 +10,7 @@
 #include "../scan_groups.cpp"
 #include "../stages/gather.cpp"
 #include "../stages/partials.cpp"
+#include "../stages/periods.cpp"
 #include "../stages/pruning.cpp"
 #include "../stages/run.cpp"
 #include "../stages/split.cpp"

@@ -1,6 +1,7 @@
 // The side of stages that asks: lbx_stages.h's dispatcher and gather.
 public import Base
 internal import CDuckDB
+internal import Glibc
 
 /// A stage that a statement waits for. Any thread.
 @safe
@@ -8,7 +9,8 @@ public final class StageGather: @unchecked Sendable {
     /// For a `StageRun` at each shard.
     public let request: [UInt8]
     public let shards: Int
-    /// The only shard keys that it reads, as `lbx_stage_request` has them; empty if it may read any.
+    /// The only shard keys that it reads, as `lbx_stage_request` has them; empty if it may read any. Of a spread
+    /// relation, the periods that it reads.
     public let keys: [UInt64]
     /// The `RelationShards.version` of each relation that it reads.
     public let versions: Set<String>
@@ -44,18 +46,34 @@ public final class StageGather: @unchecked Sendable {
 
 private final class StageDispatcher: Sendable {
     let dispatch: @Sendable (StageGather) -> Void
+    let workers: @Sendable (String, [Int64]) -> String
 
-    init(_ dispatch: @escaping @Sendable (StageGather) -> Void) { self.dispatch = dispatch }
+    init(
+        _ dispatch: @escaping @Sendable (StageGather) -> Void,
+        _ workers: @escaping @Sendable (String, [Int64]) -> String
+    ) {
+        (self.dispatch, self.workers) = (dispatch, workers)
+    }
 }
 
 extension Connection {
     /// Has the instance plan what reads sharded relations as stages. `dispatch` must not wait, and must see each stage finished. A stage may send
-    /// `exchangeBytesMax`, and receive as much. Once an instance.
-    public func installStages(exchangeBytesMax: Int, dispatch: @escaping @Sendable (StageGather) -> Void) {
+    /// `exchangeBytesMax`, and receive as much. Once an instance. `workers` tells EXPLAIN who would be asked for some
+    /// periods of a spread relation.
+    public func installStages(
+        exchangeBytesMax: Int,
+        workers: @escaping @Sendable (_ version: String, _ periods: [Int64]) -> String = { _, _ in "its workers" },
+        dispatch: @escaping @Sendable (StageGather) -> Void
+    ) {
         var calls = unsafe lbx_dispatcher()
-        unsafe calls.context = unsafe Unmanaged.passRetained(StageDispatcher(dispatch)).toOpaque()
+        unsafe calls.context = unsafe Unmanaged.passRetained(StageDispatcher(dispatch, workers)).toOpaque()
         unsafe calls.dispatch = { context, request, gather in
             unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).takeUnretainedValue().dispatch(StageGather(request!.pointee, taking: gather))
+        }
+        unsafe calls.workers = { context, version, keys, count in
+            let dispatcher = unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).takeUnretainedValue()
+            let periods = unsafe UnsafeBufferPointer(start: keys, count: count).map { Int64(bitPattern: $0) }
+            return unsafe strdup(dispatcher.workers(String(cString: version!), periods))
         }
         unsafe calls.release = { context in unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).release() }
         unsafe calls.exchange_bytes_max = UInt64(exchangeBytesMax)

@@ -1,5 +1,6 @@
 public import Base
 internal import CDuckDB
+internal import Synchronization
 
 /// A stage at one shard. Its calls block and come one at a time, `interrupt` aside; so does letting go of one that has not ended.
 @safe
@@ -9,19 +10,34 @@ public final class StageRun: @unchecked Sendable {
     /// Until it starts.
     private var request: [UInt8]?
     private var isRunning = false
+    private let wasInterrupted = Atomic<Bool>(false)
+    private let reuse: @Sendable (Connection) -> Void
 
-    /// `shards`: the rows that each relation's name stands for. `catalog` is one of the database's.
-    public init(_ request: [UInt8], over shards: [String: RelationSnapshot], _ database: Database, _ catalog: RelationCatalog) throws(LeibrixError) {
-        self.request = request
-        connection = try database.connect()
+    /// `shards`: the rows that each relation's name stands for. `catalog` is one of the connection's database. `reuse`
+    /// gets the connection back if the stage has run to its end.
+    public init(
+        _ request: [UInt8], over shards: [String: RelationSnapshot], _ connection: Connection,
+        _ catalog: RelationCatalog, reuse: @escaping @Sendable (Connection) -> Void
+    ) {
+        (self.request, self.connection, self.reuse) = (request, connection, reuse)
         unsafe handle = unsafe lbx_stage_make(connection.handle, catalog.handle)
         connection.revive()
         for (name, snapshot) in shards { unsafe lbx_stage_bind(handle, name, snapshot.handle) }
     }
 
-    deinit { unsafe lbx_stage_release(handle) }
+    deinit {
+        let isClean = isFinished && !wasInterrupted.load(ordering: .acquiring)
+        unsafe lbx_stage_release(handle)
+        if isClean { reuse(connection) }
+    }
 
-    public func interrupt() { connection.interrupt() }
+    public func interrupt() {
+        wasInterrupted.store(true, ordering: .releasing)
+        connection.interrupt()
+    }
+
+    /// Whether `next` has given the last piece.
+    public var isFinished: Bool { unsafe lbx_stage_is_finished(handle) }
 
     /// Reads the plan, once, and returns the aggregates that it computes per epoch.
     package func plan(admitting admission: AggregateAdmission?) throws(LeibrixError) -> [EpochAggregate] {

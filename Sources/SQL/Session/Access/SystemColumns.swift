@@ -46,7 +46,7 @@ struct SystemColumns: Sendable {
         "archive": .init(
             all: "tenant database role state timeline entry complete_at lag_ms backlog_bytes failures",
             administrators: "error"),
-        "assignments": .init(all: "tenant dataset worker serving"),
+        "assignments": .init(all: "tenant dataset worker serving period range_start range_end"),
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
         "catalogs": .init(all: "tenant catalog type", administrators: "uri options"),
         "checkpoints": .init(
@@ -57,7 +57,7 @@ struct SystemColumns: Sendable {
             .dataset,
             all: """
                 tenant dataset source state time_column granularity refresh_ms retain replicas fallback epochs rows
-                bytes snapshot_id created_at refreshed_at reread shard_by shards dialect on_limit
+                bytes snapshot_id created_at refreshed_at reread shard_by shards dialect on_limit spread
                 """,
             owner: "reason"),
         "epochs": .init(

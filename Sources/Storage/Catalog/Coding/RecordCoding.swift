@@ -175,7 +175,7 @@ extension DatasetSpec: ControlRecordCoding {
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         guard let sharding else { return .object(members) }
         let own: JSON = ["shard_by": .string(sharding.column), "shards": .integer(Int64(sharding.count)), "shard": .optional(sharding.index.map { Int64($0) })]
-        return .object(members + (own.members ?? []))
+        return .object(spreadMembers(members + (own.members ?? [])))
     }
 
     private var unshardedJSON: JSON {
@@ -197,7 +197,7 @@ extension DatasetSpec: ControlRecordCoding {
         self.init(tenant: tenant, name: name, source: source)
         readOptionalMembers(json)
         timeColumn = json["time_column"]?.string
-        granularity = json["granularity"]?.string.flatMap { Granularity($0) }
+        granularity = (json["spread"] ?? json)["granularity"]?.string.flatMap { Granularity($0) }
         guard (timeColumn == nil) == (granularity == nil) else { return nil }
         readRollups(json)
         refreshMS = json["refresh_ms"]?.integer
@@ -217,6 +217,7 @@ extension DatasetSpec: ControlRecordCoding {
         snapshot = json["snapshot"]?.string
         if let column = json["shard_by"]?.string, let count = json["shards"]?.integer {
             sharding = Sharding(column: column, count: Int(count), index: json["shard"]?.integer.map { Int($0) })
+            sharding?.spread = json["spread"]?["strategy"]?.string
         }
         dimensions = (json["dimensions"]?.array ?? []).compactMap { item in
             guard let column = item["column"]?.string, let values = item["values"]?.array else { return nil }

@@ -11,12 +11,13 @@ extension DatasetSpec {
             ("start", filter.startMS.map { Instant.spelled($0) }), ("end", filter.endMS.map { Instant.spelled($0) }),
             ("dimensions", lists.isEmpty ? nil : JSON.object(lists).text()), ("snapshot", snapshot),
             ("refresh", refreshMS.map { CalendarDuration(months: 0, milliseconds: $0).description }),
-            ("retain", retain?.description), ("shard_by", sharding?.column), ("tail", tail?.text),
+            ("retain", retain?.description), ("shard_by", hashSharding?.column), ("tail", tail?.text),
+            ("spread", sharding?.spread),
         ]
         var options = (texts + FileOptions.names.map { ($0, selection.files.values[$0]) }).compactMap { name, text in
             text.map { "\(name) = \(sqlString($0))" }
         }
-        if let sharding { options.append("shards = \(sharding.count)") }
+        if let hashSharding { options.append("shards = \(hashSharding.count)") }
         if replicas != 1 { options.append("replicas = \(replicas)") }
         if let onLimit { options.append("on_limit = '\(onLimit.rawValue)'") }
         if !fallback { options.append("fallback = false") }

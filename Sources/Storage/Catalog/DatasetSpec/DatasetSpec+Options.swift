@@ -4,7 +4,7 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect", "on_limit", "private", "tail",
+        "dialect", "on_limit", "private", "tail", "spread",
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
     public static let alterableNames = ["refresh", "retain", "replicas", "fallback", "on_limit", "tail"]
@@ -23,6 +23,7 @@ extension DatasetSpec {
         var spec = DatasetSpec(tenant: tenant, name: name, source: source)
         try spec.takeEpochs(&reader)
         try spec.takeSharding(&reader)
+        try spec.takeSpread(&reader)
         spec.dialect = try reader.dialect()
         if try reader.boolean("private") == true { spec.access.revoked = [PrivilegeGrant.everybody] }
         try spec.takeUpkeep(&reader)
@@ -90,7 +91,11 @@ extension DatasetSpec {
                     hint: "Without a time column there is one epoch, and nothing to retire.")
             }
             // Each shard would begin the window by its own rows and its own clock.
-            guard sharding == nil else { throw LeibrixError(.notSupported, "a sharded dataset takes no \"retain\"", hint: "Bound it by \"start\".") }
+            guard hashSharding == nil else {
+                throw LeibrixError(
+                    .notSupported, "a sharded dataset takes no \"retain\"",
+                    hint: "Bound it by \"start\", or use \"spread\" in place of shards.")
+            }
             retain = try reader.duration("retain")
         }
         if let count = try reader.integer("replicas", in: 1...Int64(CatalogLimits.replicasMax)) {
@@ -101,7 +106,7 @@ extension DatasetSpec {
         // A source may have rows that the dataset does not serve yet, and moves on between two scans of one query.
         guard tail == nil || !fallback && sharding == nil else {
             throw LeibrixError(
-                .invalidOption, "option \"tail\" needs fallback = false, and no shards",
+                .invalidOption, "option \"tail\" needs fallback = false, and no shards or spread",
                 hint: "The history and its tail must meet at one snapshot of the dataset.")
         }
         onLimit = try reader.limitAction() ?? onLimit

@@ -7,6 +7,8 @@ extension DatasetSpec {
         public var count: Int
         /// Which of the shards this is; nil for the dataset that they make together.
         public var index: Int?
+        /// The strategy of a dataset that is spread by date. Its one shard is at many workers, each with other epochs.
+        public var spread: String?
     }
 
     public var isSharded: Bool { sharding != nil && !isShard }

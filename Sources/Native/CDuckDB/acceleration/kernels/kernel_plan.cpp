@@ -219,6 +219,16 @@ private:
 		}
 	}
 
+	// The kernels would list sparse values one by one, which StepRunner does better, and for the cache.
+	bool IsDense(const lbx_kernel_input &input) const {
+		if (input.kind != LBX_INPUT_COLUMN || input.value_kind != LBX_VALUE_INTEGER) {
+			return false;
+		}
+		auto zone = PlannedZone(*dataset, plan.read[input.source]);
+		return __int128(zone.max) - zone.min <
+		       __int128(MaxValue<idx_t>(plan.columns[input.source].distinct, 4096)) * 16;
+	}
+
 	bool AddMeasure(const Term &term) {
 		static const std::map<lbx_role, lbx_measure_kind> kinds{
 			{LBX_COUNT, LBX_MEASURE_COUNT}, {LBX_SUM, LBX_MEASURE_SUM},         {LBX_MIN, LBX_MEASURE_MIN},
@@ -229,6 +239,10 @@ private:
 			return true;
 		}
 		auto input = Input(*term.expression, term.role, type);
+		if (term.role == LBX_BITMAP && aggregate.is_sent) {
+			plan.measures.push_back({LBX_MEASURE_SET, input});
+			return IsDense(input);
+		}
 		plan.measures.push_back({kinds.at(term.role), input});
 		bool is_narrow = input.value_kind == LBX_VALUE_INTEGER || input.value_kind == LBX_VALUE_REAL;
 		switch (term.role) {

@@ -135,6 +135,9 @@ bool ReadQuantile(const duckdb::BoundAggregateExpression &call, lbx_kernel_quant
 void WriteQuantiles(ClientContext &context, const lbx_kernel_result &column, idx_t count, const LogicalType &input,
                     Vector &result);
 
+// sets.cpp: the results of LBX_MEASURE_SET as serialized bitmaps.
+void WriteSets(const lbx_kernel_result &column, idx_t count, Vector &result);
+
 // results.cpp. From the low halves of the values, or from the high ones.
 void WriteValues(const lbx_kernel_result &column, idx_t count, bool is_high, Vector &result);
 // `numbered` has for each key the values whose numbers the kernels return, or null.

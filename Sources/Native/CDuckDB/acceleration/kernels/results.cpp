@@ -58,6 +58,8 @@ shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggr
 		auto own = columns + aggregate.key_count + first;
 		if (term.statistic) {
 			term.statistic->Write(context, own, groups, input, result);
+		} else if (term.role == LBX_BITMAP && aggregate.is_sent) {
+			WriteSets(*own, groups, result);
 		} else if (term.role == LBX_BITMAP) {
 			for (idx_t row = 0; row < groups; row++) {
 				FlatVector::GetData<string_t>(result)[row] = CountedSet(own->values[row].low);

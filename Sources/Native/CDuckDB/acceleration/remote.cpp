@@ -1,0 +1,143 @@
+// A per-epoch aggregate over a dataset that is spread by date. The worker with the session plans it as over any other
+// dataset, templates included, and sends its terms instead of a plan. Each holder then chooses rollups, cached partials
+// and kernels for its own epochs, and answers with partials.
+//
+// Terms keep their signatures and their order, so all holders have the columns that the plan above expects.
+#include "../stages/stages.hpp"
+#include "aggregate.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+void WriteTerm(Serializer &writer, const Term &term) {
+	writer.WriteProperty(100, "role", uint8_t(term.role));
+	writer.WriteProperty(101, "expression", term.expression);
+	writer.WriteProperty(102, "signature", term.signature);
+	writer.WriteProperty(103, "columns", term.columns);
+	writer.WriteProperty(104, "grain", term.grain);
+	writer.WriteProperty(105, "is_opaque", term.is_opaque);
+	writer.WriteProperty(106, "is_bucket", term.is_bucket);
+}
+
+Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
+	Term term{lbx_role(reader.ReadProperty<uint8_t>(100, "role"))};
+	reader.ReadProperty(101, "expression", term.expression);
+	reader.ReadProperty(102, "signature", term.signature);
+	reader.ReadProperty(103, "columns", term.columns);
+	reader.ReadProperty(104, "grain", term.grain);
+	reader.ReadProperty(105, "is_opaque", term.is_opaque);
+	reader.ReadProperty(106, "is_bucket", term.is_bucket);
+	EachColumn(*term.expression, [&](auto &column) {
+		auto index = column.binding.column_index;
+		if (index >= rows.ColumnCount() || rows.types[index] != column.return_type) {
+			throw InvalidInputException("LBX-5004: this worker's epochs have other columns than the stage reads");
+		}
+	});
+	return term;
+}
+
+void WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate) {
+	SerializationOptions options;
+	options.serialization_compatibility = SerializationCompatibility::Latest();
+	BinarySerializer binary(stream, options);
+	Serializer &writer = binary;
+	auto &range = aggregate.range;
+	binary.Begin();
+	writer.WriteProperty(100, "relation", aggregate.relation);
+	writer.WriteProperty(101, "time_term", aggregate.time_term);
+	writer.WriteProperty(102, "range", vector<int64_t>{range.is_set, range.low, range.high});
+	writer.WriteProperty(103, "has_joins", aggregate.has_joins);
+	writer.WriteProperty(104, "slice_groups", aggregate.slice_groups);
+	writer.WriteList(105, "terms", aggregate.terms.size(), [&](Serializer::List &list, idx_t i) {
+		list.WriteObject([&](Serializer &object) { WriteTerm(object, aggregate.terms[i]); });
+	});
+	binary.End();
+}
+
+Stage StageOf(ClientContext &context, const EpochAggregate &aggregate) {
+	auto dataset = aggregate.Dataset();
+	auto &spread = *dataset->sharding;
+	vector<const Expression *> conditions;
+	for (auto &term : aggregate.terms) {
+		if (term.role == LBX_FILTER) {
+			conditions.push_back(term.expression.get());
+		}
+	}
+	auto range = aggregate.time_column == spread.key ? aggregate.range : ALL_TIMES;
+	Stage stage{&DispatcherOf(context), spread.count, {spread.version}};
+	stage.keys = PeriodsOf(context, *dataset, range.low, range.high, conditions);
+	stage.is_spread = true;
+	stage.periods = spread.periods.size();
+	return stage;
+}
+
+} // namespace
+
+bool CanBeSent(ClientContext &context, const Expression &expression) {
+	return IsPortable(expression) && CanShip(context, expression);
+}
+
+vector<KernelResult> AskHolders(ClientContext &context, const EpochAggregate &aggregate) {
+	vector<KernelResult> results;
+	auto stage = StageOf(context, aggregate);
+	if (stage.keys.empty()) {
+		return results;
+	}
+	MemoryStream request(Allocator::Get(context), 4096);
+	WriteSettings(request, context, RequestKind::AGGREGATE, aggregate.settings.is_postgres);
+	WriteAggregate(request, aggregate);
+	auto types = aggregate.Types();
+	AwaitStage(context, stage, request, [&](DataChunk &chunk) {
+		auto has_width = [](Vector &column, const LogicalType &type) {
+			return column.GetType().InternalType() == type.InternalType();
+		};
+		if (!std::equal(chunk.data.begin(), chunk.data.end(), types.begin(), types.end(), has_width)) {
+			throw InvalidInputException("LBX-5005: a worker's partials have other columns than this one expects");
+		}
+		auto partial = make_shared_ptr<Partial>();
+		chunk.Flatten();
+		partial->rows.Move(chunk);
+		partial->Finish(partial->rows.size());
+		results.push_back({optional_idx(), std::move(partial)});
+	});
+	return results;
+}
+
+string DescribeHolders(ClientContext &context, const EpochAggregate &aggregate) {
+	auto stage = StageOf(context, aggregate);
+	stage.steps = {"per-epoch aggregate of " + aggregate.relation};
+	stage.reason = "partial aggregates are merged";
+	return DescribeStage(stage);
+}
+
+shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, MemoryStream &stream,
+                                         const shared_ptr<Snapshot> &rows) {
+	auto aggregate = make_shared_ptr<EpochAggregate>(rows, ExpressionSettings::Of(context));
+	bound_parameter_map_t parameters;
+	BinaryDeserializer binary(stream);
+	Deserializer &reader = binary;
+	reader.Set<ClientContext &>(context);
+	reader.Set<bound_parameter_map_t &>(parameters);
+	binary.Begin();
+	reader.ReadProperty(100, "relation", aggregate->relation);
+	reader.ReadProperty(101, "time_term", aggregate->time_term);
+	auto range = reader.ReadProperty<vector<int64_t>>(102, "range");
+	reader.ReadProperty(103, "has_joins", aggregate->has_joins);
+	reader.ReadProperty(104, "slice_groups", aggregate->slice_groups);
+	reader.ReadList(105, "terms", [&](Deserializer::List &list, idx_t) {
+		list.ReadObject([&](Deserializer &object) { aggregate->terms.push_back(ReadTerm(object, *rows)); });
+	});
+	binary.End();
+	aggregate->range = {range[0] != 0, range[1], range[2]};
+	if (aggregate->time_term >= 0) {
+		aggregate->time_column = ColumnOf(*aggregate->terms[aggregate->time_term].expression)->binding.column_index;
+	}
+	aggregate->is_sent = true;
+	aggregate->Finish();
+	aggregate->kernel = KernelPlan::Of(context, *aggregate);
+	return aggregate;
+}
+
+} // namespace lbx
