@@ -39,6 +39,30 @@ import Testing
         #expect(client.send([query(sql)]).repeats(hasHome: true) == repeats)
     }
 
+    @Test func onlyALoneQueryMayGoToAReplica() {
+        var client = Client()
+        let (unnamed, named) = (extended("", "TABLE d"), extended("s", "TABLE d"))
+        let alone = [[query("TABLE d")], unnamed, [unnamed[0], unnamed[3]]]
+        let bound = [[query("TABLE d; TABLE d")], named, unnamed.dropLast() + [message("H")], unnamed.dropLast() + unnamed]
+        #expect(alone.allSatisfy { client.send($0).loneQuery?.mayReadDatasets == true })
+        #expect(bound.allSatisfy { client.send($0).loneQuery == nil })
+        let prepared = client.send(Array(named.dropFirst()))
+        #expect(prepared.loneQuery?.mayReadDatasets == true && prepared.needs == ["s"])
+    }
+
+    @Test func aReplicaDropsWhatTheClientHasRemoved() {
+        var client = Client()
+        client.send(extended("s", "TABLE d"))
+        var replica = client.applied
+        client.send([message("C", "Ss\0"), message("S")])
+        client.send(extended("s", "TABLE other"))
+        let removed = client.journal.removals(for: &replica)
+        #expect(removed == [query("DEALLOCATE \"s\"")] && !client.journal.isPrepared("s", in: replica))
+        client.send([query("DISCARD ALL")])
+        let (first, second) = (client.journal.removals(for: &replica), client.journal.removals(for: &replica))
+        #expect(first == [query("DISCARD ALL")] && second.isEmpty)
+    }
+
     @Test func noWriteIsReplayed() {
         var client = Client()
         let insert = extended("s", "INSERT INTO t VALUES (1)")

@@ -50,7 +50,7 @@ final class TenantService: TenantKeeper {
         self.first = first
         self.processes = processes
         self.homes = homes
-        servers = TenantServers(home: home.sql, tenant: first)
+        servers = TenantServers(home: home.sql, tenant: first, isOnWorker: homes != nil)
         self.datasets = datasets
         self.principals = principals
         self.rules = rules

@@ -33,11 +33,13 @@ public final class TenantServers: DoorService {
     private let finder = Lock<Callback<Finder>?>(nil)
     private let verifier = Lock<(any TokenVerifier)?>(nil)
     private let homePlace: TenantPlace
+    private let isOnWorker: Bool
     private let pool = BlockingPool(name: "open-tenant", threads: 4)
 
     /// `home` serves the first database of the process's first tenant: "default", whose users may see everything, or the only one.
-    public init(home: SQLServer, tenant: String = TenantRecord.defaultName) {
+    public init(home: SQLServer, tenant: String = TenantRecord.defaultName, isOnWorker: Bool = false) {
         self.home = home
+        self.isOnWorker = isOnWorker
         homePlace = TenantPlace(tenant)
     }
 
@@ -59,7 +61,7 @@ public final class TenantServers: DoorService {
     private func place(_ user: String, _ database: String) -> TenantPlace? {
         guard let user = home.principals.user(user) else { return nil }
         let isOwn = home.principals.tenant(user.tenant)?.database(database) != nil
-        let isReplica = !isOwn && clientsAreGateways && database == ReplicaProtocol.database
+        let isReplica = !isOwn && isOnWorker && database == ReplicaProtocol.database
         return TenantPlace(user.tenant, database: isOwn ? database : nil, isReplica: isReplica)
     }
 

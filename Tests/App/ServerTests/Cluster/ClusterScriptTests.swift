@@ -2,7 +2,9 @@
 import Testing
 
 @Suite(.serialized) struct ClusterScriptTests {
-    @Test(arguments: ["tenant_quotas", "cluster_tenants", "cluster_failures", "cluster_databases"])
+    @Test(arguments: [
+        "tenant_quotas", "cluster_tenants", "cluster_failures", "cluster_databases", "cluster_replicas",
+    ])
     func allChecksHold(script: String) throws {
         let folder = TemporaryFolder("cluster")
         let arguments = ["-B", "\(ClientTests.folder)/cluster/\(script).py", BuiltExecutable.leibrix, folder.path]

@@ -1,0 +1,135 @@
+"""A rolling upgrade under load. usage: cluster_upgrade.py PROGRAM FOLDER EARLIER_PROGRAM"""
+
+import itertools
+import json
+import sys
+import threading
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+from check import checked, done, equal
+from own_cluster import Cluster, add_file, failure, get, one, until
+
+program, folder, earlier = sys.argv[1:4]
+stop, faults, written, newest = threading.Event(), [], [], {}
+
+
+class Client:
+    """Runs `step` again and again. Like a load balancer's client, it leaves a gateway before that stops."""
+
+    def __init__(self, user, gateway, step):
+        self.user, self.step, self.steps, self.lock = user, step, 0, threading.Lock()
+        self.connection = None
+        self.use(gateway)
+
+    def use(self, gateway):
+        with self.lock:
+            if self.connection:
+                self.connection.close()
+            self.gateway, self.connection = gateway, cluster.connect(self.user, gateway=gateway)
+
+    def run(self):
+        while not stop.wait(0.2):
+            with self.lock:
+                try:
+                    self.step(self)
+                except Exception as error:
+                    faults.append(f"{stage}, {self.user}: {type(error).__name__}: {error}")
+                self.steps += 1
+
+
+def reading(relation, by_http=False):
+    """Each file has the numbers 0 to 99. An answer must have whole files, and no fewer than any before it."""
+
+    def step(client):
+        answers = newest.setdefault((client.user, relation), {0})
+        before, sql = max(answers), f"SELECT count(*), sum(n)::bigint FROM {relation}"
+        if by_http:
+            status, text = get(cluster.gateways[client.gateway].ports["http"], "/query", f"{client.user}:p", {"sql": sql})
+            assert status == 200, text
+            count, total = json.loads(text)["rows"][0]
+        else:
+            count, total = client.connection.execute(sql).fetchone()
+        assert total * 2 == count * 99 and count >= before, f"{relation}: {count} rows, sum {total}, after {before}"
+        answers.add(count)
+
+    return step
+
+
+def write(client):
+    client.connection.execute("INSERT INTO ledger VALUES (%s)", [row := uuid.uuid4().hex])
+    written.append(row)
+
+
+def append():
+    add_file(f"{cluster.lake}/t", "SELECT i AS n FROM range(100) r(i)")
+
+
+def upgrade(node):
+    """Replaces one process, and waits until the cluster is whole and every client has gone on."""
+    global stage
+    stage = node.name
+    append()
+    node.stop()
+    node.command[0] = program
+    node.start()
+    until(lambda: get(node.ports["http"], "/ready")[0] == 200 and len(cluster.status()["workers"]) == 3)
+    cluster.home("homed")
+    steps = [client.steps for client in clients]
+    until(lambda: all(client.steps > before + 4 for client, before in zip(clients, steps, strict=True)))
+
+
+def replica_statements():
+    lines = itertools.chain(*(get(node.ports["http"], "/metrics")[1].splitlines() for node in cluster.gateways))
+    return sum(int(line.split()[1]) for line in lines if line.startswith("leibrix_gateway_replica_statements_total"))
+
+
+with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
+    stage = "before"
+    append()
+    plain, homed = cluster.tenant("plain"), cluster.tenant("homed")
+    homed.execute("CREATE TABLE ledger (id text)")
+    for session in plain, homed:
+        session.execute("CREATE DATASET t FROM lake.t WITH (refresh = '3s', replicas = 3, fallback = false)")
+        session.execute("CREATE VIEW v AS TABLE t")
+    homed.execute("CREATE DATASET parts FROM lake.t WITH (refresh = '3s', shard_by = 'n', shards = 2, fallback = false)")
+    for session, name in (plain, "t"), (homed, "t"), (homed, "parts"):
+        until(lambda session=session, name=name: not failure(session.execute, f"REFRESH DATASET {name}"))
+    until(lambda: one(cluster.connect(), "SELECT bool_and(serving) FROM leibrix.assignments"))
+    cluster.home("homed")
+    work = [("plain", reading("v")), ("plain", reading("t", by_http=True)), ("homed", write)]
+    work += [("homed", reading(relation)) for relation in ("t", "v", "parts")]
+    clients = [Client(user, number % 2, step) for number, (user, step) in enumerate(work)]
+
+    @checked
+    def _():
+        """masters, gateways and workers are upgraded one by one, and no query or write fails"""
+        with ThreadPoolExecutor(len(clients)) as pool:
+            try:
+                for client in clients:
+                    pool.submit(client.run)
+                for master in cluster.masters:
+                    upgrade(master)
+                for number, gateway in enumerate(cluster.gateways):
+                    for client in clients:
+                        client.use(1 - number)
+                    upgrade(gateway)
+                for worker in cluster.workers:
+                    upgrade(worker)
+            finally:
+                stop.set()
+        states = min(len(answers) - 1 for answers in newest.values())
+        print(f"     {sum(c.steps for c in clients)} statements over {states} snapshots, {len(faults)} faults")
+        equal(sorted(set(faults))[:10], [])
+        assert states > 1
+
+    @checked
+    def _():
+        """every acknowledged row is there once, and the home's queries now reach replicas"""
+        session = cluster.connect("homed")
+        equal(sorted(row for (row,) in session.execute("TABLE ledger")), sorted(written))
+        before = replica_statements()
+        until(lambda: one(session, "SELECT count(*) FROM v") and replica_statements() > before)
+
+
+done()
