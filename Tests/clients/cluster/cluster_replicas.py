@@ -77,8 +77,8 @@ with cluster:
     add_file(f"{cluster.lake}/big", f"SELECT {columns} FROM range(200000) r(i)")
     for name in "t", "big":
         a.execute(f"CREATE DATASET {name} FROM lake.{name} WITH (replicas = 3, fallback = false, dialect = 'postgres')")
-    a.execute("CREATE VIEW early AS TABLE t")
     settle()
+    a.execute("CREATE VIEW early AS TABLE t")
     ana = cluster.user("ana", "TENANT a")
 
     @checked

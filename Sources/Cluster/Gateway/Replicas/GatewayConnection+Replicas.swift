@@ -97,6 +97,7 @@ extension GatewayConnection {
             output.truncate(to: output.count - 6)
         } catch {
             if isGone { throw error }
+            if ReplicaRefusal(rawValue: error.sqlState) == nil { directory.replicas.report(error, of: replica.name) }
             replicas.connections.removeAll { $0.purpose == purpose }
             avoid(replica.name)
             if error.code == .io { directory.shun(replica.name) }

@@ -29,6 +29,7 @@ final class ReplicaRouter: Sendable {
 
     private struct State {
         var balancer = LoadBalancer()
+        var quietUntilNanos: UInt64 = 0
         var refusedUntilNanos: [Refused: UInt64] = [:]
     }
 
@@ -68,6 +69,17 @@ final class ReplicaRouter: Sendable {
     func finish(_ ticket: Ticket) {
         let nanos = ticket.startedNanos.map { Clock.system.monotonicNanos() &- $0 }
         state.withLock { $0.balancer.finished(at: ticket.worker, nanos: nanos) }
+    }
+
+    /// Logs why a session at a replica failed, which its client does not notice. Once in a while, for all clients.
+    func report(_ error: LeibrixError, of worker: String) {
+        let now = Clock.system.monotonicNanos()
+        let isDue = state.withLock { state in
+            guard state.quietUntilNanos <= now else { return false }
+            state.quietUntilNanos = now + GatewayLimits.refusalNanos
+            return true
+        }
+        if isDue { Log.warning("gateway.replica", .text("worker", worker), .text("reason", error.message)) }
     }
 
     /// In place of `finish`.
