@@ -105,11 +105,12 @@ public final class Link: @unchecked Sendable {
         }
     }
 
-    package func send(_ bytes: [UInt8]) async throws(LeibrixError) {
+    package func send(_ bytes: [UInt8], endingWith last: UInt8? = nil) async throws(LeibrixError) {
         isSending = true
         defer { isSending = false }
-        output.append(integer: UInt32(bytes.count))
+        output.append(integer: UInt32(bytes.count + (last == nil ? 0 : 1)))
         output.append(bytes: bytes)
+        if let last { output.append(bytes: [last]) }
         try await socket.flush(output)
     }
 

@@ -25,7 +25,7 @@ struct SpreadService: Sendable {
                         throw LeibrixError(.protocolViolation, "a link serves the datasets of one tenant")
                     }
                     try await answer(request, slot) { (bytes, kind) async throws(LeibrixError) in
-                        try await link.send(bytes + [kind.rawValue])
+                        try await link.send(bytes, endingWith: kind.rawValue)
                     }
                 } catch {
                     try await link.send(Array(error.asMessage.text().utf8) + [SpreadFrame.failure.rawValue])

@@ -32,6 +32,9 @@ Term Term::Copy() const {
 }
 
 LogicalType Term::Type() const {
+	if (gives_values) {
+		return LogicalType::BLOB;
+	}
 	switch (role) {
 	case LBX_COUNT:
 	case LBX_DISTINCT:

@@ -31,6 +31,9 @@ struct Term {
 	std::optional<Statistic> statistic;
 	// A statistic's second input: y, where `expression` is x.
 	Bound second;
+	// A distinct count or a quantile at a holder of a spread dataset: its result is the values
+	// (kernels/value_lists.cpp).
+	bool gives_values = false;
 
 	// Without what was noted of its inputs.
 	Term Copy() const;
@@ -168,12 +171,17 @@ vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared
 // remote.cpp: an aggregate over a spread dataset, whose holders compute its partials.
 // Whether the expression, as a term, means the same there.
 bool CanBeSent(ClientContext &context, const Expression &expression);
-// Blocks until all have answered.
+// Blocks until all have answered. A result's `step` is the number of the answer that it is part of.
 vector<KernelResult> AskHolders(ClientContext &context, const EpochAggregate &aggregate);
 string DescribeHolders(ClientContext &context, const EpochAggregate &aggregate);
 // At a holder, over its rows.
 shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, duckdb::MemoryStream &stream,
                                          const shared_ptr<Snapshot> &rows);
+
+// holder_results.cpp. Replaces the values of distinct counts and quantiles by each group's result over all holders.
+void FinishValueLists(ClientContext &context, const EpochAggregate &aggregate, vector<KernelResult> &answers);
+// Whether the groups that each holder has sent, at least `sent` of its best, are sure to have the complete top.
+bool HasWholeTop(const EpochAggregate &aggregate, const vector<KernelResult> &answers, idx_t sent);
 
 // merge.cpp
 struct MergeOptions {

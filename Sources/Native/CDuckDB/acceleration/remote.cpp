@@ -2,6 +2,10 @@
 // dataset, templates included, and sends its terms instead of a plan. Each holder then chooses rollups, cached partials
 // and kernels for its own epochs, and answers with partials.
 //
+// A distinct count or a quantile cannot be merged from numbers. Holders send each group's values for it, and it is
+// finished here, so the plan above gets what the kernels give on one server. For a top-N by a count they send their
+// best groups first, and all groups only if those prove nothing.
+//
 // Terms keep their signatures and their order, so all holders have the columns that the plan above expects.
 #include "../stages/stages.hpp"
 #include "aggregate.hpp"
@@ -11,6 +15,9 @@ using namespace duckdb;
 
 namespace {
 
+// Of a top-N, each holder first sends so many groups more than four times the limit.
+constexpr idx_t SPARE_TOP_GROUPS = 256;
+
 void WriteTerm(Serializer &writer, const Term &term) {
 	writer.WriteProperty(100, "role", uint8_t(term.role));
 	writer.WriteProperty(101, "expression", term.expression);
@@ -19,6 +26,7 @@ void WriteTerm(Serializer &writer, const Term &term) {
 	writer.WriteProperty(104, "grain", term.grain);
 	writer.WriteProperty(105, "is_opaque", term.is_opaque);
 	writer.WriteProperty(106, "is_bucket", term.is_bucket);
+	writer.WriteProperty(107, "quantile", term.statistic ? term.statistic->function : "");
 }
 
 Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
@@ -29,6 +37,10 @@ Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
 	reader.ReadProperty(104, "grain", term.grain);
 	reader.ReadProperty(105, "is_opaque", term.is_opaque);
 	reader.ReadProperty(106, "is_bucket", term.is_bucket);
+	if (auto function = reader.ReadProperty<string>(107, "quantile"); !function.empty()) {
+		term.statistic = Statistic{Statistic::QUANTILE, function};
+	}
+	term.gives_values = term.role == LBX_DISTINCT || term.role == LBX_STATISTIC;
 	EachColumn(*term.expression, [&](auto &column) {
 		auto index = column.binding.column_index;
 		if (index >= rows.ColumnCount() || rows.types[index] != column.return_type) {
@@ -38,7 +50,7 @@ Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
 	return term;
 }
 
-void WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate) {
+void WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate, uint32_t top_groups) {
 	SerializationOptions options;
 	options.serialization_compatibility = SerializationCompatibility::Latest();
 	BinarySerializer binary(stream, options);
@@ -53,6 +65,9 @@ void WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate) {
 	writer.WriteList(105, "terms", aggregate.terms.size(), [&](Serializer::List &list, idx_t i) {
 		list.WriteObject([&](Serializer &object) { WriteTerm(object, aggregate.terms[i]); });
 	});
+	writer.WriteProperty(106, "has_exact_keys", aggregate.has_exact_keys);
+	writer.WriteProperty(107, "top_groups", top_groups);
+	writer.WriteProperty(108, "top_measure", aggregate.top.measure);
 	binary.End();
 }
 
@@ -73,6 +88,32 @@ Stage StageOf(ClientContext &context, const EpochAggregate &aggregate) {
 	return stage;
 }
 
+// With `top_groups` 0 for all groups.
+vector<KernelResult> AskOnce(ClientContext &context, const EpochAggregate &aggregate, const Stage &stage,
+                             uint32_t top_groups) {
+	MemoryStream request(Allocator::Get(context), 4096);
+	WriteSettings(request, context, RequestKind::AGGREGATE, aggregate.settings.is_postgres);
+	WriteAggregate(request, aggregate, top_groups);
+	auto is_as_planned = [&](Vector &column, idx_t output) {
+		auto &term = aggregate.terms[output];
+		bool is_list = term.role == LBX_DISTINCT || term.role == LBX_STATISTIC;
+		return column.GetType().InternalType() == (is_list ? PhysicalType::VARCHAR : term.Type().InternalType());
+	};
+	vector<KernelResult> results;
+	AwaitStage(context, stage, request, [&](idx_t answer, DataChunk &chunk) {
+		auto &outputs = aggregate.outputs;
+		if (!std::equal(chunk.data.begin(), chunk.data.end(), outputs.begin(), outputs.end(), is_as_planned)) {
+			throw InvalidInputException("LBX-5005: a worker's partials have other columns than this one expects");
+		}
+		auto partial = make_shared_ptr<Partial>();
+		chunk.Flatten();
+		partial->rows.Move(chunk);
+		partial->Finish(partial->rows.size());
+		results.push_back({answer, std::move(partial)});
+	});
+	return results;
+}
+
 } // namespace
 
 bool CanBeSent(ClientContext &context, const Expression &expression) {
@@ -80,29 +121,21 @@ bool CanBeSent(ClientContext &context, const Expression &expression) {
 }
 
 vector<KernelResult> AskHolders(ClientContext &context, const EpochAggregate &aggregate) {
-	vector<KernelResult> results;
 	auto stage = StageOf(context, aggregate);
 	if (stage.keys.empty()) {
-		return results;
+		return {};
 	}
-	MemoryStream request(Allocator::Get(context), 4096);
-	WriteSettings(request, context, RequestKind::AGGREGATE, aggregate.settings.is_postgres);
-	WriteAggregate(request, aggregate);
-	auto types = aggregate.Types();
-	AwaitStage(context, stage, request, [&](DataChunk &chunk) {
-		auto has_width = [](Vector &column, const LogicalType &type) {
-			return column.GetType().InternalType() == type.InternalType();
-		};
-		if (!std::equal(chunk.data.begin(), chunk.data.end(), types.begin(), types.end(), has_width)) {
-			throw InvalidInputException("LBX-5005: a worker's partials have other columns than this one expects");
+	if (aggregate.top.count > 0) {
+		auto groups = 4 * aggregate.top.count + SPARE_TOP_GROUPS;
+		if (auto best = AskOnce(context, aggregate, stage, groups); HasWholeTop(aggregate, best, groups)) {
+			return best;
 		}
-		auto partial = make_shared_ptr<Partial>();
-		chunk.Flatten();
-		partial->rows.Move(chunk);
-		partial->Finish(partial->rows.size());
-		results.push_back({optional_idx(), std::move(partial)});
-	});
-	return results;
+	}
+	auto answers = AskOnce(context, aggregate, stage, 0);
+	if (aggregate.NeedsKernel()) {
+		FinishValueLists(context, aggregate, answers);
+	}
+	return answers;
 }
 
 string DescribeHolders(ClientContext &context, const EpochAggregate &aggregate) {
@@ -129,6 +162,9 @@ shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, MemoryStream &s
 	reader.ReadList(105, "terms", [&](Deserializer::List &list, idx_t) {
 		list.ReadObject([&](Deserializer &object) { aggregate->terms.push_back(ReadTerm(object, *rows)); });
 	});
+	reader.ReadProperty(106, "has_exact_keys", aggregate->has_exact_keys);
+	reader.ReadProperty(107, "top_groups", aggregate->top.count);
+	reader.ReadProperty(108, "top_measure", aggregate->top.measure);
 	binary.End();
 	aggregate->range = {range[0] != 0, range[1], range[2]};
 	if (aggregate->time_term >= 0) {
@@ -137,6 +173,9 @@ shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, MemoryStream &s
 	aggregate->is_sent = true;
 	aggregate->Finish();
 	aggregate->kernel = KernelPlan::Of(context, *aggregate);
+	if (aggregate->NeedsKernel() && !aggregate->kernel) {
+		throw InvalidInputException("LBX-5005: the scan kernels of a worker cannot compute the statement");
+	}
 	return aggregate;
 }
 

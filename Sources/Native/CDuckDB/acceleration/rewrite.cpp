@@ -112,7 +112,7 @@ public:
 		}
 		splitter.AddFilters(std::move(filters.expressions), copies.expressions);
 		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
-		is_split_exactly = options.may_split_exactly && !IsRemote() && IsPlainAggregate() &&
+		is_split_exactly = options.may_split_exactly && IsPlainAggregate() &&
 		                   std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set);
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly &&
 		    dimension_keys <= GROUPED_KEYS_MAX) {
@@ -129,7 +129,11 @@ public:
 		if (ComputesCorrelatedColumn()) {
 			return "a correlated subquery reads an expression";
 		}
-		auto stays = [&](const Term &term) { return term.role != LBX_FILTER && !CanBeSent(context, *term.expression); };
+		// Variance and regression have states, which a stage of DuckDB's own operators sends.
+		auto stays = [&](const Term &term) {
+			return (term.statistic && term.statistic->kind != Statistic::QUANTILE) ||
+			       (term.role != LBX_FILTER && !CanBeSent(context, *term.expression));
+		};
 		if (IsRemote() && std::any_of(aggregate->terms.begin(), aggregate->terms.end(), stays)) {
 			return NOT_AT_HOLDERS;
 		}
@@ -145,7 +149,7 @@ public:
 		if (reason.empty()) {
 			aggregate->slice_groups = MinValue<double>(groups, dataset->RowCount());
 			aggregate->estimated_rows = EstimateRows(groups);
-			if (IsRemote()) {
+			if (IsRemote() && !aggregate->NeedsKernel()) {
 				// It served for the estimates. Each holder plans its own.
 				aggregate->kernel = nullptr;
 			}
@@ -227,7 +231,10 @@ private:
 		}
 		aggregate->kernel = KernelPlan::Of(context, *aggregate);
 		kernel_groups = aggregate->kernel ? splitter.AllGroups() : 0;
-		if (aggregate->has_exact_keys && ranked.IsValid() && !IsRemote()) {
+		// A holder's best groups bound its others only where nothing is negative or NULL.
+		bool is_bounded = ranked.IsValid() && aggregate->terms[ranked.GetIndex()].role == LBX_COUNT &&
+		                  !limit.is_ascending && !aggregate->HasSets();
+		if (aggregate->has_exact_keys && ranked.IsValid() && (!IsRemote() || is_bounded)) {
 			auto &outputs = aggregate->outputs;
 			auto output = std::find(outputs.begin(), outputs.end(), ranked.GetIndex()) - outputs.begin();
 			aggregate->top = {uint32_t(limit.count), uint32_t(output - aggregate->key_count), limit.is_ascending};

@@ -215,7 +215,8 @@ public:
 
 private:
 	void Add(shared_ptr<Partial> partial) {
-		if (!merged && first && first->rows.size() + partial->rows.size() <= STANDARD_VECTOR_SIZE) {
+		bool may_merge = first && !state.aggregate->NeedsKernel();
+		if (may_merge && first->rows.size() + partial->rows.size() <= STANDARD_VECTOR_SIZE) {
 			merged = make_uniq<Totals>(*state.aggregate, true);
 			merged->Merge(*std::exchange(first, nullptr));
 		}

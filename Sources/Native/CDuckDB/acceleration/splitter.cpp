@@ -392,10 +392,12 @@ double TermSplitter::EstimateValues(const Term &key) const {
 	if (auto lookup = LookupOf(*key.expression)) {
 		return lookup->Load(context)->value_count + 1;
 	}
-	if (key.is_bucket && dataset->IsSpread() && aggregate.time_column == dataset->sharding->key &&
-	    EpochCount(*dataset) > 0) {
+	if (dataset->IsSpread() && aggregate.time_column == dataset->sharding->key && EpochCount(*dataset) > 0) {
 		auto &usual = dataset->sharding->periods[EpochCount(*dataset) / 2].second;
-		return (double(usual.max) - double(usual.min)) / key.grain;
+		auto function = TimeFunction::Of(context, *key.expression, dataset->sharding->key, aggregate.settings.IsUTC());
+		if (auto grain = key.is_bucket ? key.grain : function ? function->grain : 0) {
+			return (double(usual.max) - double(usual.min)) / grain + !key.is_bucket;
+		}
 	}
 	if (dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
 		return SAMPLE_ROWS;

@@ -226,7 +226,7 @@ Plan MakeGather(LogicalOperator &fragment, Stage stage) {
 }
 
 void AwaitStage(ClientContext &context, const Stage &stage, MemoryStream &request,
-                const std::function<void(DataChunk &)> &receive) {
+                const std::function<void(idx_t answer, DataChunk &)> &receive) {
 	GatherState state;
 	auto answers = state.answers = make_shared_ptr<Answers>(stage, BufferAllocator::Get(context));
 	Send(stage, request, answers);
@@ -242,7 +242,7 @@ void AwaitStage(ClientContext &context, const Stage &stage, MemoryStream &reques
 		answers->error.Throw();
 	}
 	while (state.Next(context)) {
-		receive(state.chunk);
+		receive(state.shard, state.chunk);
 	}
 }
 

@@ -66,7 +66,7 @@ private:
 Plan MakeGather(duckdb::LogicalOperator &fragment, Stage stage);
 // Dispatches a stage outside a pipeline, and blocks until it is answered. `receive` may keep a chunk's vectors.
 void AwaitStage(ClientContext &context, const Stage &stage, duckdb::MemoryStream &request,
-                const std::function<void(DataChunk &)> &receive);
+                const std::function<void(idx_t answer, DataChunk &)> &receive);
 // For EXPLAIN.
 string DescribeStage(const Stage &stage);
 // split.cpp. Throws in an instance without stages.

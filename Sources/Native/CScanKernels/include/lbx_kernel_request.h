@@ -104,7 +104,10 @@ typedef enum lbx_measure_kind {
 	LBX_MEASURE_QUANTILE,
 	LBX_MEASURE_SQUARES, // their sum, of integers
 	LBX_MEASURE_MOMENTS,
-	LBX_MEASURE_SET // the distinct values of an integer column themselves, by their low 32 bits
+	// These give the values themselves, for results that other workers' rows add to.
+	LBX_MEASURE_SET,    // distinct integers, by their low 32 bits
+	LBX_MEASURE_VALUES, // distinct values of any kind
+	LBX_MEASURE_COUNTS  // how often each integer, or each double's sort key, occurs
 } lbx_measure_kind;
 
 typedef struct lbx_kernel_quantile {
@@ -128,8 +131,12 @@ typedef struct lbx_kernel_moments {
 } lbx_kernel_moments;
 
 // A quantile's value is its two neighbours, 64 bits each, and its extra is the share of the second. Moments are extras
-// alone. A set's value is an address and a count: of words whose first bit stands for its extra, or, if that is
-// negative, of 32-bit values in any order and with duplicates.
+// alone. The last three kinds have an address and a count as their value:
+//
+//   SET      of words whose first bit stands for its extra; if that is negative, of 32-bit values with duplicates
+//   VALUES   of lbx_kernel_value
+//   COUNTS   of 32-bit counts, the first of the value whose bits are its second extra; if its first extra is negative,
+//            of 64-bit values with duplicates
 typedef struct lbx_kernel_result {
 	const lbx_kernel_value *values;
 	const bool *nulls;

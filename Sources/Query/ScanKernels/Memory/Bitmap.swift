@@ -20,6 +20,9 @@ extension Buffer<UInt64> {
     @inline(__always)
     func set(_ bit: Int) { self[bit >> 6] |= 1 &<< UInt64(truncatingIfNeeded: bit) }
 
+    @inline(__always)
+    func clear(_ bit: Int) { self[bit >> 6] &= ~(1 &<< UInt64(truncatingIfNeeded: bit)) }
+
     /// Sets the first `bits`, and clears the rest of the last word.
     func setAll(bits: Int) {
         fill(.max)

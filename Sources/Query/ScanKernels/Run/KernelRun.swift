@@ -27,7 +27,7 @@ final class KernelRun {
         let pieces = request.scans.map { Piece($0, rows: $0.inRange) }
         let inputs =
             request.keys.filter { $0.steps == nil && $0.lookup == nil }.map(\.input)
-            + request.measures.filter { $0.kind == .distinct }.map(\.input)
+            + request.measures.filter { $0.kind == .distinct || $0.kind == .values }.map(\.input)
         for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, pieces.filter { $0.rows.count > 0 }) }
         let steps = (request.scans.last?.step ?? -1) + 1
         if request.wantsSteps,

@@ -76,7 +76,7 @@ struct Part {
             measure.write(groups, to: columns[columns.count - 1])
         }
         try team.host.emit(step: step, columns, count: groups.count)
-        extendLifetime((grouping, arena))
+        extendLifetime((grouping, measures, arena))
     }
 
     private func occupied(_ counts: Buffer<UInt32>) throws(KernelError) -> Buffer<UInt32> {
@@ -105,6 +105,8 @@ struct Part {
         case (.set, _):
             if let dense = try DenseSets(input, groups: groups, self) { return dense }
             return try ListedSets(input, groups: groups, self)
+        case (.values, _): return try DistinctValues(input, groups: groups, self)
+        case (.counts, _): return try ValueCounts(input, groups: groups, self)
         case (.distinct, _):
             let numbering = try Numbering(input, self)
             return DistinctBitmaps.suits(numbering, groups: groups, rows: rowCount)

@@ -44,7 +44,7 @@ struct Lookup {
 }
 
 struct Measure {
-    enum Kind: UInt32 { case count, sum, min, max, distinct, quantile, squares, moments, set }
+    enum Kind: UInt32 { case count, sum, min, max, distinct, quantile, squares, moments, set, values, counts }
 
     let kind: Kind
     let input: Input

@@ -10,7 +10,7 @@ struct TimeWindows {
     /// nil where windows do not apply or do not pay.
     init?(_ request: Request, _ all: [Piece], workers: Int) {
         let pieces = all.filter { $0.rows.count > 0 }
-        guard request.measures.contains(where: { $0.kind == .distinct || $0.kind == .quantile }),
+        guard request.measures.contains(where: { [.distinct, .quantile, .set, .values, .counts].contains($0.kind) }),
             pieces.rowCount >= KernelLimits.rowsPerWorker, let key = request.keys.first(where: { $0.steps != nil }),
             let steps = key.steps, let column = key.input.column, column == request.timeColumn,
             !pieces.contains(where: { $0.scan.chunks[column].hasNulls }),

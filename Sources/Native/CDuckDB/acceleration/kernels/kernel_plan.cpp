@@ -202,8 +202,8 @@ private:
 		auto read = [&](const Bound &value, ToDouble to_double) { return Input(*value, term.role, type, to_double); };
 		switch (term.statistic->kind) {
 		case Statistic::QUANTILE:
-			plan.measures.push_back(
-				{LBX_MEASURE_QUANTILE, read(term.expression, ToDouble::NUMBERS), term.statistic->quantile});
+			plan.measures.push_back({term.gives_values ? LBX_MEASURE_COUNTS : LBX_MEASURE_QUANTILE,
+			                         read(term.expression, ToDouble::NUMBERS), term.statistic->quantile});
 			return;
 		case Statistic::EXACT_SPREAD:
 			for (auto kind : {LBX_MEASURE_COUNT, LBX_MEASURE_SUM, LBX_MEASURE_SQUARES}) {
@@ -241,9 +241,9 @@ private:
 		auto input = Input(*term.expression, term.role, type);
 		if (term.role == LBX_BITMAP && aggregate.is_sent) {
 			plan.measures.push_back({LBX_MEASURE_SET, input});
-			return IsDense(input);
+			return IsDense(input) || aggregate.NeedsKernel();
 		}
-		plan.measures.push_back({kinds.at(term.role), input});
+		plan.measures.push_back({term.gives_values ? LBX_MEASURE_VALUES : kinds.at(term.role), input});
 		bool is_narrow = input.value_kind == LBX_VALUE_INTEGER || input.value_kind == LBX_VALUE_REAL;
 		switch (term.role) {
 		case LBX_COUNT:

@@ -138,6 +138,19 @@ void WriteQuantiles(ClientContext &context, const lbx_kernel_result &column, idx
 // sets.cpp: the results of LBX_MEASURE_SET as serialized bitmaps.
 void WriteSets(const lbx_kernel_result &column, idx_t count, Vector &result);
 
+// value_lists.cpp: the results of LBX_MEASURE_VALUES and LBX_MEASURE_COUNTS as blobs, and what several of them say
+// together. `input` is the type of what the kernels read.
+void WriteDistinctValues(const lbx_kernel_result &column, idx_t count, const LogicalType &input, Vector &result);
+idx_t CountDistinctValues(ClientContext &context, const vector<string_t> &lists, const LogicalType &input);
+void WriteValueCounts(const lbx_kernel_result &column, idx_t count, Vector &result);
+// As lbx_kernel_result has a quantile.
+struct QuantileNeighbours {
+	lbx_kernel_value values;
+	double weight;
+};
+std::optional<QuantileNeighbours> FindQuantile(const vector<string_t> &lists, const lbx_kernel_quantile &quantile,
+                                               const LogicalType &input);
+
 // results.cpp. From the low halves of the values, or from the high ones.
 void WriteValues(const lbx_kernel_result &column, idx_t count, bool is_high, Vector &result);
 // `numbered` has for each key the values whose numbers the kernels return, or null.

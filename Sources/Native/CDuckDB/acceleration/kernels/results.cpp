@@ -56,7 +56,9 @@ shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggr
 		}
 		auto &[first, input] = aggregate.kernel->measure_inputs[i - aggregate.key_count];
 		auto own = columns + aggregate.key_count + first;
-		if (term.statistic) {
+		if (term.gives_values) {
+			term.statistic ? WriteValueCounts(*own, groups, result) : WriteDistinctValues(*own, groups, input, result);
+		} else if (term.statistic) {
 			term.statistic->Write(context, own, groups, input, result);
 		} else if (term.role == LBX_BITMAP && aggregate.is_sent) {
 			WriteSets(*own, groups, result);
