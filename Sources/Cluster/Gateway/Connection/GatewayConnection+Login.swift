@@ -11,7 +11,6 @@ extension GatewayConnection {
     /// False when the connection was for something else, or the client left.
     func login() async throws(LeibrixError) -> Bool {
         let deadline = socket.loop.nowNanos &+ DoorLimits.authenticationNanos
-        socket.markIdle()
         guard let (minor, parameters) = try await startupPacket(deadline) else { return false }
         let named = Dictionary(parameters.map { ($0.name, $0.value) }) { $1 }
         guard let name = named["user"], !name.isEmpty else { throw LeibrixError(.undefinedUser, "no PostgreSQL user name specified in startup packet") }

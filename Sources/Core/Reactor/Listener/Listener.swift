@@ -4,6 +4,7 @@ public import Base
 internal import CLinux
 internal import Glibc
 internal import Platform
+internal import Synchronization
 
 @safe
 public final class Listener: EventHandler, @unchecked Sendable {
@@ -72,9 +73,13 @@ public final class Listener: EventHandler, @unchecked Sendable {
     private func hand(_ accepted: Int32, _ peer: Peer) {
         let loop = group.leastLoaded
         loop.connectionOpened()
+        // Taken here, so that the order of eviction is that of arrival, whichever loop is behind.
+        let acceptedNanos = loop.nowNanos
         loop.execute { [onAccept] in
             do throws(LeibrixError) {
-                onAccept(try Socket(descriptor: accepted, peer: peer, loop: loop))
+                let socket = try Socket(descriptor: accepted, peer: peer, loop: loop)
+                socket.idleSinceNanos.store(acceptedNanos, ordering: .relaxed)
+                onAccept(socket)
             } catch {
                 Log.warning("connection.refused", .text("peer", peer.description), .text("reason", error.message))
             }

@@ -6,10 +6,10 @@ extension Socket {
     private static let busy: UInt64 = 0
     private static let evicted = UInt64.max
 
-    /// From now on the connection may be closed to make room for another.
+    /// From now on the connection may be closed to make room for another. One that a listener accepts begins so.
     public func markIdle() { idleSinceNanos.store(loop.nowNanos, ordering: .relaxed) }
 
-    /// The connection is never closed to make room. So it is at first.
+    /// The connection is never closed to make room.
     public func markBusy() { idleSinceNanos.store(Self.busy, ordering: .relaxed) }
 
     /// Closes the one that has been idle longest, on its loop; false if none is idle. From any thread.

@@ -58,7 +58,6 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
             guard sockets.count < HTTPLimits.connectionsMax || Socket.evictLongestIdle(among: sockets.values) else {
                 return false
             }
-            socket.markIdle()
             sockets[ObjectIdentifier(socket)] = socket
             return true
         }

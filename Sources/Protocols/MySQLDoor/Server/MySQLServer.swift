@@ -23,7 +23,6 @@ package final class MySQLServer: Sendable {
                 do throws(LeibrixError) {
                     let id = try clients.add(socket)
                     defer { clients.remove(id) }
-                    socket.markIdle()
                     let (opening, response) = try await Handshake(
                         channel: channel, tls: tls, key: key, sessions: sessions
                     ).run(id)

@@ -9,7 +9,6 @@ extension PostgresConnection {
     /// True when a session is open and the client was told so.
     func start() async throws(LeibrixError) -> Bool {
         let deadline = socket.loop.nowNanos &+ DoorLimits.authenticationNanos
-        socket.markIdle()
         guard try await startDirectTLS(deadline) else { return false }
         while true {
             guard let packet = try await startupPacket(deadline) else { return false }

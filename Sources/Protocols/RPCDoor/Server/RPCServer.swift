@@ -42,7 +42,6 @@ public final class RPCServer: Sendable {
             guard sockets.count < RPCLimits.connectionsMax || Socket.evictLongestIdle(among: sockets.values) else {
                 return false
             }
-            socket.markIdle()
             sockets[ObjectIdentifier(socket)] = socket
             return true
         }
