@@ -86,6 +86,8 @@ with Host(PROGRAM, FOLDER) as host:
         equal(variables("worker")["CLUSTER_ADVERTISE"], f"{os.uname().nodename}:5433")
         equal(variables("worker", "--config", "worker.yaml"), {})
         equal(Path(variables("master")["CLUSTER_ADMIN_PASSWORD_FILE"]).read_text(), "p")
+        # Only set-password, which a follower must not run, would still see the password.
+        assert "ADMIN_PASSWORD" in variables("serve") and "ADMIN_PASSWORD" not in variables("--follow", "file:///a")
 
     @checked
     def _():
