@@ -1,8 +1,10 @@
-"""Databases with homes of their own, on two workers. usage: cluster_databases.py PROGRAM FOLDER
+"""Databases with homes of their own, on two workers. usage: cluster_databases.py PROGRAM FOLDER [CHECK]...
 
-With LEIBRIX_SOAK it also interrupts a move at every step, drains a worker, and recovers from lost disks and records.
+With LEIBRIX_SOAK it also interrupts moves at every step, and recovers from lost disks and records.
+Names of those longer checks run them alone.
 """
 import base64
+import contextlib
 import glob
 import http.client
 import json
@@ -15,9 +17,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from check import checked, done, equal
-from own_cluster import Cluster, failure, one, until
+from own_cluster import Cluster, Node, failure, one, read, until
 
 import psycopg  # isort: skip
+from pyarrow import flight  # isort: skip
 
 program, folder = sys.argv[1:3]
 soak = bool(os.environ.get("LEIBRIX_SOAK"))
@@ -119,20 +122,26 @@ def settle():
     until(lambda: all(home["state"] == "serving" and home["standby"] for home in cluster.status()["homes"]))
 
 
-def interrupt_detach(point):
+def start_with_fault(worker, point):
+    os.environ["LEIBRIX_FAULT"] = point
+    worker.start()
+    del os.environ["LEIBRIX_FAULT"]
+
+
+def interrupt_detach(point, is_armed=False):
     """The tenant's home dies at this step of taking a database out."""
     database = point.replace("-", "_")
     create_in_tenant_home(database)
     settle()
-    survivor, faulty = cluster.home("default")
-    faulty.stop()
-    os.environ["LEIBRIX_FAULT"] = point
-    faulty.start()
-    del os.environ["LEIBRIX_FAULT"]
-    cluster.command("drain", survivor.name)
-    until(lambda: all(home["worker"] == faulty.name for home in cluster.status()["homes"]))
-    cluster.command("restore-worker", survivor.name)
-    settle()
+    primary, standby = cluster.home("default")
+    faulty, survivor = (primary, standby) if is_armed else (standby, primary)
+    if not is_armed:
+        faulty.stop()
+        start_with_fault(faulty, point)
+        cluster.command("drain", survivor.name)
+        until(lambda: all(home["worker"] == faulty.name for home in cluster.status()["homes"]))
+        cluster.command("restore-worker", survivor.name)
+        settle()
     with Load(database) as load:
         assert command("move-database", "default", database, survivor.name).returncode != 0
         equal(faulty.process.wait(), 137)
@@ -181,110 +190,142 @@ def recover_from_older_save():
     master.stop()
     shutil.rmtree(f"{master.folder}/data")
     master.start()
-    until(lambda: etcd("range", "leibrix/secret").get("kvs"))
+    until(lambda: "default" in command("save", f"{folder}/new").stdout + read(f"{folder}/new"))
     cluster.command("load", f"{folder}/saved")
     until(lambda: not failure(lambda: connect("late_one").execute("TABLE ledger")))
     equal(one(connect("late_one"), "TABLE ledger"), 1)
     settle()
 
 
-def kill_during_move():
-    """a move loses nothing when its source or its destination is killed"""
-    connect("a").execute("CREATE TABLE ballast AS SELECT md5(range::text) FROM range(300000)")
-    with Load("a") as load:
-        for victim in 0, 1:
-            pair = cluster.home("t", "a")
-            moving = ThreadPoolExecutor().submit(command, "move-database", "t", "a", pair[1].name)
-            until(lambda: moving.done() or homes()["a"]["moving_to"] or homes()["a"]["worker"] == pair[1].name)
-            pair[victim].kill()
-            pair[victim].start()
-            moving.result()
-            load.progress()
-            settle()
+def move_by_copy():
+    """a move to a worker without a copy loses nothing, also when its source or its destination is killed"""
+    third = Node(program, "worker", f"{folder}/w3", [*cluster.options, "--threads", "2", "--memory", "512MB"])
+    cluster.nodes["w3"] = third
+    third.start()
+    connect("a").execute("CREATE TABLE ballast AS SELECT md5(range::text) FROM range(200000)")
+    for victim in None, "source", "destination":
+        until(lambda: len(cluster.status()["workers"]) == 3)
+        settle()
+        source, standby = cluster.home("t", "a")
+        (destination,) = {*cluster.workers, third} - {source, standby}
+        with Load("a") as load:
+            moving = ThreadPoolExecutor().submit(command, "move-database", "t", "a", destination.name)
+            if victim:
+                until(lambda old=standby: homes()["a"]["standby"] != old.name)
+                killed = source if victim == "source" else destination
+                killed.kill()
+                killed.start()
+            result = moving.result()
+        if not victim:
+            equal((result.returncode, load.errors), (0, []))
+        cluster.command("move-database", "t", "a", destination.name)
+        equal((homes()["a"]["worker"], one(connect("a"), "SELECT count(*) FROM ballast")), (destination.name, 200000))
+    cluster.command("drain", "w3")
+    until(lambda: all("w3" not in (home["worker"], home["standby"]) for home in cluster.status()["homes"]))
+    cluster.nodes.pop("w3").stop()
+    settle()
 
 
-with Cluster(program, folder) as cluster:
-    admin = cluster.connect()
-    admin.execute("ALTER USER admin PASSWORD 'p'")
-    tenant = cluster.tenant("t")
+def spread_writes():
+    """writes to two databases land on two workers, and are found by PostgreSQL's protocol, HTTP and Flight SQL"""
+    login, ports = "Basic " + base64.b64encode(b"t:p").decode(), cluster.gateways[0].ports
+    for name in "ab":
+        sql = {"sql": f"INSERT INTO ledger VALUES (-{ord(name)})"}
+        equal(post(ports["http"], "/query", sql, {"Authorization": login, "Leibrix-Database": name})[0], 200)
+        equal(connect(name).execute("TABLE ledger").fetchall(), [(-ord(name),)])
+        ran = one(admin, "SELECT worker FROM leibrix.cluster_queries WHERE query = %s", sql["sql"])
+        equal(ran, cluster.home("t", name)[0].name)
+        options = flight.FlightCallOptions(headers=[(b"authorization", login.encode()), (b"database", name.encode())])
+        with flight.connect(f"grpc://127.0.0.1:{ports['flight']}") as client:
+            info = client.get_flight_info(flight.FlightDescriptor.for_command("TABLE ledger"), options)
+            equal(client.do_get(info.endpoints[0].ticket, options).read_all().to_pydict(), {"n": [-ord(name)]})
+    listed = tenant.execute("SELECT database, worker FROM leibrix.homes ORDER BY 1").fetchall()
+    equal(listed, [("a", "w2"), ("b", "w1")])
+    equal(post(ports["http"], "/query", sql, {"Authorization": login, "Leibrix-Database": "no"})[0], 404)
 
-    @checked
-    def _():
-        """writes to two databases land on two workers, by the PostgreSQL protocol and by HTTP"""
-        login = {"Authorization": "Basic " + base64.b64encode(b"t:p").decode()}
-        for name in "ab":
-            create(name)
-            sql = {"sql": f"INSERT INTO ledger VALUES (-{ord(name)})"}
-            equal(post(cluster.gateways[0].ports["http"], "/query", sql, {**login, "Leibrix-Database": name})[0], 200)
-            equal(connect(name).execute("TABLE ledger").fetchall(), [(-ord(name),)])
-            ran = one(admin, "SELECT worker FROM leibrix.cluster_queries WHERE query = %s", sql["sql"])
-            equal(ran, cluster.home("t", name)[0].name)
-        listed = tenant.execute("SELECT database, worker FROM leibrix.homes ORDER BY 1").fetchall()
-        equal(listed, [("a", "w1"), ("b", "w2")])
-        equal(post(cluster.gateways[0].ports["http"], "/query", sql, {**login, "Leibrix-Database": "no"})[0], 404)
 
-    @checked
-    def _():
-        """databases share users, and are copied and dropped from any worker"""
-        a, b = connect("a"), connect("b")
-        a.execute("CREATE USER reader")
-        until(lambda: not failure(b.execute, "GRANT SELECT ON ledger TO reader"))
-        assert "ledger" in str(failure(a.execute, "DROP USER reader"))
-        b.execute("REVOKE ALL ON ledger FROM reader")
-        a.execute("DROP USER reader")
-        equal(failure(a.execute, "CREATE DATABASE c TEMPLATE b").sqlstate, "55006")
-        b.close()
-        a.execute("CREATE DATABASE c TEMPLATE b")
-        c = connect("c")
-        equal(one(c, "TABLE ledger"), -ord("b"))
-        equal(one(c, "SELECT count(*) FROM pg_database WHERE datname IN ('a', 'b', 'c')"), 3)
-        equal(failure(a.execute, "DROP DATABASE c").sqlstate, "55006")
+def share_users():
+    """databases share users, and are copied and dropped from any worker"""
+    a, b = connect("a"), connect("b")
+    a.execute("CREATE USER reader")
+    until(lambda: not failure(b.execute, "GRANT SELECT ON ledger TO reader"))
+    assert "ledger" in str(failure(a.execute, "DROP USER reader"))
+    b.execute("REVOKE ALL ON ledger FROM reader")
+    a.execute("DROP USER reader")
+    b.close()
+    a.execute("CREATE DATABASE c TEMPLATE b")
+    c = connect("c")
+    equal(one(c, "TABLE ledger"), -ord("b"))
+    equal(one(c, "SELECT count(*) FROM pg_database WHERE datname IN ('a', 'b', 'c')"), 3)
+    with ThreadPoolExecutor() as pool:
+        attempts = [(a, "DROP DATABASE c"), (tenant, "CREATE DATABASE d TEMPLATE c")]
+        equal(list(pool.map(lambda job: failure(job[0].execute, job[1]).sqlstate, attempts)), ["55006"] * 2)
         a.execute("DROP DATABASE c WITH (FORCE)")
         until(lambda: not folders("c"))
         # At two workers at once, both change the tenant's record.
-        jobs = [(a, "c"), (connect("b"), "d")]
-        list(ThreadPoolExecutor().map(lambda job: job[0].execute(f"CREATE DATABASE {job[1]}"), jobs))
-        assert failure(c.execute, "SELECT 1"), "a session of the dropped database reached the new one"
-        equal(failure(connect("c").execute, "TABLE ledger").sqlstate, "42P01")
-        for name in "cd":
-            a.execute(f"DROP DATABASE {name} WITH (FORCE)")
+        list(pool.map(lambda job: job[0].execute(f"CREATE DATABASE {job[1]}"), [(a, "c"), (connect("b"), "d")]))
+    assert failure(c.execute, "SELECT 1"), "a session of the dropped database reached the new one"
+    equal(failure(connect("c").execute, "TABLE ledger").sqlstate, "42P01")
+    for name in "cd":
+        a.execute(f"DROP DATABASE {name} WITH (FORCE)")
 
-    @checked
-    def _():
-        """a move under load fails no statement, and sessions keep their settings"""
-        session = connect("a")
-        session.execute("SET application_name = 'kept'")
-        for words, reason in (("a", "w9"), "no worker w9"), (("no",), "no database no"), (("leibrix",), "always"):
-            assert reason in command("move-database", "t", *words).stderr
-        with Load("a") as load:
-            equal(cluster.command("move-database", "t", "a", "w2"), "database a is served by w2\n")
-            load.progress()
-            equal(cluster.command("move-database", "t", "a"), "database a is served by w1\n")
-        equal((load.errors, one(session, "SHOW application_name")), ([], "kept"))
 
-    @checked
-    def _():
-        """kill -9 of a database's worker loses no commit, and the other database keeps its own"""
-        for name, other in ("ab", "ba") if soak else ("ab",):
-            settle()
-            victim, standby = cluster.home("t", name)
-            cluster.command("move-database", "t", other, standby.name)
-            settle()
-            term = homes()[other]["term"]
-            with Load(name), Load(other) as bystander:
-                victim.kill()
-                until(lambda: homes()[name]["worker"] == standby.name)
-            equal((bystander.errors, homes()[other]["term"]), ([], term))
-            victim.start()
+def move_under_load():
+    """a move under load fails no statement, and sessions keep their settings"""
+    session = connect("b")
+    session.execute("SET application_name = 'kept'")
+    for words, reason in (("a", "w9"), "no worker w9"), (("no",), "no database no"), (("leibrix",), "always"):
+        assert reason in command("move-database", "t", *words).stderr
+    with Load("b") as load:
+        equal(cluster.command("move-database", "t", "b", "w2"), "database b is served by w2\n")
+        load.progress()
+        equal(cluster.command("move-database", "t", "b"), "database b is served by w1\n")
+    equal((load.errors, one(session, "SHOW application_name")), ([], "kept"))
 
-    @checked
-    def _():
-        """a database from before the upgrade leaves its tenant's home, although the worker dies meanwhile"""
-        for point in ("marked", "recorded", "seeded") if soak else ("recorded",):
-            interrupt_detach(f"detach-{point}")
 
-    if soak:
-        for more in kill_during_move, recover_from_older_save, recover_from_backup:
-            checked(more)
+def kill_worker():
+    """kill -9 of a database's worker loses no commit, and the other database keeps its own"""
+    settle()
+    (victim, standby), term = cluster.home("t", "a"), homes()["b"]["term"]
+    with Load("a"), Load("b") as bystander:
+        victim.kill()
+        until(lambda: homes()["a"]["worker"] == standby.name)
+    equal((bystander.errors, homes()["b"]["term"]), ([], term))
+    victim.start()
+
+
+def detach_at_dying_worker():
+    """a database from before the upgrade leaves its tenant's home, although that worker dies meanwhile"""
+    with Load("b"):
+        interrupt_detach("detach-recorded", is_armed=True)
+
+
+def detach_at_other_steps():
+    """so it does when the worker dies a step earlier or later"""
+    for point in "detach-marked", "detach-seeded":
+        interrupt_detach(point)
+
+
+short = [spread_writes, share_users, move_under_load, kill_worker, detach_at_dying_worker]
+long = [detach_at_other_steps, move_by_copy, recover_from_older_save, recover_from_backup]
+chosen = [check for check in long if check.__name__ in sys.argv[3:]] or short + (long if soak else [])
+
+cluster = Cluster(program, folder)
+cluster.gateways[0].command += ["--flight", "127.0.0.1:0"]
+with contextlib.ExitStack() as stack:
+    # The default tenant's home is w1, the only worker at first.
+    stack.push(cluster)
+    cluster.masters[0].start()
+    start_with_fault(cluster.workers[0], "detach-recorded")
+    cluster.gateways[0].start()
+    admin = cluster.connect()
+    admin.execute("CREATE TABLE claim (n int)")
+    admin.execute("ALTER USER admin PASSWORD 'p'")
+    cluster.start()
+    tenant = cluster.tenant("t")
+    for name in "ab":
+        create(name)
+    for check in chosen:
+        checked(check)
 
 done()
