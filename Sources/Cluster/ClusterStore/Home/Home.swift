@@ -330,8 +330,13 @@ final class Home: Sendable {
 
     /// Takes a standby that does not answer out of the record. False when it has taken over, or the store cannot tell for as long as a lease.
     private func releaseStandby(_ reason: LeibrixError) -> Bool {
-        Log.warning("home.standby-lost", .text("tenant", tenant), partField, .text("reason", reason.message))
         let deadline = Clock.system.monotonicNanos() + UInt64(context.leaseMS) * 1_000_000
+        // The standby of a dropped part leaves as it should.
+        if folder.home.part != nil, (try? read())?.record?.isDropped == true {
+            state.withLock { $0.machine.isFenced = true }
+            return false
+        }
+        Log.warning("home.standby-lost", .text("tenant", tenant), partField, .text("reason", reason.message))
         repeat {
             do throws(LeibrixError) {
                 var stored = try read()

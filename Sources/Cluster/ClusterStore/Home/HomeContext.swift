@@ -30,7 +30,8 @@ public struct HomeCopy: Sendable {
 
     /// Throws unless the cluster's store names this copy as the primary now. Blocks.
     package func confirmPrimary() throws(LeibrixError) {
-        guard let id = try home.read().record?.primary?.id, disk.folder.hasSuffix("/" + id) else {
+        let record = try home.read().record
+        guard record?.isDropped == false, let id = record?.primary?.id, disk.folder.hasSuffix("/" + id) else {
             throw StoredHome.moved
         }
     }
