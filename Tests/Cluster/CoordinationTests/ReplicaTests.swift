@@ -69,7 +69,7 @@ import Testing
         for number in 0..<600 {
             let tile = number % tiles
             let (chosen, nanos) = (
-                balancer.choose(among: workers, preferring: tile % 3), UInt64(tile == 0 ? 3 : 1) << 20
+                balancer.choose(among: workers, preferring: tile % 3), UInt64(tile == 0 ? 100 : 1) << 20
             )
             balancer.started(at: workers[chosen])
             balancer.finished(at: workers[chosen], nanos: nanos)

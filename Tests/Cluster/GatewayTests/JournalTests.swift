@@ -43,7 +43,9 @@ import Testing
         var client = Client()
         let (unnamed, named) = (extended("", "TABLE d"), extended("s", "TABLE d"))
         let alone = [[query("TABLE d")], unnamed, [unnamed[0], unnamed[3]]]
-        let bound = [[query("TABLE d; TABLE d")], named, unnamed.dropLast() + [message("H")], unnamed.dropLast() + unnamed]
+        let bound = [
+            [query("TABLE d; TABLE d")], named, unnamed.dropLast() + [message("H")], unnamed.dropLast() + unnamed,
+        ]
         #expect(alone.allSatisfy { client.send($0).loneQuery?.mayReadDatasets == true })
         #expect(bound.allSatisfy { client.send($0).loneQuery == nil })
         let prepared = client.send(Array(named.dropFirst()))

@@ -45,7 +45,8 @@ def reading(relation, by_http=False):
         answers = newest.setdefault((client.user, relation), {0})
         before, sql = max(answers), f"SELECT count(*), sum(n)::bigint FROM {relation}"
         if by_http:
-            status, text = get(cluster.gateways[client.gateway].ports["http"], "/query", f"{client.user}:p", {"sql": sql})
+            port = cluster.gateways[client.gateway].ports["http"]
+            status, text = get(port, "/query", f"{client.user}:p", {"sql": sql})
             assert status == 200, text
             count, total = json.loads(text)["rows"][0]
         else:
@@ -92,7 +93,8 @@ with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
     for session in plain, homed:
         session.execute("CREATE DATASET t FROM lake.t WITH (refresh = '3s', replicas = 3, fallback = false)")
         session.execute("CREATE VIEW v AS TABLE t")
-    homed.execute("CREATE DATASET parts FROM lake.t WITH (refresh = '3s', shard_by = 'n', shards = 2, fallback = false)")
+    sharded = "refresh = '3s', shard_by = 'n', shards = 2, replicas = 2, fallback = false"
+    homed.execute(f"CREATE DATASET parts FROM lake.t WITH ({sharded})")
     for session, name in (plain, "t"), (homed, "t"), (homed, "parts"):
         until(lambda session=session, name=name: not failure(session.execute, f"REFRESH DATASET {name}"))
     until(lambda: one(cluster.connect(), "SELECT bool_and(serving) FROM leibrix.assignments"))

@@ -4,14 +4,14 @@
 public struct LoadBalancer: Sendable {
     private struct Load {
         var running: Int = 0
-        /// In statements, of which a slow one counts for several. Decays.
+        /// In statements of the mean duration. Decays.
         var work: Double = 0
     }
 
     /// How much more work the preferred worker may have done: a factor, and a number of statements.
     private static let tolerance: (factor: Double, slack: Double) = (1.15, 2)
-    /// One cold query must not keep its worker idle for long.
-    private static let extraWeightMax: Double = 3
+    /// What one statement may count for: a cold query must not keep its worker idle for long.
+    private static let weights: ClosedRange<Double> = 0.1...16
     private static let decayInterval: Int = 32
     private static let decay: Double = 0.8
 
@@ -37,8 +37,10 @@ public struct LoadBalancer: Sendable {
     public mutating func finished(at worker: String, nanos: UInt64?) {
         loads[worker]?.running -= 1
         guard let nanos = nanos.map({ Double($0) }) else { return }
-        meanNanos += meanNanos == 0 ? nanos : (nanos - meanNanos) / 16
-        loads[worker]?.work += 1 + min(nanos / max(meanNanos, 1), Self.extraWeightMax)
+        if meanNanos == 0 { meanNanos = max(nanos, 1) }
+        let weight = min(max(nanos / meanNanos, Self.weights.lowerBound), Self.weights.upperBound)
+        meanNanos += (weight - 1) * meanNanos / 16
+        loads[worker]?.work += weight
         untilDecay -= 1
         guard untilDecay == 0 else { return }
         untilDecay = Self.decayInterval

@@ -92,7 +92,8 @@ extension GatewayConnection {
                     throw refusal
                 }
                 // In a block the unnamed statement may have been parsed at a replica.
-                if owed.status == .active, owed.isSynced, made.isOpen, exchange.needs.contains("") || !owed.awaitsReady {
+                if owed.status == .active, owed.isSynced, made.isOpen, exchange.needs.contains("") || !owed.awaitsReady
+                {
                     for messages in journal.statements([""], for: &made.applied) { _ = try await made.run(messages) }
                 }
                 try await run(exchange, made, &progress)

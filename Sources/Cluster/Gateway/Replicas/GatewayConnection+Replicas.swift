@@ -16,35 +16,64 @@ struct ClientReplicas {
     var avoidedUntilNanos: [String: UInt64] = [:]
     /// Queries that could have gone to a replica.
     var queries: Int = 0
+    /// The query that was last described without being run, and the worker that has its plan.
+    var described: (shape: ReplicaRouter.Shape, worker: String, runsLeft: Int)?
+
+    /// The worker that has just described a query of this shape, and should run it too.
+    mutating func takePlanner(of shape: ReplicaRouter.Shape) -> String? {
+        guard let last = described.take(), last.shape == shape else { return nil }
+        if last.runsLeft > 1 { described = (shape, last.worker, last.runsLeft - 1) }
+        return last.worker
+    }
 }
 
 extension GatewayConnection {
     /// Has the least busy worker that can answer an exchange do so. Returns that worker's name.
     func balance(_ exchange: Exchange) async throws(LeibrixError) -> String? {
         let router = directory.replicas
-        var ticket: ReplicaRouter.Ticket?
-        if let anchor = worker, case (let candidates, let hasHome)? = replicas(for: exchange, anchor) {
-            try directory.checkUser(key)
-            let isInBlock = turn.status == .active
-            let shape = ReplicaRouter.Shape(user: user, words: exchange.names, isInBlock: isInBlock)
-            // Without a home sessions are spread over the workers already.
-            let chosen =
-                exchange.needs.contains("")
-                ? router.start(at: holderOfUnnamedStatement ?? anchor.name)
-                : router.start(shape, anchor: anchor.name, replicas: candidates, prefersAnchor: !hasHome)
-            if let replica = candidates.first(where: { $0.name == chosen.worker }) {
-                let purpose = ReplicaConnection.Purpose(
-                    replica: replica.name, anchor: anchor.name, hasHome: hasHome, isInBlock: isInBlock)
-                var refusal: ReplicaRefusal?
-                defer { if let refusal { router.refused(chosen, shape, refusal) } else { router.finish(chosen) } }
-                refusal = try await serve(exchange, at: replica, purpose, anchor)
-                if refusal == nil { return replica.name }
-            } else {
-                ticket = chosen
-            }
+        guard let anchor = worker, let (candidates, hasHome) = replicas(for: exchange, anchor) else {
+            return try await serveAtAnchor(exchange, nil)
         }
-        if ticket == nil, exchange.loadsWorker, let worker { ticket = router.start(at: worker.name) }
-        defer { if let ticket { router.finish(ticket) } }
+        try directory.checkUser(key)
+        let isInBlock = turn.status == .active
+        let shape = ReplicaRouter.Shape(user: user, words: exchange.names, isInBlock: isInBlock)
+        var ticket: ReplicaRouter.Ticket
+        if let planner = replicas.takePlanner(of: shape), !exchange.runs.isEmpty {
+            ticket = router.start(at: candidates.contains { $0.name == planner } ? planner : anchor.name, isWork: true)
+        } else if exchange.needs.contains("") {
+            return try await serveAtAnchor(exchange, nil)
+        } else {
+            // Without a home sessions are spread over the workers already.
+            ticket = router.start(shape, anchor: anchor.name, replicas: candidates, prefersAnchor: !hasHome)
+        }
+        if exchange.runs.isEmpty {
+            // Otherwise a client that describes every query could give one worker the descriptions and another the runs.
+            ticket.startedNanos = nil
+            replicas.described = (shape, ticket.worker, GatewayLimits.runsAfterDescription)
+        }
+        guard let replica = candidates.first(where: { $0.name == ticket.worker }) else {
+            return try await serveAtAnchor(exchange, ticket)
+        }
+        let purpose = ReplicaConnection.Purpose(
+            replica: replica.name, anchor: anchor.name, hasHome: hasHome, isInBlock: isInBlock)
+        do {
+            var refusal: ReplicaRefusal?
+            defer { if let refusal { router.refused(ticket, shape, refusal) } else { router.finish(ticket) } }
+            refusal = try await serve(exchange, at: replica, purpose, anchor, &ticket)
+            if refusal == nil { return replica.name }
+        }
+        replicas.described?.worker = anchor.name
+        return try await serveAtAnchor(exchange, nil)
+    }
+
+    private func serveAtAnchor(_ exchange: Exchange, _ chosen: ReplicaRouter.Ticket?) async throws(LeibrixError)
+        -> String?
+    {
+        var ticket = chosen
+        if ticket == nil, exchange.loadsWorker, let worker {
+            ticket = directory.replicas.start(at: worker.name, isWork: false)
+        }
+        defer { if let ticket { directory.replicas.finish(ticket) } }
         try await serve(exchange)
         return worker?.name
     }
@@ -63,14 +92,10 @@ extension GatewayConnection {
         return (usable.sorted { $0.name < $1.name }, hasHome)
     }
 
-    /// The replica that has parsed the unnamed statement, which runs there too.
-    private var holderOfUnnamedStatement: String? {
-        replicas.connections.last { journal.isPrepared("", in: $0.worker.applied) }?.purpose.replica
-    }
-
     /// nil once the client has its answer. Otherwise nothing has happened.
     private func serve(
-        _ exchange: Exchange, at replica: WorkerReport, _ purpose: ReplicaConnection.Purpose, _ anchor: WorkerConnection
+        _ exchange: Exchange, at replica: WorkerReport, _ purpose: ReplicaConnection.Purpose,
+        _ anchor: WorkerConnection, _ ticket: inout ReplicaRouter.Ticket
     ) async throws(LeibrixError) -> ReplicaRefusal? {
         let owed = turn
         var progress = Progress(holds: true)
@@ -83,6 +108,8 @@ extension GatewayConnection {
                 return .notCurrent
             }
             if let refusal = try await session.prepare(exchange.needs, journal, anchor) { return refusal }
+            // A login says nothing about the worker's load.
+            if ticket.startedNanos != nil { ticket.startedNanos = Clock.system.monotonicNanos() }
             try await run(exchange, session.worker, &progress)
             if let refusal = progress.error.flatMap({ ReplicaRefusal(rawValue: $0.sqlState) }), !progress.isSeen {
                 session.worker.applied.forget("")

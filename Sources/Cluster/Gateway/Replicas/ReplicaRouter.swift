@@ -19,7 +19,8 @@ final class ReplicaRouter: Sendable {
     /// A statement that counts towards a worker's load until it is passed to `finish`.
     struct Ticket {
         let worker: String
-        fileprivate let startedNanos: UInt64?
+        /// nil if its worker counts as busy only while it runs.
+        var startedNanos: UInt64?
     }
 
     private struct Refused: Hashable {
@@ -60,10 +61,10 @@ final class ReplicaRouter: Sendable {
         }
     }
 
-    /// For a statement that has no choice.
-    func start(at worker: String) -> Ticket {
+    /// For a statement whose worker is given. `isWork`: its time counts when later ones are placed.
+    func start(at worker: String, isWork: Bool) -> Ticket {
         state.withLock { $0.balancer.started(at: worker) }
-        return Ticket(worker: worker, startedNanos: nil)
+        return Ticket(worker: worker, startedNanos: isWork ? Clock.system.monotonicNanos() : nil)
     }
 
     func finish(_ ticket: Ticket) {

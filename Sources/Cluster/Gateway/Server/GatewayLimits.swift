@@ -22,6 +22,8 @@ enum GatewayLimits {
     static let replicasMax: Int = 3
     /// Without a home, a session that ends after so few queries is not worth a login at a second worker.
     static let queriesBeforeReplicas: Int = 4
+    /// Executions that follow a description to its worker. Flight SQL has two: for the schema and for the rows.
+    static let runsAfterDescription: Int = 2
     /// How long a replica gets no query of a shape that needs the session's worker, and of one that found it behind.
     static let refusalNanos: UInt64 = 5_000_000_000
     static let notCurrentNanos: UInt64 = 100_000_000

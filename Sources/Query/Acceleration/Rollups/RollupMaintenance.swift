@@ -71,7 +71,9 @@ final class RollupMaintenance: @unchecked Sendable {
         for definition in suggested {
             let (need, heat) = (RollupNeed(definition: definition), AccelerationLimits.heatToBuild)
             let hasRoom = dataset.state.withLock { state in
-                if state.demands[need]?.heat ?? 0 < heat { state.demands[need] = Demand(need: need, heat: heat, scans: heat) }
+                if state.demands[need]?.heat ?? 0 < heat {
+                    state.demands[need] = Demand(need: need, heat: heat, scans: heat)
+                }
                 return state.rollupBytes(declared: false) < state.budget
             }
             guard hasRoom, !rollups.contains(where: { $0.definition == definition }),

@@ -72,7 +72,8 @@ struct QueryPlanner: StatementWork {
                 }
             } catch {
                 // The session's own worker may have the dataset that a replica lacks.
-                if !context.isAtReplica, var source = try await SourceRoute(context).sourceDescription(describer, error) {
+                if !context.isAtReplica, var source = try await SourceRoute(context).sourceDescription(describer, error)
+                {
                     if isClients, let analysis = parsed.analysis { source.description.output = analysis.columns }
                     return EnginePlan(
                         parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,

@@ -77,7 +77,9 @@ struct SessionSettings: Sendable {
     mutating func forgetDerived() { (derived, knownDigest) = (nil, nil) }
 
     /// What BEGIN sets.
-    static let ofTransaction: Set<String> = ["transaction_isolation", "transaction_read_only", "transaction_deferrable"]
+    static let ofTransaction: Set<String> = [
+        "transaction_isolation", "transaction_read_only", "transaction_deferrable",
+    ]
 
     /// Equal in two sessions whose queries mean the same. Empty if they must all run here: an idle timeout would end a
     /// session that is busy at a replica.
