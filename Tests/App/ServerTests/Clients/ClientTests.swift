@@ -97,6 +97,16 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
+    @Test(
+        .enabled(
+            if: FileManager.default.fileExists(atPath: BuiltExecutable.root + "/.deps/seaweedfs/bin/weed"),
+            "needs SeaweedFS, which micromamba installs"))
+    func logArchive() throws {
+        let folder = TemporaryFolder("archive")
+        let arguments = ["\(Self.folder)/connectors/archive.py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     @Test func psql() throws { try expectAll("/bin/bash", ["\(Self.folder)/drivers/psql_meta.sh", try port()]) }
 
     @Test func jdbc() throws {
