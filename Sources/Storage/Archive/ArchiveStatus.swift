@@ -54,6 +54,9 @@ package final class ArchiveStatus: Sendable {
         Log.info("archive.recovered", subject)
     }
 
+    /// A worker's blank copy of a database uploads nothing.
+    fileprivate var isShown: Bool { isFollower || !figures.isIdle }
+
     fileprivate func row(firstDatabase: String) -> [Value] {
         let now = figures
         let working = now.completeMicros == nil && !now.isIdle ? "STARTING" : "RUNNING"
@@ -98,7 +101,7 @@ package final class ArchiveStatuses: Sendable {
             .init("error", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "archive", columns: columns) { [self] () throws(LeibrixError) in
-            guard isPaused else { return all.map { $0.row(firstDatabase: firstDatabase) } }
+            guard isPaused else { return all.filter(\.isShown).map { $0.row(firstDatabase: firstDatabase) } }
             let paused: [Value] = [.string(TenantRecord.defaultName), .null, .string("restored"), .string("PAUSED")]
             return [paused + [Value](repeating: .null, count: columns.count - paused.count)]
         }

@@ -211,6 +211,8 @@ with running:
     endpoint = f"http://127.0.0.1:{store.port}"
     session = boto3.Session("test", "testtest", region_name="us-east-1")
     bucket = session.resource("s3", endpoint_url=endpoint).create_bucket(Bucket="logs")
+    # Its first write waits for a volume, and may fail meanwhile.
+    bucket.put_object(Key="first", Body=b"1")
     URL = "s3://logs/prod"
     if not ONLY or set(ONLY) - {"takeovers", "connectors", "lag", "retention"}:
         primary = start("primary", "--archive-url", URL, "--archive-backlog", "16MB", *PACE)
@@ -403,10 +405,11 @@ with running:
         with repeating(lambda number: server.execute(f"UPDATE t SET n = {number + 1}")):
             until(lambda: not any(map(os.path.exists, old)))
         settle(server)
+        rows = read(server, "TABLE t")
+        server.__exit__()
         assert "begins at" in restore(url, "restored", early)
         with restored(url) as copy:
-            equal(read(copy, "TABLE t"), read(server, "TABLE t"))
-        server.__exit__()
+            equal(read(copy, "TABLE t"), rows)
         pathlib.Path(max(glob.glob(f"{folder}/log/*[0-9]"))).write_bytes(b"damaged")
         assert "missing, damaged" in restore(url, "restored")
 

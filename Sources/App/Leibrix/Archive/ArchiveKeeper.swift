@@ -105,10 +105,14 @@ final class ArchiveKeeper: Sendable {
             parts.follow(change.writes)
             for name in before.subtracting(databases) { drop(name) }
         }
+        var outdated = Set(change.refreshed)
         for case .put(.dataset(let record)) in change.writes where record.flippedMicros == nil {
-            Task { try? await datasets.refreshDataset(tenant: record.spec.tenant, name: record.spec.name, wait: false) }
+            outdated.insert(record.spec.key)
         }
-        for name in change.refreshed { datasets.catchUp(name) }
+        // A failure shows in leibrix.datasets.
+        for key in outdated {
+            Task { try? await datasets.refreshDataset(tenant: key.tenant, name: key.name, wait: false) }
+        }
     }
 
     private var databases: Set<DatabaseName> {

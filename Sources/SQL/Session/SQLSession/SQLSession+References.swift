@@ -123,6 +123,7 @@ private struct SessionFacts: Sendable {
         case .postmasterStart: "(make_timestamp(\(startedMicros)) AT TIME ZONE 'UTC')"
         case .temporarySchema: "coalesce((SELECT oid FROM pg_namespace WHERE nspname = \(sqlString(temporarySchema))), 0)"
         // With one more argument than it is called with: the bracket is the text's own.
+        case .sequence("pg_promote"): "lbx_pg_promote(\(process) "
         case .sequence("pg_listening_channels"): "unnest(lbx_pg_listening_channels(\(process))"
         case .sequence(let name): "lbx_\(name)(\(process)" + (["lastval", "pg_advisory_unlock_all"].contains(name) ? "" : ", ")
         case .relation(let name): sqlString(relation(name).map { String($0.id.rawValue) } ?? name)

@@ -154,9 +154,9 @@ package struct ControlSeries: Sendable {
             dropped.subtract(try snapshot(number).databases)
         }
         for database in dropped {
-            // One of the same name may have been made a moment ago.
             let series = Series(bucket, database)
-            guard try series.head().map({ $0.micros > 0 && $0.micros <= kept.micros }) ?? true else { continue }
+            // It was closed a little later, or one of its name has just been made: the next call tells.
+            guard try series.head()?.micros ?? 0 <= cutoff else { return }
             let names = try bucket.names(in: series.folder).sorted { $0 == "head" && $1 != "head" }
             for name in names { try bucket.delete("\(series.folder)/\(name)") }
         }

@@ -71,10 +71,13 @@ package final class FollowerStore: ControlStore {
                 change.writes = try adopt(latest)
                 known.number = latest.number
             }
-            for case .dataset(let name) in wanted.withLock({ $0?.records ?? [:] }).keys {
-                let path = ControlKey.dataset(name).path
-                guard let mark = head.sourceMarks[path] else { continue }
-                if known.sourceMarks.updateValue(mark, forKey: path) != mark { change.refreshed.append(name) }
+            if head.sourceMarks.contains(where: { known.sourceMarks[$0.key] != $0.value }) {
+                change.refreshed = try local.load().datasets.filter { name, own in
+                    let path = ControlKey.dataset(name).path
+                    return head.sourceMarks[path].map { $0 != known.sourceMarks[path] && $0 != own.sourceMark } ?? false
+                }.map(\.key)
+                // Workers take turns with the head, and each knows the marks of its own datasets.
+                known.sourceMarks.merge(head.sourceMarks) { $1 }
             }
             position.withLock { [known] in $0 = known }
             status.update { [known] in

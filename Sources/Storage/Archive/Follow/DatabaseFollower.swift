@@ -12,6 +12,8 @@ package final class DatabaseFollower: Sendable {
         /// The entry to read; nil where a base must be loaded first.
         var next: Int?
         var baseBytes = 0
+        /// Of the files that commits have brought since.
+        var loadedBytes = 0
         var pausedPolls = 0
         var headMicros: Int64 = 0
     }
@@ -66,12 +68,13 @@ package final class DatabaseFollower: Sendable {
             }
             guard let entry = try series.entry(number) else { return try readHead(&state, before: number) }
             if entry.base != nil,
-                entry.beginsTimeline || state.replica.growthBytes > max(options.reloadBytes, state.baseBytes)
+                entry.beginsTimeline
+                    || state.replica.growthBytes + state.loadedBytes > max(options.reloadBytes, state.baseBytes)
             {
                 try replay(from: entry, through: entry, &state)
                 continue
             }
-            let records = try download(entry)
+            let records = try download(entry, &state)
             do throws(LeibrixError) { try apply(records, state.replica) } catch {
                 // As a restart applies it, it may fit: a unique index over rows that the same commit has deleted, say.
                 Log.warning("archive.reload", status.subject, .text("reason", error.description))
@@ -117,7 +120,8 @@ package final class DatabaseFollower: Sendable {
         for number in min(first.base?.firstEntry ?? first.number, first.number)...last.number {
             let entry = number == first.number ? first : number == last.number ? last : try series.required(number)
             if number > first.number, entry.beginsTimeline, let base = entry.base { try begin(base, &state) }
-            try apply(try download(entry), state.replica)
+            let records = try download(entry, &state)
+            try apply(records, state.replica)
         }
         try state.replica.publish()
         reached(last, &state)
@@ -131,7 +135,7 @@ package final class DatabaseFollower: Sendable {
         for file in try Files.list(directory + "/tables") where files["tables/" + file.name] == nil {
             try Files.remove("\(directory)/tables/\(file.name)")
         }
-        state.baseBytes = 0
+        (state.baseBytes, state.loadedBytes) = (0, 0)
         for (path, chunks) in files {
             try series.download(chunks, to: "\(directory)/\(path)", cached: "\(directory)/\(path)")
             state.baseBytes += Files.status("\(directory)/\(path)")?.size ?? 0
@@ -140,9 +144,10 @@ package final class DatabaseFollower: Sendable {
     }
 
     /// Everything that can fail for the bucket's sake, so that an entry is not applied by half.
-    private func download(_ entry: Entry) throws(LeibrixError) -> [LogRecord] {
+    private func download(_ entry: Entry, _ state: inout State) throws(LeibrixError) -> [LogRecord] {
         for (name, chunks) in entry.files {
             try series.download(chunks, to: "\(directory)/tables/\(name)", cached: "\(directory)/tables/\(name)")
+            state.loadedBytes += Files.status("\(directory)/tables/\(name)")?.size ?? 0
         }
         return try series.records(of: entry).filter { $0.log == .tables }.map(\.record)
     }
