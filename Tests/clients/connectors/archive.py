@@ -338,11 +338,12 @@ with running:
         until(lambda: get(follower.http_port, "/ready")[0] == 503)
         assert metric(follower, "lag_seconds") >= 2
         primary.execute("INSERT INTO away VALUES (0, '')")
-        lost = now()
+        lost, segment = now(), min(glob.glob(f"{primary.folder}/data/wal/*.wal"))
         for number in range(1, 20):
             primary.execute(f"INSERT INTO away VALUES ({number}, repeat('x', 1000000))")
         until(lambda: logged(primary, "archive.backlog") and metric(primary, "backlog_bytes") == 0)
-        primary.execute("UPDATE away SET body = ''")
+        primary.run("UPDATE away SET body = '';\nCHECKPOINT")
+        assert not os.path.exists(segment)
         keys.write_text("test:testtest")
         agree(follower, primary, "SELECT * FROM away ORDER BY i")
         until(lambda: get(follower.http_port, "/ready")[0] == 200 and metric(primary, "failing") == 0)
