@@ -8,7 +8,7 @@ from pathlib import Path
 import lakes
 from check import checked, done, equal
 from containers import ENTRY_POINT, ROOT, Container, Host, output
-from own_cluster import failure, one
+from own_cluster import add_file, failure, one
 
 PROGRAM, FOLDER = sys.argv[1:3]
 PASSWORD = "it's $ecret"
@@ -62,6 +62,27 @@ with Host(PROGRAM, FOLDER) as host:
             node.until(lambda node=node: is_healthy(node))
         status = nodes["master-1"].run("leibrix", "cluster", "status").stdout
         assert "worker-1" in status and "worker-2" in status and "away" not in status, status
+
+    @checked
+    def _():
+        """with whole, sharded and spread datasets a restarted worker and gateway become healthy, and then answer"""
+        add_file(f"{FOLDER}/lake/t", "SELECT i, DATE '2024-01-01' + i::int AS d FROM range(4) r(i)")
+        kinds = {
+            "whole": "replicas = 1",
+            "sharded": "shard_by = 'i', shards = 2",
+            "spread": "time_column = 'd', granularity = 'day', spread = 'hash'",
+        }
+        with connect() as admin:
+            admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{FOLDER}/lake')")
+            for name, options in kinds.items():
+                admin.execute(f"CREATE DATASET {name} FROM lake.t WITH ({options}, fallback = false)")
+                admin.execute(f"REFRESH DATASET {name}")
+        for node in nodes["worker-1"], gateway:
+            node.stop()
+            node.start()
+            node.until(lambda node=node: is_healthy(node))
+        for name in kinds:
+            equal(one(connect(), f"SELECT count(*) FROM {name}"), 4)
 
     @checked
     def _():
