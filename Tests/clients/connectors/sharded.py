@@ -46,7 +46,8 @@ def agree():
         wanted = client.rows(f"SELECT * FROM plain_{name}")
         assert wanted and isinstance(wanted, list), name
         client.expect(f"SELECT * FROM clicks_{name}", wanted)
-    eventually(lambda: topics.committed("copied"), sorted((row["who"], row["ts"].replace(" ", "T")) for row in produced))
+    copies = sorted((row["who"], row["ts"].replace(" ", "T")) for row in produced)
+    eventually(lambda: topics.committed("copied"), copies)
 
 
 def create(name, options):
