@@ -16,7 +16,7 @@ VIEWS = {
     "hopping": f"""SELECT window_start, window_end, page, count(*) n, count(DISTINCT who) people FROM {{0}}
         GROUP BY page, hop(ts, INTERVAL '40 seconds', {MINUTE})""",
     "early": f"SELECT window_start, sum(ms) ms FROM {{0}} GROUP BY tumble(ts, {MINUTE}) EMIT CHANGES",
-    "sessions": """SELECT who, window_start, count(*) n FROM {0} GROUP BY who, session(ts, INTERVAL '20 seconds')""",
+    "sessions": """SELECT who, window_start, count(*) n FROM {0} GROUP BY who, session(ts, INTERVAL '3 seconds')""",
     "keyed": "SELECT who, median(ms) middle, array_agg(DISTINCT page ORDER BY page) pages FROM {0} GROUP BY who",
     "stacked": f"""SELECT window_end, max(n) n FROM (SELECT who, window_end, count(*) n FROM {{0}}
         GROUP BY who, tumble(ts, {MINUTE})) GROUP BY window_end EMIT ON WINDOW CLOSE""",
@@ -46,7 +46,7 @@ def agree():
         wanted = client.rows(f"SELECT * FROM plain_{name}")
         assert wanted and isinstance(wanted, list), name
         client.expect(f"SELECT * FROM clicks_{name}", wanted)
-    copies = sorted((row["who"], row["ts"].replace(" ", "T")) for row in produced)
+    copies = sorted((row["who"], row["ts"]) for row in produced)
     eventually(lambda: topics.committed("copied"), copies)
 
 
@@ -77,7 +77,7 @@ with running:
     @checked
     def empty():
         """With rows in one partition alone, windows close, and all views have the plain source's rows and types"""
-        produce(range(200), [7])
+        produce([number for number in range(200) if number % 10 < 6], [7])
         agree()
         equal(client.rows("SELECT count(*) FROM leibrix.stream_tasks WHERE rows = 0"), [(2,)])
         for name in VIEWS:

@@ -121,12 +121,7 @@ struct TaskRecords: TaskCluster {
         try homes.declare((0..<group.count).map { id($0, group) })
     }
     func drop(_ group: ShardGroup) throws(LeibrixError) { try homes.drop((0..<group.count).map { id($0, group) }) }
-
-    func confirmHome() throws(LeibrixError) {
-        guard try copy.isPrimary() else {
-            throw LeibrixError(.notReady, "the home of tenant \"\(tenant)\" has moved", hint: "Try again.")
-        }
-    }
+    func confirmHome() throws(LeibrixError) { try copy.confirmPrimary() }
 
     var groups: [ShardGroup] {
         guard copy.isClaimed else { return [] }

@@ -43,11 +43,6 @@ public struct HomeCopy: Sendable {
         return stored
     }
 
-    /// Whether the store names it as the primary just now. Blocks.
-    package func isPrimary() throws(LeibrixError) -> Bool {
-        try home.read().record?.primary.map { disk.folder.hasSuffix("/" + $0.id) } ?? false
-    }
-
     /// Makes it the home. Throws `serializationFailure` unless the record is still `stored`. Blocks.
     public func claim(replacing stored: StoredHome) throws(LeibrixError) { try home.claim(disk, replacing: stored) }
 }

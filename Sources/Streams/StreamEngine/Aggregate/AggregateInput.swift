@@ -7,6 +7,8 @@ final class AggregateInput {
     /// Row numbers to work on, and the records found for them.
     let selection: Lane<Int32>
     let records: Lane<Memory>
+    /// The operator's, where it merges partials.
+    var mergeCounts: OperatorCounts?
     private let identity: Lane<Int32>
     private let arena = Arena()
 
@@ -46,6 +48,7 @@ final class AggregateInput {
     /// Hands the evaluated vectors to a state.
     @inline(__always)
     func bind(_ state: AggregateState) {
+        if state.mergesPartials { state.counts = mergeCounts }
         var index = 0
         while index < keyCount {
             state.keys[index] = program.result(index)

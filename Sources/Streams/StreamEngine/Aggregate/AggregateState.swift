@@ -22,6 +22,8 @@ final class AggregateState {
     /// Whether a record's bytes behind its first word are what is saved of it.
     let isFlat: Bool
     let mergesPartials: Bool
+    /// Where partials that cannot be read are counted.
+    var counts: OperatorCounts?
     let heapScratch = TextScratch()
     private let joined: [(result: Int, texts: JoinedTexts)]
     private var joinedBytes: [UInt8] = []

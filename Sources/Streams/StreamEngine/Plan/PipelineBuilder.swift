@@ -111,9 +111,11 @@ struct PipelineBuilder {
         }
         if let ttl = plan.ttl {
             let made = ExpiringGroupOperator(input, plan, ttl, mode: mode, limit: keysMax, next: next)
+            input.mergeCounts = made.counts
             return build(child, next: add(made), needed: columns(scalars))
         }
         let made = GroupOperator(input, layout: plan.layout, resultKinds: plan.resultTypes.map { $0.laneKind ?? .int }, mode: mode, retracts: plan.retracts, isWhole: plan.isWhole, limit: keysMax, next: next)
+        input.mergeCounts = made.counts
         build(child, next: add(made), needed: columns(scalars))
     }
 
@@ -136,7 +138,7 @@ struct PipelineBuilder {
             } else {
                 WindowOperator(input, layout: plan.layout, settings, late: lateOutput, next: next)
             }
-        pendingWatermarks = keyed
+        (pendingWatermarks, input.mergeCounts) = (keyed, made.counts)
         build(child, next: add(made), needed: lateOutput == nil ? columns(scalars) : Set(child.types.indices))
     }
 }

@@ -12,6 +12,7 @@ public enum HotPathError: UInt16, Sendable, CaseIterable {
     case missingRow = 9007
     case lookupFailed = 9008
     case divisionByZero = 9009
+    case unreadablePartial = 9010
 
     /// The stable code, `LDB-NNNN`.
     public var code: String { "LDB-\(rawValue)" }
@@ -27,6 +28,7 @@ public enum HotPathError: UInt16, Sendable, CaseIterable {
         case .missingRow: "a row is taken back that was not there"
         case .lookupFailed: "the lookup failed"
         case .divisionByZero: "division by zero"
+        case .unreadablePartial: "a task's partial aggregate cannot be read, so results lack its rows"
         }
     }
 }

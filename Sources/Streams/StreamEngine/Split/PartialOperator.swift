@@ -1,7 +1,6 @@
 // A task's half of an aggregation: the states of the groups of one push, which the home merges. They all leave when
 // the push ends, before its watermark. So nothing is kept between two records of the log, and no clock is needed.
 internal import Base
-internal import Platform
 
 final class PartialOperator: Operator {
     private let input: AggregateInput
@@ -112,7 +111,10 @@ extension AggregateState {
             do throws(LeibrixError) {
                 try loadStates(table.trash, &reader, heapScratch)
                 merge(table.trash, into: records[index])
-            } catch { Log.error("streams.partial", .text("error", error.message)) }
+            } catch {
+                counts?.failed += 1
+                counts?.lastError = Int(HotPathError.unreadablePartial.rawValue)
+            }
             heapScratch.reset()
         }
         releaseTexts(table.trash)
