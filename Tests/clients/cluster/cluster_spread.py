@@ -14,7 +14,7 @@ from functools import partial
 
 from answers import answer, route, rows, same, value
 from check import check, checked, done, equal
-from own_cluster import Cluster, add_file, failure, until
+from own_cluster import Cluster, add_file, failure, get, until
 from own_server import Server, refusal
 
 program, folder, rounds = sys.argv[1], sys.argv[2], int(sys.argv[3]) if sys.argv[3:] else 0
@@ -67,7 +67,7 @@ def placement(name):
         is_whole = len(pairs) == replicas * len({period for period, _ in pairs})
         return is_whole and all(serving for _, _, serving in found) and pairs
 
-    return until(settled)
+    return until(settled, 60)
 
 
 def agree(*statements):
@@ -198,8 +198,7 @@ def run_checks():
     @checked
     def per_epoch():
         """holders get the terms of a tile, and no plan"""
-        for sql in tiles(TILES, RANGES[1:2]):
-            assert "per-epoch aggregate" in route(spread, sql), (sql, route(spread, sql))
+        equal([sql for sql in tiles(TILES, RANGES[1:2]) if "per-epoch aggregate" not in route(spread, sql)], [])
 
     @checked
     def joins():
@@ -235,7 +234,7 @@ def run_checks():
     @checked
     def rollups():
         """holders build and use rollups"""
-        spread.execute("CREATE ROLLUP daily AS SELECT at::date, country, sum(price) FROM events GROUP BY 1, 2")
+        spread.execute("CREATE ROLLUP daily ON events AS SELECT country, sum(price) FROM events GROUP BY 1")
         numbers = itertools.count()
 
         def is_used():
@@ -255,6 +254,19 @@ def run_checks():
             sql = f"SELECT {items} FROM events WHERE at > '{day(2)}' {{}} {rest}"
             same(answer(clerk, sql.format("")), answer(one, sql.format("AND country = 'c2' AND item < 9")))
         spread.execute("DROP POLICY few ON events")
+
+    @checked
+    def cancelled():
+        """a statement that times out leaves no stage, and an error at a holder is the statement's"""
+        spread.execute("SET statement_timeout = 300")
+        endless = "SELECT max(id + a + b) FROM events, generate_series(1, 5000) a, generate_series(1, 5000) b"
+        error = refusal(spread, f"{endless} WHERE a > id % 3 AND b > id % 5")
+        spread.execute("RESET statement_timeout")
+        equal(error.sqlstate, "57014")
+        for worker in cluster.workers[:2]:
+            until(lambda worker=worker: "leibrix_stages_running 0" in get(worker.ports["http"], "/metrics")[1])
+        equal(refusal(spread, "SELECT sum(id / (item - 3)) FROM events").sqlstate, "22012")
+        agree("SELECT sum(id / (item - 3)) FROM events WHERE item <> 3")
 
     def other_column(name, options):
         create(name, "sales", f", time_column = '{name}', granularity = 'week'", options)
@@ -356,9 +368,26 @@ def run_checks():
         small.execute(f"CREATE DATASET events {start}, spread = 'capacity')")
         small.execute("REFRESH DATASET events")
         equal(rows(small, Load.WHOLE.format(-1)), load.states[-1])
+        small.execute("DROP DATASET events")
+
+    def last_copy():
+        spread.execute("ALTER DATASET events SET (replicas = 1)")
+        cluster.nodes[dict(placement("events"))[day(1)]].kill()
+        sql = Load.WHOLE.format(-2)
+
+        def is_answered():
+            error = failure(agree, sql)
+            assert not error or error.sqlstate == "55000", error
+            return not error
+
+        until(is_answered)
+
+    if rounds:
+        check("without a period's last copy there is an error and no gap, until it is loaded again", last_copy)
 
 
-cluster = Cluster(program, folder, workers=3, options=["--cluster-patience", "2s"])
+cluster = Cluster(program, folder, workers=3)
+cluster.masters[0].command += ["--cluster-patience", "2s"]
 late = cluster.workers.pop()
 del cluster.nodes[late.name]
 for number in range(DAYS):

@@ -113,6 +113,8 @@ void QueryFacts::NoteAggregates() {
 		key += plan.empty() ? "" : aggregate->Key();
 		auto snapshot = aggregate->Dataset();
 		if (auto relation = FindRelation(*this, *snapshot)) {
+			// Only its holders know how few rows they need.
+			relation->scan_rows_max += snapshot->IsSpread() ? snapshot->RowCount() : 0;
 			bool is_own = aggregate->time_column == snapshot->dataset.time_column;
 			AddTimeRange(*relation, *snapshot, is_own ? aggregate->written_range : ALL_TIMES);
 		}

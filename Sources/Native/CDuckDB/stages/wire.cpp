@@ -99,6 +99,7 @@ static bool IsPortable(const Function &function) {
 	                                       "extract",
 	                                       "date_trunc",
 	                                       "date_bin",
+	                                       "timezone",
 	                                       "to_char",
 	                                       "lbx_local_time",
 	                                       "lbx_instant",

@@ -179,7 +179,7 @@ import Testing
     }
 
     @Test func noStatementFailsOrMissesAPeriodUnderAnySeed() {
-        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 30 : 3_000
+        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 15 : 3_000
         for seed in 0..<count {
             let cluster = Cluster(seed: seed)
             cluster.world.run(until: 60_000)

@@ -270,7 +270,10 @@ unique_ptr<KernelPlan> KernelPlan::Of(ClientContext &context, const EpochAggrega
 	auto plan = make_uniq<KernelPlan>();
 	plan->kernels = context.registered_state->Get<Kernels>(Kernels::KEY);
 	// The kernels count rows and ids in 32 bits.
-	bool fits = plan->kernels && !aggregate.is_computed_elsewhere && aggregate.Dataset()->RowCount() < INT32_MAX / 2;
+	auto dataset = aggregate.Dataset();
+	// A holder of a spread dataset may also answer for a lost one.
+	auto parts = dataset->IsSpread() ? MaxValue<idx_t>(dataset->sharding->count / 2, 1) : 1;
+	bool fits = plan->kernels && !aggregate.is_computed_elsewhere && dataset->RowCount() / parts < INT32_MAX / 2;
 	return fits && KernelPlanner(context, aggregate, *plan).Run() ? std::move(plan) : nullptr;
 }
 
