@@ -10,6 +10,7 @@ import http.client
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import threading
@@ -67,7 +68,10 @@ def create(database):
 
 def create_in_tenant_home(database):
     """While a worker of the release before reports itself, which knows no homes but tenants'."""
-    report = {"name": "old", "address": "127.0.0.1:1", "draining": True, "version": "0.3.0", "serving": {}}
+    closed = socket.socket()
+    closed.bind(("127.0.0.1", 0))
+    address = f"127.0.0.1:{closed.getsockname()[1]}"
+    report = {"name": "old", "address": address, "draining": True, "version": "0.3.0", "serving": {}}
     etcd("put", "leibrix/workers/old", json.dumps(report))
     try:
         until(lambda: one(admin, "SELECT count(*) FROM leibrix.workers") == 3)
@@ -76,6 +80,7 @@ def create_in_tenant_home(database):
     finally:
         etcd("deleterange", "leibrix/workers/old")
     until(lambda: one(admin, "SELECT count(*) FROM leibrix.workers") == 2)
+    closed.close()
     assert database not in homes()
 
 
