@@ -22,9 +22,9 @@ enum KafkaLimits {
     static let partitionsMax = 4_096
     /// Fetched and not yet decoded, over all partitions; and produced and not yet acknowledged.
     static let bufferBytes = (4 << 20)...(64 << 20)
-    /// How long a fetch waits at the broker. Tasks wait longer, since a worker may have many that are idle.
-    static let fetchMS = 25
-    static let taskFetchMS = 100
+    /// A task that has found nothing for so long stops fetching, and asks for its partitions' ends at this interval.
+    static let quietNanos: UInt64 = 500_000_000
+    static let wakeCheckNanos: UInt64 = 200_000_000
     static let requestMS: Int32 = 5_000
     static let transactionMS: Int32 = 20_000
     /// Between two looks for new partitions.

@@ -52,9 +52,7 @@ extension KafkaClient {
         case end(Int64)
     }
 
-    /// `waitMS` is how long the broker holds a fetch that finds nothing. Other requests queue behind it.
-    static func consumer(_ options: KafkaOptions, partitions: Int, bufferBytes: Int, waitMS: Int = KafkaLimits.fetchMS)
-        throws(LeibrixError) -> KafkaClient
+    static func consumer(_ options: KafkaOptions, partitions: Int, bufferBytes: Int) throws(LeibrixError) -> KafkaClient
     {
         let partitionBytes = bufferBytes / partitions
         return try KafkaClient(
@@ -62,7 +60,7 @@ extension KafkaClient {
             [
                 "isolation.level": "read_committed", "enable.partition.eof": "true", "auto.offset.reset": "error",
                 "enable.auto.commit": "false", "auto.commit.enable": "false", "enable.auto.offset.store": "false",
-                "fetch.wait.max.ms": String(waitMS), "fetch.error.backoff.ms": "25",
+                "fetch.wait.max.ms": "25", "fetch.error.backoff.ms": "25",
                 // A fetch comes on top of the queues, and is 50 MB by default.
                 "fetch.max.bytes": String(min(max(bufferBytes / 16, 1 << 20), 50 << 20)),
                 "queued.max.messages.kbytes": String(max(partitionBytes >> 10, 64)),
@@ -140,6 +138,14 @@ extension KafkaClient {
         unsafe queues[partition] = queue
         let status = unsafe rd_kafka_consume_start_queue(topic, partition, offset, queue)
         if status != 0 { try check(rd_kafka_last_error()) }
+    }
+
+    /// Ends the fetching of all partitions, and discards what was fetched.
+    func stopAll() {
+        while let entry = unsafe queues.popFirst() {
+            unsafe rd_kafka_consume_stop(topic, entry.key)
+            unsafe rd_kafka_queue_destroy(entry.value)
+        }
     }
 
     /// Passes the partition's next record to `body`, if one comes in time.

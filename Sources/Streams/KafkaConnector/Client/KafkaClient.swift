@@ -64,10 +64,7 @@ final class KafkaClient {
     }
 
     deinit {
-        while let entry = unsafe queues.popFirst() {
-            unsafe rd_kafka_consume_stop(topic, entry.key)
-            unsafe rd_kafka_queue_destroy(entry.value)
-        }
+        stopAll()
         if let replies = unsafe replies { unsafe rd_kafka_queue_destroy(replies) }
         unsafe rd_kafka_topic_destroy(topic)
         unsafe rd_kafka_destroy_flags(handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE)

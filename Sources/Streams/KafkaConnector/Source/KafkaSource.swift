@@ -15,6 +15,11 @@ final class KafkaSource: ShardableSource {
         case earliest, latest
         case time(milliseconds: Int64)
     }
+    /// A worker may have many tasks with nothing to read. They stop fetching until a partition has grown.
+    private enum Activity {
+        case fetching(lastRecordNanos: UInt64)
+        case resting(checkNanos: UInt64)
+    }
     private enum DataLoss: String, CaseIterable { case fail, `continue` }
 
     static let options = ["start", "on_data_loss", "buffer", "topic_timeout", "group.id"] + MessageDecoder.options
@@ -46,6 +51,7 @@ final class KafkaSource: ShardableSource {
     /// As of the last poll, by slot.
     private var positions: [PartitionPosition] = []
     private var discoveryDue: UInt64 = 0
+    private var activity = Activity.fetching(lastRecordNanos: 0)
     private var turn = 0
     private var notice: String?
     private var hasReportedSpelling = false
@@ -112,13 +118,12 @@ final class KafkaSource: ShardableSource {
 
     func open() throws(LeibrixError) {
         (positions, discoveryDue, sequence) = ([], 0, -1)
+        activity = .fetching(lastRecordNanos: clock.monotonicNanos())
         reporter?.reset()
         _ = output.take()
         try decoder.open()
         let count = share.count(among: try KafkaClient(options).partitionCount() ?? 1)
-        client = try KafkaClient.consumer(
-            options, partitions: max(count, 1), bufferBytes: buffer.bytes,
-            waitMS: shard == nil ? KafkaLimits.fetchMS : KafkaLimits.taskFetchMS)
+        client = try KafkaClient.consumer(options, partitions: max(count, 1), bufferBytes: buffer.bytes)
     }
 
     func close() { (client, readers) = (nil, []) }
@@ -150,6 +155,7 @@ final class KafkaSource: ShardableSource {
         if now >= discoveryDue { try discoverPartitions(client, now: now) }
         // The rows of the last poll are durable by now.
         notice = reporter?.report(positions.map(\.next), to: client, now: now) ?? notice
+        if try rests(client, now: now) { return try idle(client, now: now) }
         for reader in readers where reader.isEmpty { try refill(reader, client) }
         topicPosition = readers.reduce(0) { $0 &+ $1.position.next }
         var bad: [BadRecord] = []
@@ -178,12 +184,35 @@ final class KafkaSource: ShardableSource {
             (notice, hasReportedSpelling) = (text, true)
         }
         let reached = readers.map(\.position)
-        if reached == positions, output.count == 0, notice == nil {
-            try shard?.runCheck { () throws(LeibrixError) in try isCaughtUp(client) }
-            return .idle
-        }
-        positions = reached
+        if reached == positions, output.count == 0, notice == nil { return try idle(client, now: now) }
+        (positions, activity) = (reached, .fetching(lastRecordNanos: now))
         return .rows(SourceRows(output.take(), bad: bad, notice: notice.take()))
+    }
+
+    private func idle(_ client: KafkaClient, now: UInt64) throws(LeibrixError) -> SourcePoll {
+        guard let shard else { return .idle }
+        try shard.runCheck { () throws(LeibrixError) in try isCaughtUp(client) }
+        if case .fetching(let last) = activity, now >= last + KafkaLimits.quietNanos, !readers.isEmpty,
+            readers.allSatisfy({ $0.isStarted && $0.isCaughtUp && $0.isEmpty })
+        {
+            client.stopAll()
+            activity = .resting(checkNanos: now + KafkaLimits.wakeCheckNanos)
+        }
+        return .idle
+    }
+
+    /// Whether it goes on resting. If not, its partitions are opened again at their positions, as after a restart.
+    private func rests(_ client: KafkaClient, now: UInt64) throws(LeibrixError) -> Bool {
+        guard case .resting(let due) = activity else { return false }
+        if readers.count == positions.count, notice == nil {
+            if now < due { return true }
+            activity = .resting(checkNanos: now + KafkaLimits.wakeCheckNanos)
+            if try client.ends(count: readers.count, of: share) == positions.map(\.next) { return true }
+        }
+        client.stopAll()
+        (readers, activity) = ([], .fetching(lastRecordNanos: now))
+        try discoverPartitions(client, now: now)
+        return false
     }
 
     /// Asks the broker: what the last fetch has told may be minutes old.
