@@ -20,9 +20,8 @@ extension DatasetEngine {
                 guard record.spec.access != before else { return }
                 record.spec.access.version += 1
                 try store.commit([.put(.dataset(record))])
-                state.withLock { $0.datasets[key]?.record.spec.access = record.spec.access }
+                redefine(in: tenant) { $0.datasets[key]?.record.spec.access = record.spec.access }
             }
-            announceDescriptions(of: tenant)
         }
     }
 

@@ -79,6 +79,7 @@ extension DatasetEngine {
     public func alterDataset(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
         try await update(key) { spec throws(LeibrixError) in try spec.altered(by: options) }
+        try await ddlPool.run { [self] () throws(LeibrixError) in announceDescriptions(of: tenant) }
         guard let spec = record(key)?.spec, spec.retain != nil else { return }
         for spec in [spec] + spec.shards { request(spec.key, isForced: false, waiter: nil) }
     }

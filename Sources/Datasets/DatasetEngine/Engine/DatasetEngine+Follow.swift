@@ -33,7 +33,7 @@ extension DatasetEngine {
 
     private func follow(_ record: DatasetRecord) {
         let key = record.spec.key
-        state.withLock { state in
+        redefine(in: key.tenant) { state in
             guard let known = state.datasets[key], known.record.createdMicros == record.createdMicros else { return state.add(record, nowMS: steadyMS) }
             guard known.spec != record.spec else { return }
             // What failed was the old definition.
@@ -41,7 +41,6 @@ extension DatasetEngine {
             state.datasets[key]?.record.spec = record.spec
             state.datasets[key]?.schedule = PollSchedule(periodMS: record.spec.refreshMS, nowMS: steadyMS)
         }
-        announceDescriptions(of: key.tenant)
         catchUp(key)
     }
 

@@ -16,9 +16,19 @@ extension DatasetEngine {
             let definition: JSON = [
                 .string(spec.name), .integer(record.createdMicros), .integer(spec.revision),
                 .integer(spec.access.version), .optional(spec.dialect?.rawValue), .bool(spec.tail != nil),
+                .bool(spec.fallback), .optional(spec.onLimit?.rawValue),
             ]
             let content: JSON = dataset.published == nil ? .null : [.optional(record.sourceMark), .integer(rows)]
             return (spec, JSON.array([definition, content]).text())
+        }
+    }
+
+    /// Changes definitions and the catalogs' versions as one publication. Otherwise `versions` could show a REVOKE that
+    /// sessions, which cache grants by those versions, do not apply yet.
+    func redefine(in tenant: String, _ change: (inout EngineState) -> Void) {
+        publishing.withLock { _ in
+            state.withLock { change(&$0) }
+            announceDescriptions(of: tenant)
         }
     }
 
