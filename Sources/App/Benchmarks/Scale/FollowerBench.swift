@@ -52,7 +52,8 @@ enum FollowerBench {
         return [
             BenchFigure(
                 "follower: lag, p99", unit: "ms", ours: try watch.p99Milliseconds(of: committed), atMost: lagMaxMS),
-            BenchFigure("follower: the primary meanwhile", unit: "tps", ours: try marks.rate.withLock { $0 }?.get() ?? 0),
+            BenchFigure(
+                "follower: the primary meanwhile", unit: "tps", ours: try marks.rate.withLock { $0 }?.get() ?? 0),
         ]
     }
 

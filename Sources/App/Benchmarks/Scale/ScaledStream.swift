@@ -70,7 +70,7 @@ final class ScaledStream: ScaledWork {
 
     func perform(_ wire: PostgresConnection, isCluster: Bool) throws {
         let checks = [
-            ("events", "SELECT rows FROM leibrix.sources WHERE name = 'clicks'"),
+            ("events", "SELECT rows FROM leibrix.sources WHERE source = 'clicks'"),
             ("later", "SELECT sum(n)::bigint FROM minutes"),
         ]
         for (file, progress) in checks {
