@@ -214,7 +214,7 @@ with running:
     # Its first write waits for a volume, and may fail meanwhile.
     bucket.put_object(Key="first", Body=b"1")
     URL = "s3://logs/prod"
-    if not ONLY or set(ONLY) - {"takeovers", "connectors", "lag", "retention"}:
+    if not ONLY or set(ONLY) - {"takeovers", "connectors", "lag", "retention", "tenants"}:
         primary = start("primary", "--archive-url", URL, "--archive-backlog", "16MB", *PACE)
         follower = start("follower", "--follow", URL, "--archive-max-lag", "2s", *PACE)
 
@@ -413,6 +413,45 @@ with running:
             equal(read(copy, "TABLE t"), rows)
         pathlib.Path(max(glob.glob(f"{folder}/log/*[0-9]"))).write_bytes(b"damaged")
         assert "missing, damaged" in restore(url, "restored")
+
+    @checked
+    def tenants():
+        """a cluster's archive has the schemas of tenants without tables, and no table of a dropped namesake"""
+        url = f"file://{FOLDER}/tenants"
+
+        def with_schema(name):
+            owner = cluster.tenant(name)
+            for sql in "CREATE SCHEMA hr", "CREATE DATASET hr.pay FROM lake.pay", "REFRESH DATASET hr.pay":
+                owner.execute(sql)
+            owner.execute(f"CREATE USER {name}_guest PASSWORD 'p'")
+
+        def uploaded():
+            return {name for name, in read(admin, "SELECT tenant FROM leibrix.cluster_archive WHERE entry > 0")}
+
+        with Cluster(PROGRAM, f"{FOLDER}/small", workers=1) as cluster:
+            add_file(f"{cluster.lake}/pay", "SELECT 1 AS n")
+            with_schema("early")
+            cluster.workers[0].stop()
+            cluster.workers[0].start("--archive-url", url)
+            admin = cluster.connect()
+            with_schema("late")
+            admin.execute("CREATE TENANT gone")
+            gone = cluster.user("gone", "SUPERUSER TENANT gone")
+            gone.execute("CREATE TABLE secret AS SELECT 42 AS n")
+            until(lambda: uploaded() >= {"early", "late", "gone"})
+            gone.execute("DROP TABLE secret")
+            for sql in "DROP USER gone", "DROP TENANT gone", "CREATE TENANT gone":
+                admin.execute(sql)
+            cluster.user("next", "SUPERUSER TENANT gone")
+            settle(admin, table="cluster_archive")
+            moment = now().astimezone(datetime.timezone(-datetime.timedelta(hours=3, minutes=30)))
+            settle(admin, table="cluster_archive")
+        result = command("restore", url, "--data", f"{FOLDER}/tenants-copy/data", "--to", str(moment))
+        assert result.returncode == 0, result.stderr
+        with Server(PROGRAM, f"{FOLDER}/tenants-copy", *SMALL) as copy:
+            equal(refusal(copy.connect("next"), "TABLE secret").sqlstate, "42P01")
+            for name in "early", "late":
+                equal(refusal(copy.connect(f"{name}_guest"), "TABLE hr.pay").sqlstate, "42501")
 
     @named
     def connectors():

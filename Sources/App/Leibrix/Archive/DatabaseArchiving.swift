@@ -65,6 +65,9 @@ final class DatabaseArchiving: Sendable {
     /// Whether it may be closed for being idle.
     var isSettled: Bool { uploader?.isSettled ?? true }
 
+    /// See `DatabaseUploader.finish`.
+    func finish() throws(LeibrixError) { try uploader?.finish() }
+
     /// `engines` closes the tables and streams. Blocks.
     func close(isEmpty: Bool, _ engines: () -> Void) {
         follower?.stop()

@@ -16,14 +16,18 @@ final class DatabaseCoordinator: ClusterCoordinator {
     private let settings: ClusterSettings
     /// nil in all databases but the tenant's first.
     private let views: SharedViews?
+    /// Only a home uploads. Without its schemas a follower would show their datasets to users who lack USAGE.
+    private let isArchived: Bool
     private let freshness = Lock<ReplicaFreshness?>(nil)
     private let follower = Lock<Ticker?>(nil)
     private let pool = BlockingPool(name: "definitions", threads: 4)
 
     init(
-        _ place: TenantPlace, _ homes: HomeKeeper, _ copy: HomeCopy, _ tables: TableEngine, _ settings: ClusterSettings
+        _ place: TenantPlace, _ homes: HomeKeeper, _ copy: HomeCopy, _ tables: TableEngine,
+        _ configuration: Configuration
     ) {
-        (tenant, self.homes, self.copy, self.settings) = (place.tenant, homes, copy, settings)
+        (tenant, self.homes, self.copy, settings) = (place.tenant, homes, copy, configuration.cluster)
+        isArchived = configuration.integrations.archive.url != nil
         views = place.database == nil ? SharedViews(copy, tables) : nil
     }
 
@@ -33,10 +37,19 @@ final class DatabaseCoordinator: ClusterCoordinator {
         if copy.isClaimed { return replicas.becameHome() }
         try views?.follow(homes.view.map.homes[tenant])
         // A failure is a conflict with an open transaction, and passes with it.
-        let ticker = Ticker(name: "shared-views", milliseconds: WorkerEngines.tickMS) { [views, homes, tenant] in
-            try? views?.follow(homes.view.map.homes[tenant])
+        let ticker = Ticker(name: "shared-views", milliseconds: WorkerEngines.tickMS) { [weak self] in
+            try? self?.followViews()
         }
         follower.withLock { $0 = ticker }
+    }
+
+    private func followViews() throws(LeibrixError) {
+        let record = homes.view.map.homes[tenant]
+        try views?.follow(record)
+        guard isArchived, let record, record.primary == nil else { return }
+        // These were defined before the cluster had an archive.
+        let shared = try record.sharedCatalog()
+        if !shared.isEmpty || shared.schemas != TableCatalog().schemas { try claimHome() }
     }
 
     func stop() {
@@ -75,7 +88,7 @@ final class DatabaseCoordinator: ClusterCoordinator {
 
     func willCommit(_ transaction: TableTransaction?, needsStandby: Bool) async throws(LeibrixError) {
         if let transaction, transaction.hasDefined, !copy.isClaimed,
-            views == nil || !SharedViews.canHold(transaction.catalog)
+            views == nil || isArchived || !SharedViews.canHold(transaction.catalog)
         {
             try await requireHome()
         }

@@ -68,7 +68,7 @@ final class TenantParts: Sendable {
         tables = archive.tables
         coordinator = cluster.flatMap { [tables] homes in
             let place = TenantPlace(tenant.name, database: name)
-            return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration.cluster) }
+            return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration) }
         }
         let definitions: any ControlStore =
             if let coordinator { try StreamDefinitions(storage, worker: principals.store, coordinator) } else {
@@ -250,6 +250,9 @@ final class TenantParts: Sendable {
 
     /// It holds nothing, and an archive knows that.
     var mayClose: Bool { isEmpty && archive.isSettled }
+
+    /// Before its tenant is dropped. Blocks.
+    func finishArchive() throws(LeibrixError) { try archive.finish() }
 
     /// The logs' last writes. Blocks.
     func close() {

@@ -217,6 +217,7 @@ final class TenantService: TenantKeeper {
                 .objectInUse, "tenant \"\(name)\" still has \(object.kind.rawValue.lowercased()) \"\(object.name)\"",
                 hint: "Drop its sources, streams and sinks first.")
         }
+        try parts.finishArchive()
     }
 
     func tenantDropped(_ name: String) {

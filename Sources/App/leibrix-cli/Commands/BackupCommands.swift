@@ -117,8 +117,18 @@ enum BackupText {
 
     static func range(_ summary: TableBackup.Summary) -> String { "commits from \(summary.from) to \(summary.to) can be restored\n" }
 
-    /// YYYY-MM-DD, then T or a blank, HH:MM:SS, perhaps a fraction and perhaps Z; in UTC.
+    /// YYYY-MM-DD, then T or a blank, HH:MM:SS, perhaps a fraction; in UTC, unless an offset such as +02 follows.
     static func micros(_ text: String) -> Int64? {
+        if text.hasSuffix(" UTC") { return micros(String(text.dropLast(4))) }
+        if let colon = text.firstIndex(of: ":"), let sign = text[colon...].firstIndex(where: { "+-".contains($0) }) {
+            let fields = text[sign...].dropFirst().split(separator: ":", omittingEmptySubsequences: false)
+            let numbers = fields.compactMap { $0.count == 2 && $0.allSatisfy(\.isNumber) ? Int64($0) : nil } + [0]
+            guard fields.count <= 2, numbers.count == fields.count + 1, numbers[0] < 24, numbers[1] < 60 else {
+                return nil
+            }
+            let offset = (numbers[0] * 60 + numbers[1]) * 60_000_000
+            return micros(String(text[..<sign])).map { text[sign] == "+" ? $0 - offset : $0 + offset }
+        }
         if let dot = text.lastIndex(of: "."), text[..<dot].count(where: { $0 == ":" }) == 2 {
             let digits = text[dot...].dropFirst().dropLast(text.hasSuffix("Z") ? 1 : 0)
             guard (1...9).contains(digits.count), digits.allSatisfy(\.isNumber),

@@ -1,6 +1,6 @@
 // The threads of one database's upload: one for its rounds, one that bounds the backlog however long a request hangs,
 // and at times one that deletes what has expired.
-internal import Base
+package import Base
 internal import Platform
 package import StreamHost
 package import TableEngine
@@ -62,6 +62,23 @@ package final class DatabaseUploader: Sendable {
     package var isSettled: Bool {
         let figures = status.figures
         return figures.isIdle || figures.failures == 0 && figures.completeMicros != nil
+    }
+
+    /// Before an emptied database is dropped, after which it can upload nothing. The archive knows it by its name, so
+    /// the next one of that name would be restored with whatever was uploaded last. Blocks.
+    package func finish() throws(LeibrixError) {
+        let done = Doorbell()
+        let isUploaded = Lock(false)
+        background.start { [self] in
+            round(closing: true)
+            isUploaded.withLock { $0 = status.figures.failures == 0 }
+            done.ring()
+        }
+        done.wait(milliseconds: ArchiveLimits.closeMS)
+        guard !isUploaded.withLock({ $0 }) else { return }
+        throw LeibrixError(
+            .objectInUse, "the tenant's last commits are not in the log archive yet",
+            hint: "Try again when leibrix.archive shows no error.")
     }
 
     /// Before the engines close. Blocks while a checkpoint is made.
