@@ -6,6 +6,7 @@ checks `takeovers`, `connectors` and `lag` run only when they are named.
 import contextlib
 import datetime
 import glob
+import json
 import os
 import pathlib
 import random
@@ -34,6 +35,7 @@ from peers import (
 
 # isort: split
 import psycopg
+from confluent_kafka.admin import AdminClient, NewTopic
 
 RESTORES = int(os.environ.get("TEST_RESTORES", "2"))
 SEED = int(os.environ.get("TEST_SEED", random.randrange(1 << 30)))
@@ -272,7 +274,7 @@ with running:
             "CREATE USER x", "CREATE SOURCE x (i int)", "ALTER DATASET x SET (refresh = '1s')", "CREATE DATABASE x",
         ):
             equal((sql, refusal(session, sql).sqlstate), (sql, "25006"))
-        equal(refusal(primary, "SELECT pg_promote()").sqlstate, "55000")
+        primary.refuses("SELECT pg_promote()", "recovery is not in progress")
         does_not_start("belongs to another server", "stranger", "--archive-url", URL)
         does_not_start("holds a primary's data", "primary", "--follow", URL)
         does_not_start("is a follower's", "follower")
@@ -365,13 +367,19 @@ with running:
         equal(one(follower, "SELECT pg_promote()"), True)
         primary.expect("SELECT DISTINCT state FROM leibrix.archive", [("FENCED",)])
         primary.refuses("INSERT INTO copied VALUES (9)", "another server was promoted")
-        until(lambda: logged(follower, "archive.promoted"))
+        ready = pathlib.Path(follower.folder, "ready")
+        until(lambda: logged(follower, "archive.promoted") and ready.exists())
+        promoted = connect(int(json.loads(ready.read_text())["pg"].split(":")[-1]))
+        equal(one(promoted, "SELECT pg_is_in_recovery()"), False)
+        promoted.execute("INSERT INTO s VALUES (4)")
+        follower.process.terminate()
+        equal(follower.process.wait(), 0)
         follower.restart()
-        equal(one(follower, "SELECT pg_is_in_recovery()"), False)
-        follower.execute("INSERT INTO s VALUES (4)")
         for view in "TABLE total", "SELECT count(*), sum(id) FROM copied":
             follower.expect(view, [(4, 10)])
         follower.expect("TABLE counted", [(4,)])
+        if not ONLY:
+            equal(read(follower.connect("acme"), "TABLE own"), [(6,)])
         primary.restart()
         primary.refuses("INSERT INTO copied VALUES (9)", "another server was promoted")
         primary.__exit__()
@@ -458,6 +466,8 @@ with running:
         """a restored server leaves Kafka and PostgreSQL alone until it is resumed"""
         broker, postgres, url = Broker(), Postgres(), "s3://logs/connectors"
         postgres.execute("CREATE TABLE far (id int PRIMARY KEY); INSERT INTO far VALUES (1)")
+        admin = AdminClient({"bootstrap.servers": broker.address})
+        admin.create_topics([NewTopic("a", 1)])["a"].result()
         kafka = f"KAFKA (brokers = '{broker.address}', topic = 'a'"
         server = start("connected", "--archive-url", url, *PACE)
         server.run(f"""CREATE CATALOG c WITH (type = 'postgres', {postgres.options});
@@ -493,7 +503,10 @@ with running:
         for sql in [*BANK.split(";\n"), "CREATE DATABASE shop"]:
             cluster.connect().execute(sql)
         until(lambda: not failure(lambda: connect(port, database="shop").execute("CREATE TABLE t AS SELECT 5 AS n")))
-        cluster.tenant("acme").execute("CREATE TABLE own AS SELECT 6 AS n")
+        add_file(f"{cluster.lake}/d", "SELECT i FROM range(10) r(i)")
+        acme = cluster.tenant("acme")
+        acme.execute("CREATE TABLE own AS SELECT 6 AS n")
+        acme.execute("CREATE DATASET d FROM lake.d WITH (shard_by = 'i', shards = 2, fallback = false)")
         replica = start("far", "--follow", url, *PACE)
         agree(replica, cluster.connect(), "TABLE model")
         for _ in range(max(1, KILLS // 3)):
@@ -511,6 +524,8 @@ with running:
             agree(replica, cluster.connect(), f"SELECT * FROM {table} ORDER BY 1, 2")
         equal(read(connect(replica.port, database="shop"), "TABLE t"), [(5,)])
         equal(read(replica.connect("acme"), "TABLE own"), [(6,)])
+        eventually(lambda: failure(read, replica.connect("acme"), "TABLE d"), None)
+        equal(read(replica.connect("acme"), "SELECT count(*) FROM d"), [(10,)])
         model.require_restores(url, before_kills)
         equal(one(replica, "SELECT pg_promote()"), True)
         write = "INSERT INTO pgbench_history VALUES (1, 0)"
