@@ -373,7 +373,7 @@ def run_checks():
     def last_copy():
         spread.execute("ALTER DATASET events SET (replicas = 1)")
         cluster.nodes[dict(placement("events"))[day(1)]].kill()
-        sql = Load.WHOLE.format(-2)
+        sql = Load.WHOLE.format(-(10**9))
 
         def is_answered():
             error = failure(agree, sql)
