@@ -92,12 +92,13 @@ with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
     homed.execute("CREATE TABLE ledger (id text)")
     for session in plain, homed:
         session.execute("CREATE DATASET t FROM lake.t WITH (refresh = '3s', replicas = 3, fallback = false)")
-        session.execute("CREATE VIEW v AS TABLE t")
     sharded = "refresh = '3s', shard_by = 'n', shards = 2, replicas = 2, fallback = false"
     homed.execute(f"CREATE DATASET parts FROM lake.t WITH ({sharded})")
     for session, name in (plain, "t"), (homed, "t"), (homed, "parts"):
         until(lambda session=session, name=name: not failure(session.execute, f"REFRESH DATASET {name}"))
     until(lambda: one(cluster.connect(), "SELECT bool_and(serving) FROM leibrix.assignments"))
+    for session in plain, homed:
+        session.execute("CREATE VIEW v AS TABLE t")
     cluster.home("homed")
     work = [("plain", reading("v")), ("plain", reading("t", by_http=True)), ("homed", write)]
     work += [("homed", reading(relation)) for relation in ("t", "v", "parts")]
