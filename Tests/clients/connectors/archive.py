@@ -424,7 +424,7 @@ with running:
 
     @checked
     def tenants():
-        """a cluster's archive has the schemas of tenants without tables, and no table of a dropped namesake"""
+        """a cluster's archive has schemas of tenants without tables, spread refreshes, and no dropped table"""
         url = f"file://{FOLDER}/tenants"
 
         def with_schema(name):
@@ -433,27 +433,41 @@ with running:
                 owner.execute(sql)
             owner.execute(f"CREATE USER {name}_guest PASSWORD 'p'")
 
-        def uploaded():
-            return {name for name, in read(admin, "SELECT tenant FROM leibrix.cluster_archive WHERE entry > 0")}
+        def await_uploads(*names):
+            moment = now().timestamp() * 1e6
+            for folder in ["control", *(f"databases/{name.encode().hex()}/first" for name in names)]:
+                head = pathlib.Path(FOLDER, "tenants", folder, "head")
+                until(lambda head=head: head.exists() and json.loads(head.read_text())["time"] > moment, 60)
 
         with Cluster(PROGRAM, f"{FOLDER}/small", workers=1) as cluster:
             add_file(f"{cluster.lake}/pay", "SELECT 1 AS n")
+            add_file(f"{cluster.lake}/days", "SELECT DATE '2024-01-01' AS at")
             with_schema("early")
             cluster.workers[0].stop()
-            cluster.workers[0].start("--archive-url", url)
+            cluster.workers[0].start("--archive-url", url, "--archive-interval", "500ms")
             admin = cluster.connect()
             with_schema("late")
             admin.execute("CREATE TENANT gone")
             gone = cluster.user("gone", "SUPERUSER TENANT gone")
             gone.execute("CREATE TABLE secret AS SELECT 42 AS n")
-            until(lambda: uploaded() >= {"early", "late", "gone"})
+            await_uploads("early", "late", "gone")
             gone.execute("DROP TABLE secret")
             for sql in "DROP USER gone", "DROP TENANT gone", "CREATE TENANT gone":
                 admin.execute(sql)
             cluster.user("next", "SUPERUSER TENANT gone")
-            settle(admin, table="cluster_archive")
+            await_uploads()
             moment = now().astimezone(datetime.timezone(-datetime.timedelta(hours=3, minutes=30)))
-            settle(admin, table="cluster_archive")
+            await_uploads("early", "late")
+            late = cluster.connect("late")
+            late.execute("CREATE DATASET days FROM lake.days WITH (time_column = 'at', granularity = 'day', "
+                         "spread = 'hash', refresh = '1h', fallback = false)")
+            late.execute("REFRESH DATASET days")
+            await_uploads()
+            with Server(PROGRAM, f"{FOLDER}/tenants-follower", *SMALL, "--follow", url, *PACE) as replica:
+                agree(replica.connect("late"), late, "SELECT count(*) FROM days")
+                add_file(f"{cluster.lake}/days", "SELECT DATE '2024-01-02' AS at")
+                late.execute("REFRESH DATASET days")
+                agree(replica.connect("late"), late, "SELECT count(*) FROM days")
         result = command("restore", url, "--data", f"{FOLDER}/tenants-copy/data", "--to", str(moment))
         assert result.returncode == 0, result.stderr
         with Server(PROGRAM, f"{FOLDER}/tenants-copy", *SMALL) as copy:

@@ -6,6 +6,7 @@ internal import Base
 internal import Catalog
 internal import ClusterStore
 internal import ControlStore
+internal import Coordination
 internal import DatasetEngine
 internal import Platform
 internal import Session
@@ -55,6 +56,11 @@ final class ArchiveKeeper: Sendable {
             guard parts.serves(tenant.name) else {
                 beginProcess(of: tenant.name)
                 continue
+            }
+            // Shared views and schemas are not uploaded. The worker that opens them becomes their home.
+            if let record = service.homes?.view.map.homes[tenant.name], record.primary == nil, record.views != nil {
+                let place = TenantPlace(tenant.name)
+                openOnce(place, wasAsked: service.places(of: tenant.name).contains(place))
             }
             // A database with a home of its own is opened with that.
             guard service.homes?.serves(tenant.name) ?? true else { continue }

@@ -107,7 +107,11 @@ package final class ControlUploader: Sendable {
     }
 
     private static func sourceMarks(_ state: ControlState) -> [String: String] {
-        state.datasets.reduce(into: [:]) { $0[ControlKey.dataset($1.key).path] = $1.value.sourceMark }
+        // Followers hold datasets whole, and know no shard's name.
+        state.datasets.values.sorted { $0.spec.name < $1.spec.name }.reduce(into: [:]) { marks, record in
+            let path = ControlKey.dataset(record.spec.wholeKey ?? record.spec.key).path
+            if let mark = record.sourceMark, marks[path] == nil { marks[path] = mark }
+        }
     }
 
     private func expire() {
