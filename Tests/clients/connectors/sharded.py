@@ -117,9 +117,13 @@ with running:
     def moves():
         """The home's worker stops: its tasks and the home move, and no row is lost or doubled"""
         client.is_balanced("clicks", 3, cluster.workers)
+        # Their dead letters stay behind.
+        for who in range(20):
+            topics.producer.produce("clicks", None, str(who))
         client.execute("ALTER SINK copier PAUSE")
         produce(range(200, 400), range(20))
         client.expect("SELECT state, backlog_rows FROM leibrix.sinks", [("PAUSED", 200)])
+        client.expect("SELECT bad_records FROM leibrix.sources", [(20,)] * 2)
         cluster.home("acme")[0].stop()
         produce(range(400, 600), range(20))
         eventually(lambda: own_cluster.failure(client.execute, "ALTER SINK copier RESUME"), None)
@@ -139,7 +143,7 @@ with running:
         client.expect(f"{errors} WHERE state = 'FAILED'", [("is not its",), ("belongs to task",)])
         equal(client.rows("SELECT state FROM leibrix.sources WHERE source = 'clicks'"), [("FAILED",)])
         client.execute("ALTER SOURCE clicks SET (on_data_loss = 'continue')")
-        client.expect("SELECT state, bad_records >= 2 FROM leibrix.sources WHERE source = 'clicks'", [("IDLE", True)])
+        client.expect("SELECT state, bad_records >= 22 FROM leibrix.sources WHERE source = 'clicks'", [("IDLE", True)])
 
     @checked
     def dropped():

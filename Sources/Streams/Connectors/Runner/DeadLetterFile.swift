@@ -21,15 +21,15 @@ package final class DeadLetterFile {
         length = try file.size()
     }
 
-    /// Goes back to a length of an earlier life.
+    /// Goes back to a length of an earlier life. Standbys and archives do not have the file, so after a failover or a
+    /// restore it begins anew.
     func restore(_ wanted: Int) throws(LeibrixError) {
-        guard try file.size() >= wanted else {
-            throw LeibrixError(
-                .streamSourceFailed, "\(path) is shorter than the bad records that were counted", detail: "\(try file.size()) bytes of \(wanted)",
-                hint: "Bring the file back, or make the source again with another dead_letter.")
+        let size = try file.size()
+        if size < wanted {
+            Log.warning("source.dead-letters", .text("path", path), .number("missing_bytes", wanted - size))
         }
-        try file.truncate(to: wanted)
-        length = wanted
+        length = min(size, wanted)
+        try file.truncate(to: length)
     }
 
     /// Durable when it returns.
