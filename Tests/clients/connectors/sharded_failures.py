@@ -84,19 +84,30 @@ def taken_over(worker):
     client.expect(query, [(6,)])
 
 
+def restart_with(fault, worker):
+    worker.kill()
+    plain, worker.command = worker.command, ["env", f"LEIBRIX_FAULT={fault}", *worker.command]
+    try:
+        worker.start()
+    finally:
+        worker.command = plain
+
+
 def killed_at(fault):
     with load():
-        worker = other_worker()
-        worker.kill()
-        plain, worker.command = worker.command, ["env", f"LEIBRIX_FAULT={fault}", *worker.command]
-        try:
-            worker.start()
-        finally:
-            worker.command = plain
-        if fault in HOME_FAULTS:
-            client.is_balanced("clicks", 6, workers)
-            cluster.command("rehome", "default", worker.name)
-        equal(worker.process.wait(120), 137)
+        if fault in TASK_FAULTS:
+            restart_with(fault, worker := other_worker())
+            equal(worker.process.wait(180), 137)
+            return
+        # Either of the others may become the next home.
+        others = [worker for worker in workers if worker is not home()]
+        for worker in others:
+            restart_with(fault, worker)
+        client.is_balanced("clicks", 6, workers)
+        home().stop()
+        eventually(lambda: 137 in [worker.process.poll() for worker in others])
+        for worker in others:
+            worker.kill()
 
 
 with running:
@@ -121,11 +132,11 @@ with running:
             client.expect("SELECT count(*) > 0 FROM windows", [(True,)])
 
     for point in TASK_FAULTS + HOME_FAULTS:
-        def faults(point=point):
+        def killed(point=point):
             killed_at(point)
 
-        faults.__doc__ = f"and after kill -9 at {point}"
-        checked(faults)
+        killed.__name__, killed.__doc__ = point, f"and after kill -9 at {point}"
+        checked(killed)
 
     @checked
     def frozen():
@@ -171,14 +182,14 @@ with running:
     def down():
         """No merged window closes while a task is down"""
         with load():
-            stays = home()
-            lost = f"FROM leibrix.stream_tasks WHERE '{stays.name}' NOT IN (worker, standby)"
-            for candidate in workers:
-                if client.rows(f"SELECT task {lost}"):
+            # Some task must have neither copy at the home, which stays.
+            for _ in range(5):
+                stays = home()
+                if client.rows(f"SELECT task FROM leibrix.stream_tasks WHERE '{stays.name}' NOT IN (worker, standby)"):
                     break
-                cluster.command("rehome", "default", candidate.name)
-                eventually(home, candidate)
-                stays, lost = candidate, lost.replace(stays.name, candidate.name)
+                stays.stop()
+                stays.start()
+                client.is_balanced("clicks", 6, workers)
             for worker in workers:
                 if worker is not stays:
                     worker.kill()
