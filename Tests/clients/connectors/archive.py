@@ -240,8 +240,9 @@ with running:
         agree(follower, primary, "SELECT twice(id), mood > 'low'::mood FROM notes ORDER BY id")
         settle(primary, follower)
         equal(read(follower.connect("ana"), "SELECT author FROM notes"), [("ana",)])
-        equal(read(connect(follower.port, database="shop"), "TABLE items"), [(5,)])
-        equal(read(follower.connect("acme"), "TABLE own"), [(6,)])
+        # A database that had uploaded nothing when the follower last looked shows no lag.
+        agree(connect(follower.port, database="shop"), connect(primary.port, database="shop"), "TABLE items")
+        agree(follower.connect("acme"), primary.connect("acme"), "TABLE own")
         equal(read(follower.connect("acme"), "SELECT tenant FROM leibrix.archive"), [("acme",)])
         add_file(f"{FOLDER}/lake/t", "SELECT 2 AS i")
         primary.execute("REFRESH DATASET t")
