@@ -456,4 +456,10 @@ with running:
         tenant.execute(create(f"brokers = 'localhost:{broker.port}', topic = 'refusals'"))
         eventually(lambda: "may not use" in str(tenant.execute("SELECT error FROM leibrix.sources").fetchall()))
 
+    @story
+    def unsharded():
+        """A single server refuses shards, and has no tasks"""
+        server.refuses(f"CREATE SOURCE alone (id int) FROM KAFKA ({topic('alone')}) WITH (shards = 1)", "a cluster")
+        equal(server.rows("SELECT * FROM leibrix.stream_tasks"), [])
+
 done()
