@@ -104,7 +104,9 @@ final class Home: Sendable {
         }
     }
 
-    private func makeDisk(_ id: String) -> MirroredDisk { MirroredDisk(folder.path(id)) { [weak self] in self?.releaseStandby($0) ?? false } }
+    private func makeDisk(_ id: String) -> MirroredDisk {
+        MirroredDisk(folder.path(id)) { [weak self] in self?.releaseStandby($0) ?? false }
+    }
 
     func claim(_ disk: MirroredDisk, replacing stored: StoredHome) throws(LeibrixError) {
         try recording.withLock { (_) throws(LeibrixError) in
