@@ -94,11 +94,49 @@ struct TaskStatuses {
     /// leibrix.sources, streams or sinks, with what the tasks say. The second column has the objects' names.
     func completing(_ table: SystemTable) -> SystemTable {
         host.table(table.name, table.columns) { (host) throws(LeibrixError) in
-            try table.rows().map { row in
-                row[1].plainText.flatMap(host.object).map { TaskStatuses(host).completed(row, table.columns, of: $0) }
-                    ?? row
+            let statuses = TaskStatuses(host)
+            let outages = statuses.outages()
+            return try table.rows().map { row in
+                guard let object = row[1].plainText.flatMap(host.object) else { return row }
+                var row = statuses.completed(row, table.columns, of: object)
+                if let outage = outages[object.name.lowercased()],
+                    let state = table.columns.firstIndex(where: { $0.name == "state" }), row[state] == "RUNNING",
+                    let error = table.columns.firstIndex(where: { $0.name == "error" })
+                {
+                    (row[state], row[error]) = ("DEGRADED", .string(outage))
+                }
+                return row
             }
         }
+    }
+
+    /// Why objects lack the rows of some task, by their names in lower case: what they read, however indirectly, has
+    /// failed or stopped there, or the task is down.
+    private func outages() -> [String: String] {
+        let objects = host.objects
+        guard objects.contains(where: { $0.sharding != nil }) else { return [:] }
+        let report = host.engine.report
+        var readers: [String: [String]] = [:]
+        for object in objects where object.failure == nil {
+            let inputs = object.sharding.map { Array($0.inputs.keys) } ?? host.inputs(of: object, report)
+            for input in inputs { readers[input, default: []].append(object.name.lowercased()) }
+        }
+        var outages: [String: String] = [:]
+        for object in objects {
+            guard let status = status(of: object), ["FAILED", "STOPPED", "DEGRADED"].contains(status.state) else {
+                continue
+            }
+            let reason =
+                "\(object.kind.rawValue.lowercased()) \"\(object.name)\" is \(status.state)"
+                + (status.error.map { ": " + $0 } ?? "")
+            var left = readers[object.name.lowercased()] ?? []
+            while let reader = left.popLast() {
+                guard outages[reader] == nil else { continue }
+                outages[reader] = reason
+                left += readers[reader] ?? []
+            }
+        }
+        return outages
     }
 
     private func completed(_ row: [Value], _ columns: [DataType.Field], of object: StreamObject) -> [Value] {
