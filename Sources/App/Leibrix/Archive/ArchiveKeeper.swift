@@ -53,12 +53,14 @@ final class ArchiveKeeper: Sendable {
     private func openDatabases() {
         let service = parts.tenants
         for tenant in parts.principals.tenants {
+            let record = service.homes?.view.map.homes[tenant.name]
             guard parts.serves(tenant.name) else {
+                if record?.isForgotten == true { parts.processes?.keepRunning(tenant.name) }
                 beginProcess(of: tenant.name)
                 continue
             }
-            // Shared views and schemas are not uploaded. The worker that opens them becomes their home.
-            if let record = service.homes?.view.map.homes[tenant.name], record.primary == nil, record.views != nil {
+            // Only a home uploads shared views, or that the tables are forgotten. Who opens them becomes that.
+            if let record, record.isForgotten || record.primary == nil && record.views != nil {
                 let place = TenantPlace(tenant.name)
                 openOnce(place, wasAsked: service.places(of: tenant.name).contains(place))
             }
@@ -121,12 +123,7 @@ final class ArchiveKeeper: Sendable {
         }
     }
 
-    private var databases: Set<DatabaseName> {
-        Set(
-            parts.principals.tenants.flatMap { tenant in
-                ([nil] + tenant.databases.map { Optional($0.name) }).map { DatabaseName(tenant.name, database: $0) }
-            })
-    }
+    private var databases: Set<DatabaseName> { Set(parts.principals.tenants.flatMap(DatabaseName.all)) }
 
     private func drop(_ name: DatabaseName) {
         parts.tenants.closeEngines(at: [TenantPlace(name.tenant, database: name.database)])

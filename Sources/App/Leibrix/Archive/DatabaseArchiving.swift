@@ -21,8 +21,8 @@ final class DatabaseArchiving: Sendable {
 
     /// Blocks; on a follower until it has caught up.
     init(
-        _ tenant: String, _ database: String?, _ configuration: Configuration, _ options: TableEngineConfiguration,
-        home: HomeCopy?
+        _ tenant: TenantRecord, _ database: String?, _ configuration: Configuration,
+        _ options: TableEngineConfiguration, home: HomeCopy?
     ) throws(LeibrixError) {
         let name = DatabaseName(tenant, database: database)
         // Parts on a worker that belong to no home serve no tables.
@@ -87,7 +87,7 @@ extension Archiving {
         if isFollower { (streams.directory, streams.keepsLog) = (nil, false) }
     }
 
-    func followerControl(_ tenant: String, _ database: String?) -> (any FollowerControl)? {
+    func followerControl(_ tenant: TenantRecord, _ database: String?) -> (any FollowerControl)? {
         isFollower ? FollowerLink(archiving: self, name: DatabaseName(tenant, database: database)) : nil
     }
 

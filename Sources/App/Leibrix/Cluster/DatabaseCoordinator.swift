@@ -47,6 +47,8 @@ final class DatabaseCoordinator: ClusterCoordinator {
         let record = homes.view.map.homes[tenant]
         try views?.follow(record)
         guard isArchived, let record, record.primary == nil else { return }
+        // Until a home says otherwise, the forgotten tables are the archive's newest.
+        if record.isForgotten { return try claimHome() }
         // These were defined before the cluster had an archive.
         let shared = try record.sharedCatalog()
         if !shared.isEmpty || shared.schemas != TableCatalog().schemas { try claimHome() }

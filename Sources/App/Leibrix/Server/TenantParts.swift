@@ -64,7 +64,7 @@ final class TenantParts: Sendable {
         var tableOptions = try Self.tables(
             folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory)
         tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
-        archive = try DatabaseArchiving(tenant.name, name, configuration, tableOptions, home: storage.home)
+        archive = try DatabaseArchiving(tenant, name, configuration, tableOptions, home: storage.home)
         tables = archive.tables
         coordinator = cluster.flatMap { [tables] homes in
             let place = TenantPlace(tenant.name, database: name)
@@ -295,7 +295,7 @@ final class TenantParts: Sendable {
             configuration.features.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
         sql.cluster = cluster
         (sql.replicas, sql.isReplica) = (replicas, replicas != nil && cluster == nil)
-        sql.follower = configuration.integrations.archive.running?.followerControl(tenant.name, name)
+        sql.follower = configuration.integrations.archive.running?.followerControl(tenant, name)
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current

@@ -21,6 +21,8 @@ extension TenantService {
     }
 
     func createDatabase(_ database: DatabaseRecord, of tenant: String, copying source: String?) throws(LeibrixError) {
+        var database = database
+        database.id = HomeFolder.makeID()
         if let homes, try DatabaseLifecycle(tenants: self, homes: homes).create(database, of: tenant, copying: source) {
             return
         }

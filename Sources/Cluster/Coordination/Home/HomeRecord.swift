@@ -56,6 +56,9 @@ public struct HomeRecord: Sendable, Hashable {
     public func precedes(_ other: HomeRecord) -> Bool { origin == other.origin && (term, version) < (other.term, other.version) }
     public func names(_ id: String) -> Bool { primary?.id == id || standby?.id == id }
 
+    /// Of a tenant: forget-home has begun this history, and nothing was stored since.
+    public var isForgotten: Bool { term == 1 && primary == nil && views == nil }
+
     /// The primary's worker, then the standby's.
     public var workers: [String] { [primary, standby].compactMap { $0?.worker } }
 

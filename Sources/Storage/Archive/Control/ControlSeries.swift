@@ -29,8 +29,7 @@ package struct ControlSnapshot: Sendable {
     package var databases: [DatabaseName] {
         records.values.flatMap { record -> [DatabaseName] in
             guard case .tenant(let tenant) = record else { return [] }
-            return [DatabaseName(tenant.name, database: nil)]
-                + tenant.databases.map { DatabaseName(tenant.name, database: $0.name) }
+            return DatabaseName.all(of: tenant)
         }.sorted { $0.folder < $1.folder }
     }
 

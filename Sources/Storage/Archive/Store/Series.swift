@@ -3,6 +3,7 @@
 // Entries are numbered without gaps, and created only where the number is free. So there is one history, and a writer
 // learns at its next entry that another has written.
 internal import Base
+package import Catalog
 internal import Columnar
 internal import Platform
 internal import Reactor
@@ -11,12 +12,21 @@ internal import Reactor
 package struct DatabaseName: Hashable, Sendable {
     package let tenant: String
     package let database: String?
+    /// A database that is dropped and created again has another series, so that it never has the old one's rows.
+    private let id: String?
 
-    package init(_ tenant: String, database: String?) { (self.tenant, self.database) = (tenant, database) }
+    package init(_ tenant: TenantRecord, database: String?) {
+        (self.tenant, self.database, id) = (tenant.name, database, database.flatMap { tenant.database($0)?.id })
+    }
+
+    package static func all(of tenant: TenantRecord) -> [DatabaseName] {
+        [DatabaseName(tenant, database: nil)] + tenant.databases.map { DatabaseName(tenant, database: $0.name) }
+    }
 
     /// In an archive, and among a follower's files.
     package var folder: String {
         "databases/\(Value.hexadecimal(tenant.utf8))/\(database.map { Value.hexadecimal($0.utf8) } ?? "first")"
+            + (id.map { "-" + $0 } ?? "")
     }
 
     package var description: String { "tenant \(tenant)" + (database.map { ", database \($0)" } ?? "") }

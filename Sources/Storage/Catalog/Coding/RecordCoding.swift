@@ -67,7 +67,8 @@ extension TenantRecord: ControlRecordCoding {
         let bounds = Self.counts.map { JSON.Member($0.0, .optional(self[keyPath: $0.1])) }
         let databases = databases.map { database in
             let members = [JSON.Member("name", .string(database.name)), JSON.Member("owner", .string(database.owner))]
-            return JSON.object(members + (database.homeID.map { [JSON.Member("home", .string($0))] } ?? []))
+            let ids = [JSON.Member("home", .optional(database.homeID)), JSON.Member("id", .optional(database.id))]
+            return JSON.object(members + ids.filter { !$0.value.isNull })
         }
         var members = [JSON.Member("name", .string(name))] + bounds
         if let places {
@@ -97,7 +98,7 @@ extension TenantRecord: ControlRecordCoding {
         databases = (json["databases"]?.array ?? []).compactMap { json in
             guard let name = json["name"]?.string else { return nil }
             var database = DatabaseRecord(name: name, owner: json["owner"]?.string ?? UserRecord.adminName)
-            database.homeID = json["home"]?.string
+            (database.homeID, database.id) = (json["home"]?.string, json["id"]?.string)
             return database
         }
     }

@@ -8,6 +8,8 @@ public struct DatabaseRecord: Sendable, Hashable {
     public var owner: String
     /// In a cluster, the id of the database's own home; nil while it is stored in its tenant's.
     public var homeID: String?
+    /// Tells it from earlier databases of its name, in a log archive. nil for one that an older release created.
+    public var id: String?
 
     public init(name: String, owner: String) {
         self.name = name

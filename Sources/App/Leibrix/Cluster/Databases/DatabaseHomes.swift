@@ -117,7 +117,9 @@ final class DatabaseHomes: PartEngines {
         // If this process merely lags behind the store, the leader refuses the change.
         try tenants.principals.alterDatabases(of: home.tenant) { (databases) throws(LeibrixError) in
             if !databases.contains(where: { $0.name == part.name }) {
-                databases.append(DatabaseRecord(name: part.name, owner: UserRecord.adminName))
+                var entry = DatabaseRecord(name: part.name, owner: UserRecord.adminName)
+                entry.id = part.id
+                databases.append(entry)
             }
             for index in databases.indices where databases[index].name == part.name && databases[index].homeID == nil {
                 databases[index].homeID = part.id

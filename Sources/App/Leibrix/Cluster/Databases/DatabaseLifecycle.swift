@@ -29,7 +29,8 @@ struct DatabaseLifecycle {
                 hint: "Finish upgrading the cluster, or create it without TEMPLATE from the first database.")
         }
         var entry = database
-        entry.homeID = HomeFolder.makeID()
+        // The same, so that an entry which the store has lost can be made again from its home.
+        entry.homeID = database.id
         let home = HomeID(tenant, entry.part)
         try add(entry, to: tenant)
         do throws(LeibrixError) {
