@@ -54,7 +54,7 @@ package final class ControlUploader: Sendable {
             round(isLast: true)
             done.ring()
         }
-        done.wait(milliseconds: ArchiveLimits.closeMS)
+        ownership.awaitLastUpload(done)
     }
 
     private func round(isLast: Bool = false) {

@@ -14,6 +14,8 @@ package final class Ownership: Sendable {
     private let bucket: any Bucket
     private let name: String
     private let state = Lock((epoch: Int?.none, isDeposed: false))
+    /// When a request began that the bucket has not answered yet. See `awaitLastUpload`.
+    private let probeNanos = Lock<UInt64?>(nil)
 
     package init(_ bucket: any Bucket, name: String) { (self.bucket, self.name) = (bucket, name) }
 
@@ -59,6 +61,24 @@ package final class Ownership: Sendable {
                 .objectInUse, "another server has just taken \(bucket.location) over", hint: "Follow that one.")
         }
         return owners.count + 1
+    }
+
+    /// Waits for a closing writer's last round. While the bucket answers nothing, all writers of the process share one
+    /// such wait, so that a shutdown takes no longer for each database.
+    func awaitLastUpload(_ done: Doorbell) {
+        let now = Clock.system.monotonicNanos()
+        let earlier = probeNanos.withLock { begun in
+            defer { begun = begun ?? now }
+            return begun
+        }
+        if earlier == nil {
+            BlockingPool(name: "archive-probe", threads: 1).start { [self] in
+                _ = try? bucket.read(Self.object(1))
+                probeNanos.withLock { $0 = nil }
+            }
+        }
+        let leftMS = ArchiveLimits.closeMS - Int((now - min(earlier ?? now, now)) / 1_000_000)
+        if leftMS > 0 { done.wait(milliseconds: leftMS) }
     }
 
     var deposed: LeibrixError {

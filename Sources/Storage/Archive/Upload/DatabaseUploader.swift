@@ -98,7 +98,7 @@ package final class DatabaseUploader: Sendable {
             round(closing: isEmpty)
             done.ring()
         }
-        done.wait(milliseconds: ArchiveLimits.closeMS)
+        ownership.awaitLastUpload(done)
     }
 
     private func round(closing isEmpty: Bool? = nil) {
