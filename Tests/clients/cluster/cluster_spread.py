@@ -2,19 +2,23 @@
 
 usage: cluster_spread.py LEIBRIX FOLDER [ROUNDS]
 
-With ROUNDS, workers are also frozen, restarted and drained so many times.
+With ROUNDS, workers are also frozen, restarted and drained so many times, Iceberg and Delta tables are spread too, and
+all nodes speak mutual TLS.
 """
 import datetime
 import itertools
+import os
 import signal
 import subprocess
 import sys
 import threading
 from functools import partial
 
+import lakes
 from answers import answer, route, rows, same, value
+from certificates import Authority, SecretVolume, shown
 from check import check, checked, done, equal
-from own_cluster import Cluster, add_file, failure, get, until
+from own_cluster import Cluster, add_file, failure, free_ports, get, until
 from own_server import Server, refusal
 
 program, folder, rounds = sys.argv[1], sys.argv[2], int(sys.argv[3]) if sys.argv[3:] else 0
@@ -50,7 +54,8 @@ def on_both(*statements):
 
 
 def create(name, source, options, placement):
-    start = f"CREATE DATASET {name} FROM lake.{source} WITH (fallback = false, dialect = 'postgres'{options}"
+    source = source if "." in source else f"lake.{source}"
+    start = f"CREATE DATASET {name} FROM {source} WITH (fallback = false, dialect = 'postgres'{options}"
     one.execute(f"{start})")
     spread.execute(f"{start}, {placement})")
     on_both(f"REFRESH DATASET {name}")
@@ -164,6 +169,66 @@ class Load(threading.Thread):
         equal(self.seen, self.states)
 
 
+def iceberg_table():
+    """Its name, and functions that append rows and delete by a condition."""
+    from pyiceberg.catalog.sql import SqlCatalog
+
+    place = f"{cluster.lake}/iceberg"
+    os.makedirs(place)
+    catalog = SqlCatalog("lake", uri=f"sqlite:///{place}/catalog.db", warehouse=f"file://{place}")
+    catalog.create_namespace("ns")
+    table = catalog.create_table("ns.t", lakes.rows().schema)
+    return "iceberg.ns.t", table.append, table.delete
+
+
+def delta_table():
+    from deltalake import DeltaTable, write_deltalake
+
+    path = f"{cluster.lake}/delta/t"
+    append = partial(write_deltalake, path, mode="append", partition_by=["n"])
+    return "delta.t", append, lambda condition: DeltaTable(path).delete(condition)
+
+
+def follows_table(kind, make):
+    source, append, delete = make()
+    append(lakes.rows(40))
+    on_both(f"CREATE CATALOG {kind} WITH (type = '{kind}', uri = 'file://{cluster.lake}/{kind}')")
+    by_day = ", time_column = 'ts', granularity = 'day'"
+    datasets = {kind: by_day, f"{kind}_by_n": by_day + """, dimensions = '{"n": [0, 1, 3]}'"""}
+    for name, options in datasets.items():
+        create(name, source, options, "spread = 'round-robin', replicas = 1")
+        equal(len({worker for _, worker in placement(name)}), 2)
+    # New days, late rows, a few rows, whole days, one value of the dimension, everything, and a new beginning.
+    for change, argument in [
+        (append, lakes.rows(20, 40)), (append, lakes.rows(5, 8)), (delete, "id = 12 or id = 30"),
+        (delete, "id >= 14 and id < 28"), (delete, "n = 1"), (delete, "id >= 0"), (append, lakes.rows(10, 3)),
+    ]:
+        change(argument)
+        for name in datasets:
+            on_both(f"REFRESH DATASET {name}")
+            agree(
+                f"SELECT * FROM {name} ORDER BY id",
+                f"SELECT n, count(*), sum(id), count(DISTINCT s) FROM {name} {SERIES}",
+                f"SELECT count(*), sum(id) FROM {name} WHERE n = 3 AND ts >= '2024-01-03' AND ts < '2024-01-09'",
+                f"SELECT count(*) FROM {name} WHERE ts IS NULL",
+                f"SELECT rows FROM leibrix.datasets WHERE dataset = '{name}'",
+            )
+    on_both(*(f"DROP DATASET {name}" for name in datasets))
+
+
+def run_long_checks():
+    check("an Iceberg table's appends and deletes, also with dimensions", lambda: follows_table("iceberg", iceberg_table))
+    check("and a Delta table's", lambda: follows_table("delta", delta_table))
+
+    @checked
+    def encrypted():
+        """workers answer each other only with the cluster's certificates"""
+        stranger = SecretVolume(f"{folder}/stranger", Authority("other").issue())
+        for port in link_ports[:2]:
+            equal(shown(port, identity=secret), (secret.path / "tls.crt").read_text())
+            equal(shown(port, identity=stranger), None)
+
+
 def run_checks():
     @checked
     def refused():
@@ -190,7 +255,7 @@ def run_checks():
         sql = "SELECT state, epochs, rows, bytes > 0, shards FROM leibrix.datasets WHERE dataset = 'events'"
         agree(sql, "SELECT epoch_id, rows, bytes > 0 FROM leibrix.epochs WHERE dataset = 'events' ORDER BY 1")
         equal(value(spread, "SELECT spread FROM leibrix.datasets WHERE dataset = 'events'"), "round-robin")
-        status = subprocess.run([program, "status", *cluster.options[:2]], capture_output=True, text=True).stdout
+        status = subprocess.run([program, "status", *cluster.options], capture_output=True, text=True).stdout
         assert f"{day(DAYS - 1)}, {day(DAYS - 3)}" in status and "#0" not in status, status
 
     check("tiles agree", lambda: agree(*tiles(TILES + OTHERS, RANGES)))
@@ -386,7 +451,15 @@ def run_checks():
         check("without a period's last copy there is an error and no gap, until it is loaded again", last_copy)
 
 
-cluster = Cluster(program, folder, workers=3)
+tls = []
+if rounds:
+    secret = SecretVolume(f"{folder}/tls", Authority("cluster").issue())
+    for option, name in ("ca", "ca.crt"), ("cert", "tls.crt"), ("key", "tls.key"):
+        tls += [f"--cluster-{option}", f"{secret.path}/{name}"]
+cluster = Cluster(program, folder, workers=3, options=tls)
+link_ports = free_ports(3)
+for worker, port in zip(cluster.workers, link_ports, strict=True):
+    worker.command += ["--cluster-link", f"127.0.0.1:{port}"] if rounds else []
 cluster.masters[0].command += ["--cluster-patience", "2s"]
 late = cluster.workers.pop()
 del cluster.nodes[late.name]
@@ -405,5 +478,7 @@ with cluster, Server(program, f"{folder}/one", "--threads", "2") as server:
     one, spread = server.connect(), cluster.tenant("shop")
     one.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{cluster.lake}')")
     on_both("SET TimeZone = 'UTC'")
+    if rounds:
+        run_long_checks()
     run_checks()
 done()

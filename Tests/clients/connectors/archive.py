@@ -1,7 +1,7 @@
 """The log archive: followers, restores and promotion, on SeaweedFS. usage: archive.py LEIBRIX FOLDER [CHECK...]
 
 TEST_KILLS is how often each side is killed under pgbench, TEST_RESTORES how many random times are restored. The
-checks `takeovers`, `connectors` and `lag` run only when they are named.
+checks in LONG run only when they are named.
 """
 import contextlib
 import datetime
@@ -16,6 +16,7 @@ import time
 
 import boto3
 from check import done, equal
+from listeners import Stalling
 from own_cluster import Cluster, add_file, failure, get, one, until
 from own_server import Server, refusal
 from peers import (
@@ -37,6 +38,7 @@ from peers import (
 import psycopg
 from confluent_kafka.admin import AdminClient, NewTopic
 
+LONG = {"takeovers", "connectors", "lag", "recreated", "forgotten", "reloads", "hanging"}
 RESTORES = int(os.environ.get("TEST_RESTORES", "2"))
 SEED = int(os.environ.get("TEST_SEED", random.randrange(1 << 30)))
 chance = random.Random(SEED)
@@ -76,15 +78,16 @@ def named(function):
         checked(function)
 
 
-def store_options(name):
+def store_options(name, proxy=None):
     """Each server has a file of keys, so that one can lose the bucket alone."""
     keys = pathlib.Path(FOLDER, f"{name}.keys")
     keys.write_text("test:testtest")
-    return ["--archive-endpoint", endpoint, "--archive-credentials-file", str(keys)]
+    address = f"http://127.0.0.1:{proxy.port}" if proxy else endpoint
+    return ["--archive-endpoint", address, "--archive-credentials-file", str(keys)]
 
 
-def start(name, *options):
-    return Leibrix(*SMALL, *store_options(name), *options, folder=f"{FOLDER}/{name}")
+def start(name, *options, proxy=None):
+    return Leibrix(*SMALL, *store_options(name, proxy), *options, folder=f"{FOLDER}/{name}")
 
 
 def connect(port, user="admin", database="leibrix"):
@@ -137,6 +140,15 @@ def read(server, sql):
 
 def agree(follower, primary, sql):
     eventually(lambda: failure(read, follower, sql) or read(follower, sql), primary.execute(sql).fetchall())
+
+
+def table_at(port, user, database, table):
+    """Its rows, or the SQLSTATE; None if the database cannot be reached."""
+    try:
+        with connect(port, user, database) as connection:
+            return read(connection, f"TABLE {table}")
+    except psycopg.Error as error:
+        return error.sqlstate
 
 
 def logged(server, event):
@@ -216,7 +228,7 @@ with running:
     # Its first write waits for a volume, and may fail meanwhile.
     bucket.put_object(Key="first", Body=b"1")
     URL = "s3://logs/prod"
-    if not ONLY or set(ONLY) - {"takeovers", "connectors", "lag", "retention", "tenants"}:
+    if not ONLY or set(ONLY) - LONG - {"retention", "tenants"}:
         primary = start("primary", "--archive-url", URL, "--archive-backlog", "16MB", *PACE)
         follower = start("follower", "--follow", URL, "--archive-max-lag", "2s", *PACE)
 
@@ -410,7 +422,8 @@ with running:
         settle(server)
         early = now()
         until(lambda: len(glob.glob(f"{FOLDER}/folder/databases/*/*/head")) == 2)
-        old = glob.glob(f"{folder}/chunks/*") + glob.glob(f"{folder}/log/*") + glob.glob(f"{folder}/../676f6e65/head")
+        (head,) = glob.glob(f"{folder}/../676f6e65-*/head")
+        old = [head, *glob.glob(f"{folder}/chunks/*"), *glob.glob(f"{folder}/log/*")]
         server.execute("DROP DATABASE gone")
         with repeating(lambda number: server.execute(f"UPDATE t SET n = {number + 1}")):
             until(lambda: not any(map(os.path.exists, old)))
@@ -545,6 +558,146 @@ with running:
         equal(one(replica, "SELECT pg_promote()"), True)
         write = "INSERT INTO pgbench_history VALUES (1, 0)"
         until(lambda: "was promoted" in str(failure(cluster.connect().execute, write)))
+
+    @named
+    def recreated():
+        """a database that is dropped and created again has no old rows, even before its first upload"""
+        url, proxy = "s3://logs/recreated", Stalling(store.port)
+        server = start("again", "--archive-url", url, *PACE, proxy=proxy)
+        server.tenant("acme")
+        replica = start("again-follower", "--follow", url, *PACE)
+        for user in "admin", "acme":
+            def shop(at, user=user):
+                return table_at(at.port, user, "shop", "items")
+
+            owner = server.connect(user)
+            owner.execute("CREATE DATABASE shop")
+            for number, is_drop_seen in enumerate([True, False]):
+                connect(server.port, user, "shop").execute(f"CREATE TABLE items AS SELECT {number} AS n")
+                eventually(lambda: shop(replica), [(number,)], 20)
+                before = now()
+                settle(server, owner)
+                owner.execute("DROP DATABASE shop WITH (FORCE)")
+                if is_drop_seen:
+                    eventually(lambda: shop(replica), None, 20)
+                proxy.stall(b"PUT /logs/recreated/databases/")
+                try:
+                    owner.execute("CREATE DATABASE shop")
+                    eventually(lambda: shop(replica), "42P01", 20)
+                    with restored(url) as copy:
+                        equal(shop(copy), "42P01")
+                finally:
+                    proxy.stall(None)
+            with restored(url, before) as copy:
+                equal(shop(copy), [(1,)])
+        for each in server, replica:
+            each.__exit__()
+
+    @named
+    def forgotten():
+        """after forget-home the tables are gone from followers and restores, except those to an earlier time"""
+        url = "s3://logs/forgotten"
+        cluster = Cluster(PROGRAM, f"{FOLDER}/forgetful", workers=1)
+        (worker,) = cluster.workers
+        worker.command += ["--archive-url", url, *store_options("forgetful"), *PACE]
+        places = [("admin", "leibrix"), ("acme", "leibrix"), ("acme", "shop")]
+
+        def tables(at):
+            return [table_at(at.port, *place, "t") for place in places]
+
+        with cluster:
+            cluster.tenant("acme").execute("CREATE DATABASE shop")
+            for place in places:
+                until(lambda place=place: not failure(
+                    lambda: connect(cluster.gateways[0].ports["pg"], *place).execute("CREATE TABLE t AS SELECT 1")))
+            replica = start("forgetful-follower", "--follow", url, *PACE)
+            eventually(lambda: tables(replica), [[(1,)]] * 3)
+            before = now()
+            settle(replica)
+            worker.kill()
+            shutil.rmtree(f"{worker.folder}/data")
+            worker.start()
+            until(lambda: [home["state"] for home in cluster.status()["homes"]] == ["lost"] * 3)
+            for words in ["default"], ["acme"], ["acme", "--database", "shop"]:
+                cluster.command("forget-home", *words)
+            # No client of the cluster comes.
+            eventually(lambda: tables(replica), ["42P01"] * 3, 30)
+            for moment, wanted in (None, "42P01"), (before, [(1,)]):
+                with restored(url, moment) as copy:
+                    equal(tables(copy), [wanted] * 3)
+            cluster.connect("acme").execute("CREATE TABLE t AS SELECT 2")
+            eventually(lambda: tables(replica), ["42P01", [(2,)], "42P01"])
+            replica.__exit__()
+
+    @named
+    def reloads():
+        """a follower that outgrows its bound loads newer checkpoints under pgbench, and the balances agree"""
+        url, options = "s3://logs/reloads", ["--archive-backlog", "16MB", *PACE]
+        server = start("busy", "--archive-url", url, *options)
+        server.run(BANK + ";\nCREATE TABLE churn AS SELECT i, '' AS body FROM generate_series(1, 200) i")
+        replica = start("growing", "--follow", url, *options)
+        agree(replica, server, "TABLE model")
+        loads, writer, counts = logged(replica, "archive.loaded"), server.connect(), [0]
+
+        def has_reloaded():
+            writer.execute("UPDATE churn SET body = repeat(md5(random()::text), 60)")
+            for _ in range(5):
+                require_balanced(replica)
+                counts.append(read(replica, "SELECT count(*) FROM pgbench_history")[0][0])
+            return logged(replica, "archive.loaded") >= loads + 4
+
+        with pgbench(server.port):
+            until(has_reloaded, 60)
+        equal(counts, sorted(counts))
+        assert counts[-1] > 0
+        settle(server, replica)
+        for table in "pgbench_accounts", "pgbench_tellers", "pgbench_history", "churn":
+            agree(replica, server, f"SELECT * FROM {table} ORDER BY 1, 2")
+        # No other cause of a load.
+        equal((logged(server, "archive.timeline"), logged(replica, "archive.reload")), (1, 0))
+        for each in server, replica:
+            each.__exit__()
+
+    @named
+    def hanging():
+        """a bucket that never answers holds up no commit, shutdown or start, and nothing is lost"""
+        url, proxy, names = "s3://logs/hanging", Stalling(store.port), [f"d{number}" for number in range(8)]
+        server = start("stalled", "--archive-url", url, "--archive-backlog", "16MB", *PACE, proxy=proxy)
+        for name in names:
+            server.execute(f"CREATE DATABASE {name}")
+            connect(server.port, database=name).execute("CREATE TABLE t (n int)")
+        server.execute("CREATE TABLE t (n int, body text)")
+        settle(server)
+        replica = start("stalled-follower", "--follow", url, "--archive-max-lag", "2s", *PACE, proxy=proxy)
+        agree(replica, server, "TABLE t")
+        proxy.stall(b"")
+        try:
+            until(lambda: metric(server, "lag_seconds") >= 2 and get(replica.http_port, "/ready")[0] == 503)
+            server.execute("SET statement_timeout = '20s'")
+            for number in range(20):
+                server.execute(f"INSERT INTO t VALUES ({number}, repeat('x', 1000000))")
+            until(lambda: logged(server, "archive.backlog"), 20)
+            server.run("UPDATE t SET body = '';\nCHECKPOINT;\nCREATE USER late;\nCREATE DATABASE late")
+            server.execute(f"DROP DATABASE {names.pop()} WITH (FORCE)")
+            for name in names:
+                connect(server.port, database=name).execute("INSERT INTO t VALUES (1)")
+            equal(read(replica, "TABLE t"), [])
+            for each in server, replica:
+                each.process.terminate()
+            began = time.monotonic()
+            # Kubernetes kills after 30 s.
+            for each in replica, server:
+                equal(each.process.wait(125), 0)
+                print(f"     stopped after {time.monotonic() - began:.0f} s")
+            assert time.monotonic() - began < 25
+            server.restart()
+            server.execute("INSERT INTO t VALUES (20, '')")
+        finally:
+            proxy.stall(None)
+        replica.restart()
+        agree(replica, server, "SELECT * FROM t ORDER BY n")
+        for name in names:
+            eventually(lambda name=name: table_at(replica.port, "admin", name, "t"), [(1,)])
 
     @named
     def lag():

@@ -34,6 +34,39 @@ class Silent(Peer):
             pass
 
 
+class Stalling(Peer):
+    """A proxy for HTTP that keeps back the requests which begin with `stalled`, for as long as that is set."""
+
+    def __init__(self, target):
+        super().__init__()
+        self.target, self.stalled, self.stalls = target, None, 0
+        self.changed = threading.Condition()
+
+    def stall(self, start):
+        with self.changed:
+            self.stalled = start
+            self.changed.notify_all()
+
+    def answer(self, connection):
+        with socket.create_connection(("127.0.0.1", self.target)) as server:
+            threading.Thread(target=self.relay, args=(server, connection), daemon=True).start()
+            self.relay(connection, server, self.wait)
+
+    def wait(self, data):
+        with self.changed:
+            while self.stalled is not None and data.startswith(self.stalled):
+                self.stalls += 1
+                self.changed.wait()
+
+    @staticmethod
+    def relay(source, target, wait=lambda data: None):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                wait(data)
+                target.sendall(data)
+            target.shutdown(socket.SHUT_WR)
+
+
 class Redirect(Peer):
     def __init__(self, target):
         super().__init__()
