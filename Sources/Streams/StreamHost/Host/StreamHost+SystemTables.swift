@@ -14,6 +14,8 @@ extension StreamHost {
         ]
     }
 
+    /// Inlined, its weak reference looks to the optimizer like the last one to the host, which is an error.
+    @inline(never)
     func table(
         _ name: String, _ columns: [DataType.Field], _ rows: @escaping @Sendable (StreamHost) throws(LeibrixError) -> [[Value]]
     ) -> SystemTable {
