@@ -217,8 +217,8 @@ def follows_table(kind, make):
 
 
 def run_long_checks():
-    check("an Iceberg table's appends and deletes, also with dimensions", lambda: follows_table("iceberg", iceberg_table))
-    check("and a Delta table's", lambda: follows_table("delta", delta_table))
+    for kind, make in ("iceberg", iceberg_table), ("delta", delta_table):
+        check(f"appends and deletes in {kind}, also with dimensions", partial(follows_table, kind, make))
 
     @checked
     def encrypted():

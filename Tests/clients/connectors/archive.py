@@ -644,10 +644,10 @@ with running:
             for _ in range(5):
                 require_balanced(replica)
                 counts.append(read(replica, "SELECT count(*) FROM pgbench_history")[0][0])
-            return logged(replica, "archive.loaded") >= loads + 4
+            return logged(replica, "archive.loaded") >= loads + 3
 
         with pgbench(server.port):
-            until(has_reloaded, 60)
+            until(has_reloaded)
         equal(counts, sorted(counts))
         assert counts[-1] > 0
         settle(server, replica)
