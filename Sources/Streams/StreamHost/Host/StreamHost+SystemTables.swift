@@ -9,13 +9,11 @@ internal import TableEngine
 extension StreamHost {
     /// leibrix.sources, streams, sinks, lookups, checkpoints, operators, materialized_views, stream_tasks.
     public var systemTables: [SystemTable] {
-        [sourcesTable, streamsTable, sinksTable].map(TaskStatuses(self).completing) + [
-            lookupsTable, checkpointsTable, operatorsTable, materializedViewsTable, TaskStatuses(self).table,
+        [sourcesTable, streamsTable, sinksTable].map { TaskStatuses.completing($0, of: self) } + [
+            lookupsTable, checkpointsTable, operatorsTable, materializedViewsTable, TaskStatuses.table(of: self),
         ]
     }
 
-    /// Inlined, its weak reference looks to the optimizer like the last one to the host, which is an error.
-    @inline(never)
     func table(
         _ name: String, _ columns: [DataType.Field], _ rows: @escaping @Sendable (StreamHost) throws(LeibrixError) -> [[Value]]
     ) -> SystemTable {

@@ -92,7 +92,7 @@ struct TaskStatuses {
     }
 
     /// leibrix.sources, streams or sinks, with what the tasks say. The second column has the objects' names.
-    func completing(_ table: SystemTable) -> SystemTable {
+    static func completing(_ table: SystemTable, of host: StreamHost) -> SystemTable {
         host.table(table.name, table.columns) { (host) throws(LeibrixError) in
             let statuses = TaskStatuses(host)
             let outages = statuses.outages()
@@ -157,7 +157,7 @@ struct TaskStatuses {
     }
 
     /// leibrix.stream_tasks: a row for each task of each sharded source.
-    var table: SystemTable {
+    static func table(of host: StreamHost) -> SystemTable {
         let columns: [DataType.Field] = [
             .init("tenant", .varchar), .init("source", .varchar), .init("task", .bigInt), .init("worker", .varchar),
             .init("standby", .varchar), .init("term", .bigInt), .init("placement", .varchar), .init("state", .varchar),
