@@ -62,7 +62,8 @@ final class ArchiveKeeper: Sendable {
             // Only a home uploads shared views, or that the tables are forgotten. Who opens them becomes that.
             if let record, record.isForgotten || record.primary == nil && record.views != nil {
                 let place = TenantPlace(tenant.name)
-                openOnce(place, wasAsked: service.places(of: tenant.name).contains(place))
+                // An earlier attempt, while the home was lost, does not count.
+                openOnce(place, wasAsked: service.opened(place) != nil)
             }
             // A database with a home of its own is opened with that.
             guard service.homes?.serves(tenant.name) ?? true else { continue }
