@@ -164,9 +164,13 @@ final class RollupMaintenance: @unchecked Sendable {
             case (true, false): advisor.automatic[rollup.definition] = size
             }
         }
+        var tooFine = estimates.filter { $0.value == nil }.map(\.key)
         let chosen = advisor.choose(for: demands) { groups in
             if let known = estimates[groups] { return known }
+            // Finer groups than too many are too many as well, and each estimate scans an epoch.
+            if tooFine.contains(where: { $0.settings == groups.settings && groups.hasGroups(of: $0) }) { return nil }
             let estimate = builder.isStopped() ? nil : builder.estimateRows(groups)
+            if estimate == nil { tooFine.append(groups) }
             estimates[groups] = .some(estimate)
             return estimate
         }
