@@ -77,6 +77,7 @@ idx_t CountEntries(ClientContext &context, const vector<string_t> &lists) {
 		if (context.interrupted) {
 			throw InterruptException();
 		}
+		bool stores = &list != &lists.back();
 		for (auto at = const_data_ptr_cast(list.GetData()), end = at + list.GetSize(); at < end;) {
 			std::pair<const_data_ptr_t, hash_t> batch[BATCH];
 			idx_t count = 0;
@@ -85,7 +86,7 @@ idx_t CountEntries(ClientContext &context, const vector<string_t> &lists) {
 				__builtin_prefetch(slots + (batch[count].second & (size - 1)));
 			}
 			for (idx_t i = 0; i < count; i++) {
-				add(batch[i].first, batch[i].second, &list != &lists.back());
+				add(batch[i].first, batch[i].second, stores);
 			}
 		}
 	}
