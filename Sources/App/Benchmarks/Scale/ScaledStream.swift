@@ -24,8 +24,7 @@ final class ScaledStream: ScaledWork {
         broker = try LocalBroker(folder: folder)
         // The test broker sends a whole topic in one response, which must stay below librdkafka's 100 MB.
         count = max(Int(1_500_000 * min(context.scale, 1)), 15_000)
-        try write("events", count: count) { $0 * (Self.hourMS / 6) / count }
-        try write("later", count: Self.users) { _ in 3 * Self.hourMS }
+        try writeRecords()
     }
 
     func stop() {
@@ -33,25 +32,29 @@ final class ScaledStream: ScaledWork {
         try? FileManager.default.removeItem(atPath: folder)
     }
 
-    private func write(_ file: String, count: Int, time: (Int) -> Int) throws {
+    /// Ten minutes of events, and then one of each user that closes all their windows.
+    private func writeRecords() throws {
         var text = ""
-        for number in 0..<count {
-            let user = number % Self.users
-            text += "\(user)|{\"k\":\(user),\"price\":\(number % 997).5,\"ts\":\(time(number))}\n"
+        for number in 0..<count + Self.users {
+            let (user, time) = (number % Self.users, number < count ? number * (Self.hourMS / 6) / count : Self.hourMS)
+            text += "\(user)|{\"k\":\(user),\"price\":\(number % 997).5,\"ts\":\(time)}\n"
         }
-        try text.write(toFile: "\(folder)/\(file)", atomically: false, encoding: .utf8)
+        try text.write(toFile: folder + "/records", atomically: false, encoding: .utf8)
     }
 
     private func topic(_ isCluster: Bool) -> String { isCluster ? "sharded" : "whole" }
 
-    /// The watermark stays behind all events until the later ones come, so no order of partitions makes one late.
+    /// The records are a backlog: the test broker answers an empty fetch at once, so a consumer that waits spins.
     func prepare(_ wire: PostgresConnection, isCluster: Bool) throws {
         let arguments = ["-c", Self.createTopic, broker.address, topic(isCluster), "\(Self.partitions)"]
         _ = try ChildProcess.output(LocalBroker.python, arguments, folder: folder)
+        var producer = ["-q", "-P", "-b", broker.address, "-t", topic(isCluster), "-K", "|", "-l", folder + "/records"]
+        producer += ["-X", "partitioner=murmur2_random", "-X", "queue.buffering.max.messages=\(2 * count)"]
+        _ = try ChildProcess.output(KafkaBench.kcat, producer, folder: folder)
         _ = try wire.query(
             """
-            CREATE SOURCE clicks (k bigint, price double, ts bigint, WATERMARK FOR ts AS ts - INTERVAL '1 hour')
-            FROM KAFKA (brokers = '\(broker.address)', topic = '\(topic(isCluster))') FORMAT JSON
+            CREATE SOURCE clicks (k bigint, price double, ts bigint, WATERMARK FOR ts AS ts - INTERVAL '15 minutes')
+            FROM KAFKA (brokers = '\(broker.address)', topic = '\(topic(isCluster))', paused = true) FORMAT JSON
             \(isCluster ? "WITH (shards = \(Self.partitions), shard_by = 'k')" : "")
             """)
         _ = try wire.query(
@@ -69,17 +72,9 @@ final class ScaledStream: ScaledWork {
     }
 
     func perform(_ wire: PostgresConnection, isCluster: Bool) throws {
-        let checks = [
-            ("events", "SELECT rows FROM leibrix.sources WHERE source = 'clicks'"),
-            ("later", "SELECT sum(n)::bigint FROM minutes"),
-        ]
-        for (file, progress) in checks {
-            var arguments = ["-q", "-P", "-b", broker.address, "-t", topic(isCluster), "-K", "|"]
-            arguments += ["-X", "partitioner=murmur2_random", "-X", "queue.buffering.max.messages=\(count)"]
-            _ = try ChildProcess.output(KafkaBench.kcat, arguments + ["-l", "\(folder)/\(file)"], folder: folder)
-            try ConnectorsBench.wait(for: "\(count) from \(progress)", pauseMS: 250) {
-                try wire.firstInteger(progress) == count
-            }
+        _ = try wire.query("ALTER SOURCE clicks RESUME")
+        try ConnectorsBench.wait(for: "every record in the view", pauseMS: 50) {
+            try wire.firstInteger("SELECT sum(n)::bigint FROM minutes") == count
         }
     }
 }
