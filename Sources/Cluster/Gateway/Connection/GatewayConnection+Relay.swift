@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterStore
 internal import Coordination
 internal import Doorway
 internal import PostgresDoor
@@ -78,6 +79,8 @@ extension GatewayConnection {
         let binds = exchange.binds || !owed.awaitsReady
         let names = binds ? [] : exchange.names
         var isGuarded = false
+        var waitsLeft = GatewayLimits.newsWaitsMax
+        let previous = worker?.name
         while true {
             let made: WorkerConnection
             do throws(LeibrixError) { made = try await connected(names, deadline) } catch {
@@ -116,7 +119,15 @@ extension GatewayConnection {
                 continue
             }
             let wouldWrite = isGuarded && progress.error?.code == .readOnlyTransaction && !progress.isSeen
-            let isAstray = if owed.isIdle, socket.loop.nowNanos < deadline { await isMisdirected(exchange, names, progress) } else { false }
+            var isAstray =
+                if owed.isIdle, socket.loop.nowNanos < deadline { await isMisdirected(exchange, names, progress) } else
+                { false }
+            if !isAstray, owed.isIdle, waitsLeft > 0,
+                mayLackDataset(exchange, progress, hasMoved: made.name != previous)
+            {
+                await socket.loop.sleep(nanos: GatewayLimits.newsNanos)
+                (isAstray, waitsLeft) = (true, waitsLeft - 1)
+            }
             if isGuarded || isAstray { lose() }
             if wouldWrite || isAstray {
                 output.truncate(to: 0)
@@ -143,6 +154,14 @@ extension GatewayConnection {
         await socket.loop.sleep(nanos: GatewayLimits.newsNanos)
         let best = directory.route(tenant, names, database: database).best
         return !best.isEmpty && !best.contains { $0.name == worker?.name } && candidates(names).first?.name != worker?.name
+    }
+
+    /// Whether one statement failed, to no effect, at a worker that may not have heard yet of a dataset that it names.
+    private func mayLackDataset(_ exchange: Exchange, _ progress: Progress, hasMoved: Bool) -> Bool {
+        guard let code = progress.error?.code, code == .undefinedDataset || hasMoved && code == .undefinedRelation,
+            !progress.isSeen, exchange.runs.count <= 1, turn.status == .idle, journal.isMovable, !journal.isListening
+        else { return false }
+        return !directory.view.datasets(of: tenant, among: exchange.names).isEmpty
     }
 
     static let interrupted = lost("the worker that ran the statement was lost", hint: "Run it again.", isDone: false)

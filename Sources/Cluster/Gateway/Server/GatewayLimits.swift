@@ -16,6 +16,8 @@ enum GatewayLimits {
     static let shunNanos: UInt64 = 2_000_000_000
     /// How much later than a worker the gateway is expected to hear the store's news.
     static let newsNanos: UInt64 = 50_000_000
+    /// How often a statement waits as long for a worker that lacks a dataset which the gateway knows.
+    static let newsWaitsMax: Int = 10
     /// Idle sessions that one client has at other workers.
     static let parkedMax = 2
     /// Replicas that one client's queries are spread over, beside its own worker.
