@@ -3,7 +3,7 @@
 usage: cluster_spread.py LEIBRIX FOLDER [ROUNDS]
 
 With ROUNDS, workers are also frozen, restarted and drained so many times, Iceberg and Delta tables are spread too, and
-all nodes speak mutual TLS.
+all nodes speak TLS.
 """
 import datetime
 import itertools

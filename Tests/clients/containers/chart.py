@@ -1,4 +1,4 @@
-"""The Helm chart, rendered by Helm and run as processes, with mutual TLS. usage: chart.py LEIBRIX FOLDER"""
+"""The Helm chart, rendered by Helm and run as processes, with TLS. usage: chart.py LEIBRIX FOLDER"""
 import base64
 import json
 import os

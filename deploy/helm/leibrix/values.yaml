@@ -18,7 +18,7 @@ admin:
 tls:
   # tls.crt and tls.key, which gateways show to clients.
   gatewaySecret: ""
-  # ca.crt, tls.crt and tls.key, for mutual TLS among the pods.
+  # ca.crt, tls.crt and tls.key, for TLS among the pods.
   clusterSecret: ""
   allowPlaintext: false
 
