@@ -119,15 +119,9 @@ extension GatewayConnection {
                 continue
             }
             let wouldWrite = isGuarded && progress.error?.code == .readOnlyTransaction && !progress.isSeen
-            var isAstray =
-                if owed.isIdle, socket.loop.nowNanos < deadline { await isMisdirected(exchange, names, progress) } else
-                { false }
-            if !isAstray, owed.isIdle, waitsLeft > 0,
-                mayLackDataset(exchange, progress, hasMoved: made.name != previous)
-            {
-                await socket.loop.sleep(nanos: GatewayLimits.newsNanos)
-                (isAstray, waitsLeft) = (true, waitsLeft - 1)
-            }
+            let hasMoved = made.name != previous
+            let isAstray =
+                owed.isIdle ? await waitIfAstray(exchange, names, progress, deadline, hasMoved, &waitsLeft) : false
             if isGuarded || isAstray { lose() }
             if wouldWrite || isAstray {
                 output.truncate(to: 0)
@@ -143,6 +137,18 @@ extension GatewayConnection {
             journal.record(exchange, .init(completed: progress.completed, hasFailed: progress.error != nil, isIdle: turn.isIdle && turn.isSynced), &made.applied)
             return try await flush()
         }
+    }
+
+    /// Whether a statement that failed is worth sending again, now that the cluster's latest change has had time to spread.
+    private func waitIfAstray(
+        _ exchange: Exchange, _ names: Set<String>, _ progress: Progress, _ deadline: UInt64, _ hasMoved: Bool,
+        _ waitsLeft: inout Int
+    ) async -> Bool {
+        if socket.loop.nowNanos < deadline, await isMisdirected(exchange, names, progress) { return true }
+        guard waitsLeft > 0, mayLackDataset(exchange, progress, hasMoved: hasMoved) else { return false }
+        await socket.loop.sleep(nanos: GatewayLimits.newsNanos)
+        waitsLeft -= 1
+        return true
     }
 
     /// Whether one statement failed, to no effect, because what it names had just gone to another worker.
