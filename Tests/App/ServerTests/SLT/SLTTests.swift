@@ -44,6 +44,22 @@ import Testing
         #expect(records >= 300)
     }
 
+    /// The files share a server, where functions of one name are overloads of each other whatever their schemas.
+    @Test func noTwoFilesCreateAFunctionOfOneName() throws {
+        let creation = try NSRegularExpression(
+            pattern: #"^statement ok\ncreate (?:or replace )?(?:function|procedure) (?:\w+\.)?(\w+)"#,
+            options: [.caseInsensitive, .anchorsMatchLines])
+        var creators: [String: Set<String>] = [:]
+        for file in SLTTests.files {
+            let text = try NSString(
+                contentsOfFile: "\(SLTTests.folder)/\(file)", encoding: String.Encoding.utf8.rawValue)
+            for match in creation.matches(in: String(describing: text), range: NSRange(0..<text.length)) {
+                creators[text.substring(with: match.range(at: 1)).lowercased(), default: []].insert(file)
+            }
+        }
+        #expect(creators.filter { $0.value.count > 1 } == [:])
+    }
+
     private static let updateLake = Result {
         let folder = NSTemporaryDirectory() + "leibrix-slt-lake"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
