@@ -18,6 +18,7 @@ import check
 import lakes
 import own_server
 import psycopg
+from ports import free_port
 
 DEPS = f"{lakes.root}/.deps"
 WEED = f"{DEPS}/seaweedfs/bin/weed"
@@ -62,11 +63,6 @@ def repeating(work):
         finally:
             stop.set()
         future.result()
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
 
 
 class Peer:

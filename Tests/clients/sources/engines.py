@@ -11,9 +11,10 @@ import sys
 import threading
 
 from check import checked, done, equal
-from cloud import Service, free_port, listens, until
+from cloud import Service, listens, until
 from imports import catalog, count, load, refused, rows
 from own_server import Server
+from ports import free_port
 
 program, folder = sys.argv[1:]
 

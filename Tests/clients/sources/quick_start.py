@@ -11,8 +11,9 @@ import tempfile
 import time
 
 from check import checked, done, equal
-from cloud import free_port, until
+from cloud import until
 from imports import Up, count, iceberg, ids, numbers, rows, write
+from ports import free_port
 
 import psycopg
 from deltalake import write_deltalake

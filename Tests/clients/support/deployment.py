@@ -3,12 +3,12 @@
 import contextlib
 import json
 import os
-import socket
 import subprocess
 import tempfile
 import time
 
 from lakes import psycopg, root
+from ports import free_port
 
 PASSWORD = "pässword:1"
 
@@ -19,11 +19,6 @@ def eventually(condition, seconds=120):
         assert time.monotonic() < deadline, "the awaited state did not come"
         time.sleep(0.05)
     return result
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return probe.getsockname()[1]
 
 
 def failure(action, *arguments, **options):

@@ -3,8 +3,6 @@ import base64
 import glob
 import json
 import os
-import random
-import socket
 import subprocess
 import time
 import urllib.error
@@ -12,6 +10,7 @@ import urllib.request
 
 import lakes  # finds psycopg
 import psycopg
+from ports import free_port
 
 
 def until(condition, seconds=120):
@@ -76,16 +75,7 @@ def tenant_process(server, tenant):
 
 
 def free_ports(count):
-    """Below the range that the kernel gives to connections."""
-    ports = set()
-    while len(ports) < count:
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port := random.randrange(20000, 32000)))
-                ports.add(port)
-            except OSError:
-                continue
-    return list(ports)
+    return [free_port() for _ in range(count)]
 
 
 class Node:

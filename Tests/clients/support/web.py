@@ -12,6 +12,7 @@ import jwt
 import requests
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from own_server import psycopg
+from ports import free_port
 
 
 def eventually(find, seconds=120):
@@ -24,8 +25,7 @@ def eventually(find, seconds=120):
 
 
 def free_address():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return f"127.0.0.1:{listener.getsockname()[1]}"
+    return f"127.0.0.1:{free_port()}"
 
 
 @contextlib.contextmanager

@@ -1,6 +1,7 @@
 // A small real cluster: a master with a member of etcd, workers and gateways, each a process on loopback.
 import Foundation
 import PostgresClient
+import Waiting
 
 final class ClusterProcesses {
     let folder = TemporaryFolder("cluster")
@@ -11,7 +12,7 @@ final class ClusterProcesses {
 
     /// `isEncrypted`: all speak TLS among each other, by one certificate.
     init(workers count: Int, gateways gatewayCount: Int = 0, isEncrypted: Bool = false, wait: String = "120s") throws {
-        let first = Int.random(in: 20_000..<32_000)
+        let (first, peer) = (freePort(), freePort())
         let path = folder.path
         var store = ["--cluster-store", "127.0.0.1:\(first)", "--reactors", "1"]
         if isEncrypted {
@@ -28,7 +29,8 @@ final class ClusterProcesses {
         master = try ServerProcess(
             dataDirectory: path + "/m1",
             arguments: store + [
-                "--cluster-name", "m1", "--cluster-lease", "3s", "--cluster-patience", "3s", "--etcd-peers", "m1=127.0.0.1:\(first + 1)", "--rpc", "127.0.0.1:0",
+                "--cluster-name", "m1", "--cluster-lease", "3s", "--cluster-patience", "3s", "--etcd-peers",
+                "m1=127.0.0.1:\(peer)", "--rpc", "127.0.0.1:0",
             ],
             role: "master")
         workers = try (1...count).map { number in

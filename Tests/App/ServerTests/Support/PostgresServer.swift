@@ -1,5 +1,6 @@
 import Foundation
 import PostgresClient
+import Waiting
 
 /// A real PostgreSQL 15 of its own on a free loopback port, ended with the object: the oracle for tables.
 final class PostgresServer {
@@ -12,8 +13,7 @@ final class PostgresServer {
 
     init() throws {
         folder = "/tmp/leibrix-postgres-\(UInt64.random(in: 0 ... .max))"
-        // Below the ports that the kernel gives to clients.
-        port = Int.random(in: 20_000..<32_000)
+        port = freePort()
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let prefix = getuid() == 0 ? ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : []
         if getuid() == 0 { _ = try CommandResult.run("/bin/chown", ["postgres", folder]) }

@@ -1,6 +1,7 @@
 import Base
 import Foundation
 import Platform
+import Waiting
 
 /// A MariaDB of its own on a free loopback port, ended with the object.
 final class MariaDBServer {
@@ -13,8 +14,7 @@ final class MariaDBServer {
 
     init() throws {
         folder = "/tmp/leibrix-mariadb-\(Random.integer(UInt64.self))"
-        // Below the ports that the kernel gives to clients.
-        port = Int.random(in: 20_000..<32_000)
+        port = freePort()
         try Files.createDirectory(folder)
         try Self.run(
             "/usr/bin/mariadb-install-db",

@@ -1,6 +1,7 @@
 import Base
 import Foundation
 import Platform
+import Waiting
 
 /// An S3 of its own (moto) on a free loopback port, ended with the object.
 final class ObjectStoreServer {
@@ -11,8 +12,7 @@ final class ObjectStoreServer {
     private let server: Process
 
     init() throws {
-        // Below the ports that the kernel gives to clients.
-        port = Int.random(in: 20_000..<32_000)
+        port = freePort()
         server = Process()
         server.executableURL = URL(filePath: Self.program)
         server.arguments = ["-H", "127.0.0.1", "-p", "\(port)"]

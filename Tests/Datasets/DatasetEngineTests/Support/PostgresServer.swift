@@ -1,6 +1,7 @@
 import Base
 import Foundation
 import Platform
+import Waiting
 
 /// A PostgreSQL of its own on a free loopback port, ended with the object.
 final class PostgresServer {
@@ -13,8 +14,7 @@ final class PostgresServer {
 
     init(replicaOf primary: PostgresServer? = nil) throws {
         folder = "/tmp/leibrix-postgres-\(Random.integer(UInt64.self))"
-        // Below the ports that the kernel gives to clients.
-        port = Int.random(in: 20_000..<32_000)
+        port = freePort()
         try Files.createDirectory(folder)
         try Self.run("/bin/chown", ["postgres", folder])
         let making =

@@ -1,6 +1,7 @@
 import Base
 import Foundation
 import Platform
+import Waiting
 
 /// An Iceberg REST catalog over the tables in a folder, on a free loopback port, ended with the object.
 final class RESTCatalogServer {
@@ -9,8 +10,7 @@ final class RESTCatalogServer {
 
     /// `folder` holds catalog.db and warehouse. An empty token lets everybody in.
     init(_ folder: String, token: String) throws {
-        // Below the ports that the kernel gives to clients.
-        port = Int.random(in: 20_000..<32_000)
+        port = freePort()
         server = Process()
         server.executableURL = URL(filePath: Lake.venv)
         server.arguments = [packageRoot + "/Tests/Datasets/DatasetEngineTests/Support/iceberg_rest.py", folder, "\(port)", token]
