@@ -130,6 +130,26 @@ import Waiting
         group.shutdown()
     }
 
+    @Test func aClientThatComesBeforeTheStartIsServed() async throws {
+        let group = try EventLoopGroup(loops: 1)
+        let listener = try Listener(host: "127.0.0.1", port: 0, group: group)
+        let client = try BlockingClient(port: listener.localPort)
+        defer { client.close() }
+        // The loop has had a turn in which it could have accepted.
+        await group.loops[0].sleep(nanos: 1)
+        listener.start { socket in
+            Task(executorPreference: socket.loop) {
+                let buffer = ByteBuffer()
+                buffer.append(bytes: [7])
+                try? await socket.flush(buffer)
+                socket.close()
+            }
+        }
+        #expect(try await clients.run { () throws(LeibrixError) in client.read(1) } == [7])
+        listener.close()
+        group.shutdown()
+    }
+
     @Test func aTakenPortIsRefusedByName() throws {
         let group = try EventLoopGroup(loops: 1)
         let first = try Listener(host: "127.0.0.1", port: 0, group: group) { $0.close() }

@@ -11,15 +11,21 @@ public final class Listener: EventHandler, @unchecked Sendable {
     public let host: String
     public let localPort: UInt16
     private let group: EventLoopGroup
-    private let onAccept: @Sendable (Socket) -> Void
     // The rest belongs to the first loop.
+    private var onAccept: @Sendable (Socket) -> Void = { $0.close() }
     private var descriptor: Int32
     private var paused = false
 
-    /// Port 0 picks one. `onAccept` runs on the loop of the new socket, which it keeps or closes.
-    public init(
+    /// Accepts at once.
+    public convenience init(
         host: String, port: UInt16, group: EventLoopGroup, onAccept: @escaping @Sendable (Socket) -> Void
     ) throws(LeibrixError) {
+        try self.init(host: host, port: port, group: group)
+        start(onAccept)
+    }
+
+    /// Port 0 picks one. Clients wait in the kernel's backlog until `start`, for an owner that is not yet initialized.
+    public init(host: String, port: UInt16, group: EventLoopGroup) throws(LeibrixError) {
         var picked: UInt16 = 0
         var message = [CChar](repeating: 0, count: 256)
         let descriptor = unsafe lbx_listen(host, port, ReactorLimits.backlog, &picked, &message, 256)
@@ -31,9 +37,15 @@ public final class Listener: EventHandler, @unchecked Sendable {
         self.host = host
         self.localPort = picked
         self.group = group
-        self.onAccept = onAccept
         self.descriptor = descriptor
-        group.loops[0].execute { self.begin() }
+    }
+
+    /// Call it once. `onAccept` runs on the loop of the new socket, which it keeps or closes.
+    public func start(_ onAccept: @escaping @Sendable (Socket) -> Void) {
+        group.loops[0].execute {
+            self.onAccept = onAccept
+            self.begin()
+        }
     }
 
     private func begin() {

@@ -22,14 +22,10 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
         self.options = options
         console = ConsoleRoutes(options)
         self.service = service
-        let box = Box()
-        let made = try Listener(host: host, port: port, group: group) { socket in
-            guard let server = box.server.withLock({ $0 }) else { return socket.close() }
-            server.accept(socket)
-        }
+        let made = try Listener(host: host, port: port, group: group)
         localPort = made.localPort
         listener.withLock { $0 = made }
-        box.server.withLock { $0 = self }
+        made.start { self.accept($0) }
     }
 
     /// Listens nowhere: answers requests that another process has let in.
@@ -47,11 +43,6 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
 
     /// Answers the one request that comes over this socket, as the record's user, and leaves it open. False when the answer broke off.
     public func answer(_ record: ConnectionRecord, over socket: Socket) async -> Bool { await serve(socket, record) }
-
-    /// The listener is made before `self` is whole; this is how it finds it.
-    private final class Box: Sendable {
-        let server = Lock<HTTPServer?>(nil)
-    }
 
     private func accept(_ socket: Socket) {
         let admitted = sockets.withLock { sockets in

@@ -27,14 +27,10 @@ public final class RPCServer: Sendable {
         self.services = Dictionary(all.map { ($0.name, $0) }) { $1 }
         self.asyncServices = asyncServices
         self.tls = tls
-        let box = Lock<RPCServer?>(nil)
-        let made = try Listener(host: host, port: port, group: group) { socket in
-            guard let server = box.withLock({ $0 }) else { return socket.close() }
-            server.accept(socket)
-        }
+        let made = try Listener(host: host, port: port, group: group)
         localPort = made.localPort
         listener.withLock { $0 = made }
-        box.withLock { $0 = self }
+        made.start { self.accept($0) }
     }
 
     private func accept(_ socket: Socket) {
