@@ -24,6 +24,49 @@ import Testing
         #expect(interner.count == known.count)
     }
 
+    @Test func aViewIgnoresLaterKeysWhichThenKeepTheirIds() {
+        let interner = Interner<Int64>()
+        let keys = Storage<Int64>(count: 200)
+        let (hashes, ids) = (Storage<UInt64>(count: 200), Storage<UInt32>(count: 200))
+        defer { extendLifetime((keys, hashes, ids)) }
+        for index in 0..<200 { keys.buffer[index] = Int64(index) }
+        _ = intern(Array(0..<20), into: interner)
+        let view = interner.view
+        // The first go into the view's table, and the others into a larger one.
+        _ = intern(Array(20..<40), into: interner)
+        _ = intern(Array(40..<150), into: interner)
+        let absentCount = view.find(keys.buffer, hashes: hashes.buffer, into: ids.buffer)
+        #expect(absentCount == 180)
+        interner.add(absentCount, of: keys.buffer, hashes: hashes.buffer, into: ids.buffer)
+        #expect(ids.buffer.map { Int($0) } == Array(0..<200))
+    }
+
+    @Test func threadsThatShareADictionaryGiveEachValueOneId() async {
+        let dictionary = ValueDictionary(.integer)
+        let pool = BlockingPool(name: "interning", threads: 4)
+        @Sendable func number(seed: UInt64) -> [Int64: UInt32] {
+            var (dice, found) = (SeededGenerator(seed: seed), [Int64: UInt32]())
+            let (memory, nulls) = (Storage<Int128>(count: 2_048), Storage<Bool>(count: 2_048))
+            let (hashes, ids) = (Storage<UInt64>(count: 2_048), Storage<UInt32>(count: 2_048))
+            defer { extendLifetime((memory, nulls, hashes, ids)) }
+            let values = Values(memory: memory.buffer, nulls: nulls.buffer)
+            for _ in 0..<80 {
+                for index in 0..<2_048 { values.integers[index] = Int64(dice.next() % 120_000) }
+                _ = dictionary.intern(values, hashes: hashes.buffer, into: ids.buffer)
+                for index in 0..<2_048 { found[values.integers[index]] = ids.buffer[index] }
+            }
+            return found
+        }
+        let all = await withTaskGroup(of: [Int64: UInt32].self) { group in
+            for seed in UInt64(1)...4 { group.addTask { (try? await pool.run { number(seed: seed) }) ?? [:] } }
+            return await group.reduce(into: [Int64: Set<UInt32>]()) { all, found in
+                for (value, id) in found { all[value, default: []].insert(id) }
+            }
+        }
+        #expect(all.count > 100_000 && all.count == dictionary.size.count)
+        #expect(all.values.flatMap { $0 }.sorted() == Array(0..<UInt32(all.count)))
+    }
+
     @Test func textsThatDifferInOneByteOrInLengthStayApart() {
         let bytes = Storage<UInt8>(count: 41, zeroed: true)
         defer { extendLifetime(bytes) }

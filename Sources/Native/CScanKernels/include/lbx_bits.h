@@ -22,3 +22,11 @@ size_t lbx_count_bits(bool avx2, const uint64_t *bits, size_t words);
 static inline void lbx_prefetch_line(const void *address) {
 	__builtin_prefetch(address);
 }
+
+static inline uint32_t lbx_load_relaxed(const uint32_t *address) {
+	return __atomic_load_n(address, __ATOMIC_RELAXED);
+}
+
+static inline void lbx_store_relaxed(uint32_t *address, uint32_t value) {
+	__atomic_store_n(address, value, __ATOMIC_RELAXED);
+}

@@ -3,6 +3,9 @@
 // A slot is 32 bits. Its low bits hold the id plus one, and those that the table's size leaves over hold more of the
 // hash, so that a probe seldom reads a key that does not match. Slots are prefetched a few keys ahead, since a table of
 // millions of keys is not in the cache.
+//
+// Keys and slots are written once, and a table that has been outgrown is left as it is. So a `View` finds the keys that
+// were there when it was taken, while another thread adds more.
 internal import Glibc
 
 protocol InternedKey {
@@ -10,6 +13,12 @@ protocol InternedKey {
     func matches(_ other: Self) -> Bool
     /// A copy that lives as long as the heap.
     func copy(to heap: TextHeap) -> Self
+    /// Asks for what `matches` reads besides the key itself.
+    func prefetchContent()
+}
+
+extension InternedKey {
+    @inline(__always) func prefetchContent() {}
 }
 
 @inline(__always)
@@ -55,6 +64,12 @@ extension Buffer<UInt8>: InternedKey {
     }
 
     func copy(to heap: TextHeap) -> Text { heap.add(self) }
+
+    @inline(__always)
+    func prefetchContent() {
+        prefetch(0)
+        prefetch(count &- 1)
+    }
 }
 
 /// Bytes that never move.
@@ -102,25 +117,68 @@ final class Interner<Key: InternedKey> {
     @inline(__always)
     func contains(_ key: Key) -> Bool { slots.buffer[Self.probe(key, key.hash, slots.buffer, stored.buffer)] != 0 }
 
+    /// The keys that it has now. It must not outlive the interner, which owns the texts.
+    struct View: @unchecked Sendable {
+        fileprivate let slots: Storage<UInt32>
+        fileprivate let stored: Storage<Key>
+        fileprivate let count: UInt32
+
+        /// Sets each key's hash, and its id or else `absent`. Returns how many are absent.
+        func find(_ keys: Buffer<Key>, hashes: Buffer<UInt64>, into ids: Buffer<UInt32>) -> Int {
+            defer { extendLifetime(self) }
+            let (slots, stored, count) = (slots.buffer, stored.buffer, count)
+            let mask = UInt32(truncatingIfNeeded: slots.count &- 1)
+            /// The id in a slot. That of an empty slot, or of a later key, is at least `count`.
+            @inline(__always) func id(in slot: UInt32) -> UInt32 { (slot & mask) &- 1 }
+            @inline(__always) func home(_ index: Int) -> UInt32 { UInt32(truncatingIfNeeded: hashes[index]) & mask }
+            for index in keys.indices { hashes[index] = keys[index].hash }
+            let prefetchedEnd = slots.count > 1 << 16 ? keys.count &- 24 : 0
+            var absentCount = 0
+            for index in keys.indices {
+                if index < prefetchedEnd {
+                    slots.prefetch(Int(home(index &+ 24)))
+                    stored.prefetch(Int(slots.loadShared(home(index &+ 14)) & mask) &- 1)
+                    let near = id(in: slots.loadShared(home(index &+ 6)))
+                    if near < count { stored[id: near].prefetchContent() }
+                }
+                let tag = UInt32(truncatingIfNeeded: hashes[index] >> 32) & ~mask
+                var (place, found) = (home(index), Interner.absent)
+                while case let slot = slots.loadShared(place), id(in: slot) < count {
+                    if slot & ~mask == tag, stored[id: id(in: slot)].matches(keys[index]) {
+                        found = id(in: slot)
+                        break
+                    }
+                    place = (place &+ 1) & mask
+                }
+                ids[index] = found
+                absentCount &+= found == Interner.absent ? 1 : 0
+            }
+            return absentCount
+        }
+    }
+
+    private static var absent: UInt32 { .max }
+
+    var view: View { View(slots: slots, stored: stored, count: UInt32(count)) }
+
     /// Sets the id of each key, and adds those that are new. `hashes` is scratch memory.
     func intern(_ keys: Buffer<Key>, hashes: Buffer<UInt64>, into ids: Buffer<UInt32>) {
-        if count + keys.count > stored.buffer.count { grow(toHold: count + keys.count) }
+        add(view.find(keys, hashes: hashes, into: ids), of: keys, hashes: hashes, into: ids)
+    }
+
+    /// Gives ids to the keys that a view did not find. Some may have been added since it was taken.
+    func add(_ absentCount: Int, of keys: Buffer<Key>, hashes: Buffer<UInt64>, into ids: Buffer<UInt32>) {
+        if count + absentCount > stored.buffer.count { grow(toHold: count + absentCount) }
         let (slots, stored) = (slots.buffer, stored.buffer)
         let mask = UInt32(truncatingIfNeeded: slots.count &- 1)
-        let isLarge = slots.count > 1 << 16
         var count = count
-        for index in keys.indices { hashes[index] = keys[index].hash }
-        for index in keys.indices {
-            if isLarge, index &+ 16 < keys.count {
-                slots.prefetch(Int(UInt32(truncatingIfNeeded: hashes[index &+ 16]) & mask))
-                stored.prefetch(Int(slots[id: UInt32(truncatingIfNeeded: hashes[index &+ 6]) & mask] & mask) &- 1)
-            }
+        for index in keys.indices where ids[index] == Self.absent {
             let place = Self.probe(keys[index], hashes[index], slots, stored)
             if slots[place] == 0 {
                 stored[count] = keys[index].copy(to: heap)
                 count &+= 1
                 let tag = UInt32(truncatingIfNeeded: hashes[index] >> 32) & ~mask
-                slots[place] = tag | UInt32(truncatingIfNeeded: count)
+                slots.storeShared(tag | UInt32(truncatingIfNeeded: count), at: place)
             }
             ids[index] = (slots[place] & mask) &- 1
         }

@@ -1,6 +1,7 @@
 internal import Synchronization
 
-/// Ids for the distinct integers or texts of a column. Threads share it, and take its lock once for a block.
+/// Ids for the distinct integers or texts of a column. Threads share it: they look values up side by side, and take
+/// turns only to add those that are new.
 final class ValueDictionary: @unchecked Sendable {
     private enum Table {
         case integers(Interner<Int64>)
@@ -33,9 +34,12 @@ final class ValueDictionary: @unchecked Sendable {
                 let filler = ids.indices.first { !values.nulls[$0] }.map { keys[$0] } ?? zero
                 for index in ids.indices where values.nulls[index] { keys[index] = filler }
             }
+            let keys = keys.prefix(ids.count)
+            let absentCount = mutex.withLock { _ in interner.view }.find(keys, hashes: hashes, into: ids)
+            guard absentCount > 0 else { return 0 }
             return mutex.withLock { _ in
                 let before = interner.bytes
-                interner.intern(keys.prefix(ids.count), hashes: hashes, into: ids)
+                interner.add(absentCount, of: keys, hashes: hashes, into: ids)
                 return interner.bytes - before
             }
         }

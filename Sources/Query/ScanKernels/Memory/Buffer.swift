@@ -74,3 +74,18 @@ extension Buffer<UInt8> {
         return unsafe UnsafeRawPointer(base).loadUnaligned(fromByteOffset: offset, as: Word.self)
     }
 }
+
+/// For elements that one thread writes while others read. They order nothing.
+extension Buffer<UInt32> {
+    @inline(__always)
+    func loadShared(_ index: UInt32) -> UInt32 {
+        assert(index < count)
+        return unsafe lbx_load_relaxed(base + Int(index))
+    }
+
+    @inline(__always)
+    func storeShared(_ value: UInt32, at index: Int) {
+        assert(index >= 0 && index < count)
+        unsafe lbx_store_relaxed(base + index, value)
+    }
+}
