@@ -9,6 +9,13 @@ final class Moments: Accumulator {
     private struct Sums {
         var count, originX, originY, x, y, xx, yy, xy: Double
 
+        @inline(__always)
+        mutating func add(x newX: Double, y newY: Double) {
+            if count == 0 { (originX, originY) = (newX, newY) }
+            let (dx, dy) = (newX - originX, newY - originY)
+            (count, x, y, xx, yy, xy) = (count + 1, x + dx, y + dy, xx + dx * dx, yy + dy * dy, xy + dx * dy)
+        }
+
         var moments: lbx_kernel_moments {
             guard count > 0 else { return lbx_kernel_moments() }
             return lbx_kernel_moments(
@@ -41,14 +48,14 @@ final class Moments: Accumulator {
             (xs, (ys, numbers)) = (copy, try read(second))
         }
         let states = states.slots[slot]
-        for index in numbers.indices {
-            var sums = states[id: numbers[index]]
-            if sums.count == 0 { (sums.originX, sums.originY) = (xs[index], ys[index]) }
-            let (x, y) = (xs[index] - sums.originX, ys[index] - sums.originY)
-            (sums.count, sums.x, sums.y) = (sums.count + 1, sums.x + x, sums.y + y)
-            (sums.xx, sums.yy, sums.xy) = (sums.xx + x * x, sums.yy + y * y, sums.xy + x * y)
-            states[id: numbers[index]] = sums
+        guard all.isConstant, numbers.count > 0 else {
+            for index in numbers.indices { states[id: numbers[index]].add(x: xs[index], y: ys[index]) }
+            return
         }
+        // In registers, so that no row waits for the store of the one before.
+        var sums = states[id: numbers[0]]
+        for index in numbers.indices { sums.add(x: xs[index], y: ys[index]) }
+        states[id: numbers[0]] = sums
     }
 
     func endPass() -> Bool { false }
