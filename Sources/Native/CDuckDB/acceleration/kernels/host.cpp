@@ -41,9 +41,22 @@ struct Evaluator {
 		output.Initialize(context, {computed.expression->return_type});
 	}
 
+	// Notes the rows that are asked for. Returns whether they are those of the call before, whose values `output` has.
+	bool Repeats(size_t scan, size_t start, const uint32_t *rows, size_t count) {
+		auto end = rows ? rows + count : rows;
+		if (last == std::tuple(scan, start, count) && std::equal(rows, end, last_rows.begin(), last_rows.end())) {
+			return true;
+		}
+		last = {scan, start, count};
+		last_rows.assign(rows, end);
+		return false;
+	}
+
 	ExpressionExecutor executor;
 	const unique_ptr<LookupCondition> by_lookup;
 	DataChunk input, output;
+	std::optional<std::tuple<size_t, size_t, size_t>> last;
+	vector<uint32_t> last_rows;
 };
 
 template <class STORED, class WIDE>
@@ -285,11 +298,14 @@ private:
 		if (!own) {
 			own = make_uniq<Evaluator>(context, computed, *dataset);
 		}
-		own->input.Reset();
-		for (idx_t i = 0; i < computed.columns.size(); i++) {
-			Decode(*dataset, groups[scan], computed.columns[i], {start, rows, count}, own->input.data[i]);
+		bool is_known = computed.is_shared && own->Repeats(scan, start, rows, count);
+		if (!is_known) {
+			own->input.Reset();
+			for (idx_t i = 0; i < computed.columns.size(); i++) {
+				Decode(*dataset, groups[scan], computed.columns[i], {start, rows, count}, own->input.data[i]);
+			}
+			own->input.SetCardinality(count);
 		}
-		own->input.SetCardinality(count);
 		auto integers = static_cast<int64_t *>(values);
 		std::fill_n(nulls, count, false);
 		if (own->by_lookup) {
@@ -306,8 +322,10 @@ private:
 			}
 			return true;
 		}
-		own->output.Reset();
-		own->executor.Execute(own->input, own->output);
+		if (!is_known) {
+			own->output.Reset();
+			own->executor.Execute(own->input, own->output);
+		}
 		UnifiedVectorFormat format;
 		own->output.data[0].ToUnifiedFormat(count, format);
 		for (idx_t row = 0; !format.validity.AllValid() && row < count; row++) {

@@ -112,6 +112,21 @@ private:
 		return {LBX_INPUT_EXPRESSION, kind, uint32_t(plan.computed.size() - 1)};
 	}
 
+	// Measures of one expression share its evaluation.
+	lbx_kernel_input ComputeForMeasure(const Expression &expression, lbx_value_kind kind) {
+		for (auto [known, index] : measured) {
+			if (known->Equals(expression) && known->return_type == expression.return_type) {
+				auto &computed = plan.computed[index];
+				computed.is_shared = true;
+				computed.kind = kind == LBX_VALUE_OPAQUE ? computed.kind : kind;
+				return {LBX_INPUT_EXPRESSION, kind, index};
+			}
+		}
+		auto input = Compute(expression, kind);
+		measured.emplace_back(&expression, input.source);
+		return input;
+	}
+
 	// Expressions come last, for the rows that the others have left.
 	void AddFilters() {
 		vector<string> signatures;
@@ -152,7 +167,8 @@ private:
 			value = &WithoutWidening(*choice.case_checks[0].then_expr, to_double);
 		}
 		type = value->return_type;
-		lbx_kernel_input input{LBX_INPUT_COLUMN, role == LBX_COUNT ? LBX_VALUE_OPAQUE : KindOf(type)};
+		auto input_kind = [&](const LogicalType &read) { return role == LBX_COUNT ? LBX_VALUE_OPAQUE : KindOf(read); };
+		lbx_kernel_input input{LBX_INPUT_COLUMN, input_kind(type)};
 		auto constant = ConstantOf(*value);
 		if (ColumnOf(*value) && !(otherwise_zero && input.value_kind == LBX_VALUE_WIDE)) {
 			input.source = Slot(ColumnOf(*value)->binding.column_index);
@@ -163,7 +179,7 @@ private:
 		} else {
 			auto &computed = WithoutWidening(whole, to_double);
 			type = computed.return_type;
-			return Compute(computed, role == LBX_COUNT ? LBX_VALUE_OPAQUE : KindOf(type));
+			return role == LBX_KEY ? Compute(computed, KindOf(type)) : ComputeForMeasure(computed, input_kind(type));
 		}
 		input.conditions = conditions.data();
 		input.condition_count = conditions.size();
@@ -262,6 +278,8 @@ private:
 	const EpochAggregate &aggregate;
 	const shared_ptr<Snapshot> dataset;
 	KernelPlan &plan;
+	// The measures' expressions, which the aggregate owns, and their places in `plan.computed`.
+	vector<std::pair<const Expression *, uint32_t>> measured;
 };
 
 } // namespace

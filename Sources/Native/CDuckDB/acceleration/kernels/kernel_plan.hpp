@@ -93,6 +93,8 @@ struct KernelPlan {
 		vector<column_t> columns;
 		lbx_value_kind kind;
 		bool is_filter = false;
+		// Several measures read it, as the sum and the count of an average do.
+		bool is_shared = false;
 		// Above 0: the value is rounded down to a multiple.
 		int64_t bucket = 0;
 	};
