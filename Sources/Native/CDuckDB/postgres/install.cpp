@@ -52,7 +52,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddRangeTypes(context, functions);
 	AddRanges(context, functions);
 	AddSearch(context, functions);
-	AddText(functions);
+	AddText(context, functions);
 	AddUnicode(functions);
 	AddPatterns(functions);
 	AddDates(functions);

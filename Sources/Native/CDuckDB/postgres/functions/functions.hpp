@@ -105,7 +105,7 @@ void AddNumbers(Functions &functions);
 void AddNumberCasts(ClientContext &context);
 void AddAggregates(Functions &functions);
 void AddSearch(ClientContext &context, Functions &functions);
-void AddText(Functions &functions);
+void AddText(ClientContext &context, Functions &functions);
 void AddUnicode(Functions &functions);
 void AddPatterns(Functions &functions);
 void AddDates(Functions &functions);

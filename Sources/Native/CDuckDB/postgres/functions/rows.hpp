@@ -171,9 +171,23 @@ inline idx_t ByteOf(std::string_view text, int64_t index) {
 	return byte;
 }
 inline int64_t CountCharacters(std::string_view text) {
-	int64_t count = 0;
-	for (auto byte : text) {
-		count += (byte & 0xC0) != 0x80;
+	// All bytes but UTF-8's continuations, 10xxxxxx, which are counted eight at a time.
+	constexpr uint64_t ONES = 0x0101010101010101;
+	auto continuations = [](uint64_t word) { return (word >> 7 & ~word >> 6 & ONES) * ONES >> 56; };
+	auto word_at = [&](size_t offset) {
+		return duckdb::Load<uint64_t>(duckdb::const_data_ptr_cast(text.data() + offset));
+	};
+	int64_t count = text.size();
+	size_t done = 0;
+	for (; done + 8 <= text.size(); done += 8) {
+		count -= continuations(word_at(done));
+	}
+	if (done > 0 && done < text.size()) {
+		// The last word overlaps bytes that are counted, and those are its low ones.
+		return count - continuations(word_at(text.size() - 8) >> 8 * (done + 8 - text.size()));
+	}
+	for (; done < text.size(); done++) {
+		count -= (text[done] & 0xC0) == 0x80;
 	}
 	return count;
 }

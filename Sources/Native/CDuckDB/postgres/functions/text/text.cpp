@@ -4,6 +4,7 @@
 #include "characters.hpp"
 #include "../rows.hpp"
 
+#include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/common/extension_type_info.hpp"
 #include "duckdb/parser/keyword_helper.hpp"
 #include "duckdb/planner/expression/bound_cast_expression.hpp"
@@ -317,7 +318,25 @@ static string Reversed(const Row &row) {
 	return reversed;
 }
 
-void AddText(Functions &functions) {
+// DuckDB's own length is fast where statistics say that a column is ASCII, which those of our segments do not.
+static void CountByWords(ClientContext &context) {
+	for (auto name : {"length", "len", "char_length", "character_length"}) {
+		auto &entry = Catalog::GetEntry<ScalarFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, name);
+		for (auto &function : entry.functions.functions) {
+			if (function.arguments != vector<LogicalType>{LogicalType::VARCHAR}) {
+				continue;
+			}
+			function.SetFunctionCallback([](DataChunk &input, ExpressionState &, Vector &result) {
+				UnaryExecutor::Execute<string_t, int64_t>(input.data[0], result, input.size(), [](string_t text) {
+					return CountCharacters({text.GetData(), text.GetSize()});
+				});
+			});
+		}
+	}
+}
+
+void AddText(ClientContext &context, Functions &functions) {
+	CountByWords(context);
 	functions.Add(Each("initcap", {TEXT}, TEXT, Capitalised));
 	functions.Add(Each("to_hex", {INT4}, TEXT, [](const Row &row) { return Hexadecimal(static_cast<uint32_t>(row.Get<int32_t>(0))); }));
 	functions.Add(Each("to_hex", {INT8}, TEXT, [](const Row &row) { return Hexadecimal(row.Get<int64_t>(0)); }));
