@@ -77,6 +77,55 @@ def interpolate_decimals(server):
             visits.judge(session, f"SELECT org, ({measure})::text FROM plain GROUP BY 1")
 
 
+def push_conditions(server):
+    session = server.connect()
+    totals = "SELECT account, country, count(*) AS n, max(latency) AS worst FROM events GROUP BY 1, 2"
+    twice = f"WITH t AS ({totals}) SELECT a.n, b.n, b.account FROM t a {{}} t b ON a.country = b.country"
+    names = "(VALUES ('DE'), ('none')) v(name)"
+    inner, left, full = (twice.format(f"{kind} JOIN") for kind in ("INNER", "LEFT", "FULL"))
+    for sql in [
+        f"{inner} WHERE a.account = 2001 AND b.account IN (2002, 2003) AND b.n > 1",
+        f"SELECT n FROM {names} JOIN ({totals}) t ON country = name WHERE account = 2004",
+        f"SELECT n, name FROM ({totals}) t LEFT JOIN {names} ON country = name WHERE account = 2005",
+    ]:
+        visits.judge(session, sql)
+        query = "SELECT min(scanned_rows) FROM leibrix.queries WHERE query = %s"
+        assert session.execute(query, [sql]).fetchone()[0] < 5000, sql
+    # Here some rows that fail a condition still decide the answer.
+    for sql in [
+        f"{inner} WHERE a.account = 2001",
+        f"{inner} WHERE a.account = 2001 AND b.worst > 29900",
+        f"{left} AND b.account < 3 WHERE a.account = 2001 AND (b.account IS NULL OR b.account = 1)",
+        f"{full} AND a.account = b.account + 1 WHERE a.account IS NULL AND b.account > 2990",
+        f"SELECT name FROM {names} LEFT JOIN ({totals}) t ON country = name WHERE account IS NULL",
+        f"WITH t AS ({totals}) SELECT n, (SELECT sum(n) FROM t) FROM t WHERE account = 2001",
+        f"WITH t AS ({totals}), u AS MATERIALIZED (SELECT max(n) AS m FROM t) SELECT n, m FROM t, u WHERE account = 9",
+        f"WITH t AS MATERIALIZED ({totals} ORDER BY 3 DESC, 1, 2 LIMIT 5) SELECT n FROM t WHERE account > 0",
+        f"WITH t AS MATERIALIZED ({totals}) SELECT r FROM (SELECT account, rank() OVER (ORDER BY n) AS r FROM t) w "
+        "WHERE account = 2001",
+    ]:
+        visits.judge(session, sql)
+
+
+def share_expressions(server):
+    session = server.connect()
+    for value in "length(phrase) + qty", "weight * 2", "amount * qty":
+        measures = ", ".join(f"{name}({value})" for name in ("count", "avg", "min", "stddev", "median", "max"))
+        for where in "true", "country = 'a'", "account = 7":
+            for more in "", f", count(DISTINCT {value})":
+                visits.judge(session, f"SELECT device, {measures}{more} FROM plain WHERE {where} GROUP BY 1")
+
+
+def count_characters(server):
+    mixed = "a\u00e9\u20ac\U0001f600b"
+    texts = [mixed[start:] * times + "z" * end for start in range(5) for times in range(5) for end in range(3)]
+    session = server.connect()
+    for dialect in "postgres", "duckdb":
+        session.execute(f"SET sql_dialect = {dialect}")
+        found = session.execute("SELECT length(t), t FROM unnest(%s::text[]) u(t)", [texts]).fetchall()
+        assert sorted(found) == sorted((len(text), text) for text in texts), dialect
+
+
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
@@ -89,5 +138,8 @@ with Server(program, f"{folder}/server") as running:
 with Server(program, f"{folder}/server") as running:
     check("the index is there after a restart", lambda: keep_index(running))
     check("quantiles between two decimals agree", lambda: interpolate_decimals(running))
+    check("conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running))
+    check("measures of one expression agree", lambda: share_expressions(running))
+    check("characters are counted at every alignment", lambda: count_characters(running))
     check(f"{count} tiles agree", lambda: run(running))
 done()

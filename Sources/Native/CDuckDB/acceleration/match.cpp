@@ -2,6 +2,7 @@
 #include "../postgres/dialect.hpp"
 #include "../postgres/passes/row_policies.hpp"
 #include "aggregate.hpp"
+#include "implied_conditions.hpp"
 #include "rewrite.hpp"
 
 #include "duckdb/optimizer/cte_inlining.hpp"
@@ -12,22 +13,6 @@ using namespace duckdb;
 namespace {
 
 using Op = LogicalOperatorType;
-
-// The conditions that read only these expressions of an operator, as conditions on its input.
-vector<Bound> PushThrough(const vector<Bound> &conditions, idx_t table, const vector<Bound> &expressions) {
-	vector<Bound> pushed;
-	for (auto &condition : conditions) {
-		bool is_covered = true;
-		idx_t columns = 0;
-		EachColumn(*condition,
-		           [&](auto &column) { is_covered &= column.binding.table_index == table && ++columns < 32; });
-		if (is_covered) {
-			ReplaceColumns(pushed.emplace_back(condition->Copy()),
-			               [&](auto &column) { return expressions[column.binding.column_index]->Copy(); });
-		}
-	}
-	return pushed;
-}
 
 // The reason that is reported is that of the rewrite without lookups.
 RewriteResult Rewrite(Optimizer &optimizer, FactsState &state, LogicalOperator &op, const Path &path,
@@ -73,35 +58,31 @@ bool IsReusable(ClientContext &context, const FactsState &state, const std::mult
 	return CountRestricted(context, names) == idx_t(scans.find(aggregates[0]->relation)->second);
 }
 
-void Match(Optimizer &optimizer, FactsState &state, LogicalOperator &op, vector<Bound> conditions, bool is_distinct,
-           const Limit &limit) {
-	bool merges = false;
-	if (op.type == Op::LOGICAL_FILTER) {
-		LogicalFilter::SplitPredicates(op.expressions);
-		for (idx_t i = 0; i < op.expressions.size() && !ScanOf(*op.children[0]); i++) {
-			conditions.push_back(op.expressions[i]->Copy());
-		}
-	} else if (op.type == Op::LOGICAL_PROJECTION) {
-		conditions = PushThrough(conditions, op.Cast<LogicalProjection>().table_index, op.expressions);
-		merges = is_distinct;
-	} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
-		auto &aggregate = op.Cast<LogicalAggregate>();
-		bool has_totals = aggregate.groups.empty() || aggregate.grouping_sets.size() > 1;
-		conditions = has_totals ? vector<Bound>() : PushThrough(conditions, aggregate.group_index, aggregate.groups);
-		merges = true;
-	} else if (op.type != Op::LOGICAL_ORDER_BY) {
-		conditions.clear();
-	}
+bool Contains(LogicalOperator &op, Op type) {
+	return op.type == type ||
+	       std::any_of(op.children.begin(), op.children.end(), [&](auto &child) { return Contains(*child, type); });
+}
+
+void Match(Optimizer &optimizer, FactsState &state, LogicalOperator &op, const ImpliedConditions &above,
+           bool is_distinct, const Limit &limit) {
+	bool merges = op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY || (op.type == Op::LOGICAL_PROJECTION && is_distinct);
 	bool drops_duplicates =
 		op.type == Op::LOGICAL_DISTINCT && op.Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT;
 	// A correlated subquery reads the few rows that its outer values select.
 	for (idx_t i = 0; i < (op.type == Op::LOGICAL_DELIM_JOIN ? 1 : op.children.size()); i++) {
-		Match(optimizer, state, *op.children[i], merges ? vector<Bound>() : std::exchange(conditions, {}),
+		auto &child = *op.children[i];
+		bool needs_conditions =
+			!merges && (op.type != Op::LOGICAL_MATERIALIZED_CTE || Contains(child, Op::LOGICAL_AGGREGATE_AND_GROUP_BY));
+		Match(optimizer, state, child, needs_conditions ? ConditionsOnChild(op, i, above) : ImpliedConditions(),
 		      drops_duplicates, LimitBelow(op, limit));
 	}
 	auto path = merges ? FindPath(op.children[0]) : Path();
 	bool misses_largest = merges && LargestDatasetRows(*op.children[0]) > RowsOf(path);
 	if (!path.empty()) {
+		vector<Bound> conditions;
+		for (auto &condition : ConditionsOnChild(op, 0, above)) {
+			conditions.push_back(std::move(condition.expression));
+		}
 		auto result = Rewrite(optimizer, state, op, path, conditions, limit);
 		state.facts->declined = result.declined.empty() ? state.facts->declined : result.declined;
 		for (auto branch : result.branches) {
@@ -112,11 +93,6 @@ void Match(Optimizer &optimizer, FactsState &state, LogicalOperator &op, vector<
 		state.facts->declined = "a set operation, window, limit or join that partials cannot pass stands between the "
 								"aggregate and its largest dataset";
 	}
-}
-
-bool Contains(LogicalOperator &op, Op type) {
-	return op.type == type ||
-	       std::any_of(op.children.begin(), op.children.end(), [&](auto &child) { return Contains(*child, type); });
 }
 
 } // namespace

@@ -11,6 +11,7 @@
 #include "../acceleration/expressions.cpp"
 #include "../acceleration/hidden_rows.cpp"
 #include "../acceleration/holder_results.cpp"
+#include "../acceleration/implied_conditions.cpp"
 #include "../acceleration/index_lookup.cpp"
 #include "../acceleration/interface.cpp"
 #include "../acceleration/kernels/conditions.cpp"
