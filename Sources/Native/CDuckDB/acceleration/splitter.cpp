@@ -1,5 +1,6 @@
 #include "splitter.hpp"
 #include "../postgres/functions/numeric/open_type.hpp"
+#include "column_values.hpp"
 #include "lookups.hpp"
 #include "measures.hpp"
 
@@ -373,8 +374,7 @@ double TermSplitter::AllGroups() const {
 	for (auto &term : aggregate.terms) {
 		auto column = term.is_bucket ? nullptr : ColumnOf(*term.expression);
 		if (term.role == LBX_KEY && column) {
-			auto distinct = dataset->ColumnStatistics(column->binding.column_index)->GetDistinctCount();
-			product *= distinct ? distinct : dataset->RowCount();
+			product *= EstimateColumnValues(*dataset, column->binding.column_index, sample);
 		} else if (term.role == LBX_KEY && HasLookup(*term.expression)) {
 			product *= EstimateValues(term);
 		} else if (term.role == LBX_KEY) {

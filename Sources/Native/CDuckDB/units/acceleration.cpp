@@ -7,6 +7,7 @@
 #include "../small_results/planning.cpp"
 #include "../small_results/sorting.cpp"
 #include "../acceleration/aggregate.cpp"
+#include "../acceleration/column_values.cpp"
 #include "../acceleration/dataset_bounds.cpp"
 #include "../acceleration/expressions.cpp"
 #include "../acceleration/hidden_rows.cpp"
