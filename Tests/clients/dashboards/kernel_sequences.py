@@ -10,7 +10,7 @@ import sys
 
 import tiles
 import visits
-from check import check, done
+from check import check, done, equal
 from own_server import Server
 from tiles import DAYS, day_rows, dice
 
@@ -116,6 +116,26 @@ def share_expressions(server):
                 visits.judge(session, f"SELECT device, {measures}{more} FROM plain WHERE {where} GROUP BY 1")
 
 
+def choose_plain_plans(server):
+    session = server.connect()
+    for day in range(12):
+        keys = f"(hash(i // 3, {day}) >> 1)::BIGINT AS session, (hash(hash(i, {day}) % 10000) >> 1)::BIGINT AS member"
+        rows = f"SELECT DATE '2025-01-01' + {day} AS d, {keys}, i + {day} * 20000 AS head FROM range(30000) r(i)"
+        visits.write(f"{lake}/lines/{day}.parquet", rows)
+    visits.create(session, "lines", "lines", "time_column = 'd', granularity = 'day'")
+    for name, rows in ("few_heads", 250_000), ("many_heads", 250_001):
+        visits.write(f"{lake}/{name}/all.parquet", f"SELECT i AS head, i % 5 AS kind FROM range({rows}) r(i)")
+        visits.create(session, name, name, "dialect = 'duckdb'")
+
+    def is_plain(sql):
+        return "as many groups as rows" in visits.judge(session, sql)["not partials"]
+
+    by_key = "SELECT max(n) FROM (SELECT count(*) AS n FROM lines GROUP BY {}) g"
+    equal([is_plain(by_key.format(key)) for key in ("member", "session")], [False, True])
+    by_kind = "SELECT kind, count(*) FROM lines JOIN {} USING (head) GROUP BY 1"
+    equal([is_plain(by_kind.format(name)) for name in ("few_heads", "many_heads")], [False, True])
+
+
 def count_characters(server):
     mixed = "a\u00e9\u20ac\U0001f600b"
     texts = [mixed[start:] * times + "z" * end for start in range(5) for times in range(5) for end in range(3)]
@@ -140,6 +160,7 @@ with Server(program, f"{folder}/server") as running:
     check("quantiles between two decimals agree", lambda: interpolate_decimals(running))
     check("conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running))
     check("measures of one expression agree", lambda: share_expressions(running))
+    check("keys that never recur and large dimensions get the plain plan", lambda: choose_plain_plans(running))
     check("characters are counted at every alignment", lambda: count_characters(running))
     check(f"{count} tiles agree", lambda: run(running))
 done()

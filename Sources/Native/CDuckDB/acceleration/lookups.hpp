@@ -69,7 +69,7 @@ public:
 
 private:
 	shared_ptr<LookupArray> array;
-	vector<uint8_t> passes;
+	std::vector<uint8_t> passes;
 	Bound key;
 	unique_ptr<duckdb::ExpressionExecutor> executor;
 };

@@ -465,7 +465,7 @@ private:
 		bool may_look_up =
 			!aggregate->is_computed_elsewhere && !IsRemote() && !state.declares && !splitter.is_null_filled;
 		for (idx_t i = 1; may_look_up && i < path.size(); i++) {
-			if (auto dimension = Dimension::Of(context, path, i, over_fact)) {
+			if (auto dimension = Dimension::Of(context, path, i, dataset->RowCount(), over_fact)) {
 				dimension_keys *= dimension->rows->RowCount();
 				dimensions.push_back(std::move(*dimension));
 			}

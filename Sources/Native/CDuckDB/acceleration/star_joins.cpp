@@ -9,6 +9,10 @@ namespace {
 
 using Op = LogicalOperatorType;
 
+// One thread builds each of a dimension's arrays, anew after each of its refreshes. For orders beside their lines that
+// takes ten times as long as the join.
+constexpr idx_t FACT_ROWS_PER_DIMENSION_ROW = 8, CHEAP_DIMENSION_ROWS = 250'000;
+
 bool IsInteger(const Expression &expression) {
 	return expression.return_type.IsIntegral() && KindOf(expression.return_type) == LBX_VALUE_INTEGER;
 }
@@ -30,7 +34,7 @@ bool PassesNulls(const LogicalOperator &op) {
 
 } // namespace
 
-std::optional<Dimension> Dimension::Of(ClientContext &context, const Path &path, idx_t place,
+std::optional<Dimension> Dimension::Of(ClientContext &context, const Path &path, idx_t place, idx_t fact_rows,
                                        const std::function<Bound(const Expression &)> &over_fact) {
 	auto &op = **path[place];
 	if (op.type != Op::LOGICAL_COMPARISON_JOIN && op.type != Op::LOGICAL_CROSS_PRODUCT) {
@@ -46,6 +50,9 @@ std::optional<Dimension> Dimension::Of(ClientContext &context, const Path &path,
 	auto scan = ScanOf(*chain.back());
 	found.rows = scan ? scan->entry->relation.snapshot : nullptr;
 	if (!found.rows || found.rows->sharding || found.rows->is_partial || HasRowPolicy(context, *scan)) {
+		return {};
+	}
+	if (found.rows->RowCount() > MaxValue(CHEAP_DIMENSION_ROWS, fact_rows / FACT_ROWS_PER_DIMENSION_ROW)) {
 		return {};
 	}
 	if (op.type == Op::LOGICAL_COMPARISON_JOIN) {

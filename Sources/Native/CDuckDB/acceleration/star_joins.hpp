@@ -16,7 +16,7 @@ namespace lbx {
 struct Dimension {
 	// Nothing unless the operator at this place of the path is such a join. `over_fact` gives an expression over the
 	// fact's columns, or null if it reads anything else.
-	static std::optional<Dimension> Of(ClientContext &context, const Path &path, idx_t place,
+	static std::optional<Dimension> Of(ClientContext &context, const Path &path, idx_t place, idx_t fact_rows,
 	                                   const std::function<Bound(const Expression &)> &over_fact);
 
 	// Whether it is a column of the join's other input.
