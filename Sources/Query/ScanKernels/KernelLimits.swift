@@ -46,6 +46,8 @@ enum KernelLimits {
     /// Cached selections: their number, and their share of the budget.
     static let selectionsMax: Int = 64
     static let selectionShare: Int = 16
+    /// A hash table of this size asks for huge pages.
+    static let hugePagesBytesMin: Int = 4 << 20
     /// Working memory is charged in steps of this size.
     static let reservationBytes: Int = 1 << 20
 }

@@ -173,6 +173,7 @@ final class Interner<Key: InternedKey> {
         let mask = UInt32(truncatingIfNeeded: slots.count &- 1)
         var count = count
         for index in keys.indices where ids[index] == Self.absent {
+            if index &+ 16 < keys.count { slots.prefetch(Int(UInt32(truncatingIfNeeded: hashes[index &+ 16]) & mask)) }
             let place = Self.probe(keys[index], hashes[index], slots, stored)
             if slots[place] == 0 {
                 stored[count] = keys[index].copy(to: heap)
@@ -190,9 +191,9 @@ final class Interner<Key: InternedKey> {
     private func grow(toHold wanted: Int) {
         var size = slots.buffer.count * (slots.buffer.count < 1 << 20 ? 4 : 2)
         while size / 4 * 3 < wanted { size *= 2 }
-        let larger = Storage<Key>(count: size / 4 * 3)
+        let larger = Storage<Key>(scatteredCount: size / 4 * 3)
         larger.buffer.copy(from: keys)
-        (stored, slots) = (larger, Storage(count: size, zeroed: true))
+        (stored, slots) = (larger, Storage(scatteredCount: size))
         let (keys, slots, mask) = (keys, slots.buffer, UInt32(size - 1))
         for id in keys.indices {
             if id &+ 16 < keys.count { slots.prefetch(Int(UInt32(truncatingIfNeeded: keys[id &+ 16].hash) & mask)) }
