@@ -158,7 +158,9 @@ with Server(program, f"{folder}/server") as running:
 with Server(program, f"{folder}/server") as running:
     check("the index is there after a restart", lambda: keep_index(running))
     check("quantiles between two decimals agree", lambda: interpolate_decimals(running))
-    check("conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running))
+    # With fewer rows its aggregate has too many groups to be accelerated.
+    if thinning == 1:
+        check("conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running))
     check("measures of one expression agree", lambda: share_expressions(running))
     check("keys that never recur and large dimensions get the plain plan", lambda: choose_plain_plans(running))
     check("characters are counted at every alignment", lambda: count_characters(running))
