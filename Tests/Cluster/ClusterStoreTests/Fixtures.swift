@@ -5,6 +5,7 @@ import Coordination
 import EtcdClient
 import Platform
 import Testing
+import Waiting
 
 /// A folder of its own, deleted with the object.
 final class Folder: Sendable {
@@ -25,9 +26,7 @@ final class TestEtcd: Sendable {
 
     init(members count: Int = 1, quotaBytes: Int = 1 << 30) throws {
         folder = try Folder()
-        // Below 32,768, where the ports begin that the kernel gives to connections.
-        let first = 20_000 + Int(Random.integer(UInt16.self)) % 12_000
-        let addresses = (0..<count * 2).map { EtcdAddress(host: "127.0.0.1", port: first + $0) }
+        let addresses = (0..<count * 2).map { _ in EtcdAddress(host: "127.0.0.1", port: freePort()) }
         let peers = (0..<count).map { (name: "m\($0)", address: addresses[count + $0]) }
         let path = folder.path
         configurations = (0..<count).map { index in

@@ -13,7 +13,7 @@ final class BenchCluster {
 
     init(_ context: BenchContext, folder: String) throws {
         // Below the ports that the kernel gives to connections, and above the test broker's.
-        let storePort = 20_000 + Int(getpid()) % 5_000 * 2
+        let (storePort, peerPort) = (PeerPort.free(), PeerPort.free())
         func start(_ role: String, _ name: String, _ flags: [String]) throws -> (child: ChildProcess, port: Int) {
             let own = "\(folder)/\(name)"
             try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: true)
@@ -24,7 +24,7 @@ final class BenchCluster {
             let child = try ChildProcess(context.executable, arguments, log: "\(own)/server.log")
             return (child, try BenchServer.waitForPort(own, child, listener: role == "master" ? "http" : "pg"))
         }
-        coordinators = [try start("master", "m1", ["--etcd-peers", "m1=127.0.0.1:\(storePort + 1)"]).child]
+        coordinators = [try start("master", "m1", ["--etcd-peers", "m1=127.0.0.1:\(peerPort)"]).child]
         for number in 1...Self.workerCount {
             workers.append(try start("worker", "w\(number)", ["--threads", "\(context.threads)"]).child)
         }

@@ -23,7 +23,7 @@ final class LocalBroker {
 
     /// Returns when it listens.
     init(folder: String) throws {
-        let (program, port, log) = (folder + "/noida-db", 10_000 + Int(getpid()) % 10_000, folder + "/broker.log")
+        let (program, port, log) = (folder + "/noida-db", PeerPort.free(), folder + "/broker.log")
         try FileManager.default.copyItem(atPath: Self.program(), toPath: program)
         try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: program)
         address = "127.0.0.1:\(port)"

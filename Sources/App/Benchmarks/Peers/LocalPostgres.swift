@@ -17,7 +17,7 @@ final class LocalPostgres {
     init(_ context: BenchContext, isDurable: Bool = false, walLevel: String = "replica", template: String? = nil) throws
     {
         folder = try context.temporaryFolder("postgres")
-        port = 20_000 + Int(getpid()) % 20_000
+        port = PeerPort.free()
         let asPostgres = getuid() == 0 ? ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : []
         if let template {
             let copy = ["-a", "--reflink=auto", template, "\(folder)/pg"]
