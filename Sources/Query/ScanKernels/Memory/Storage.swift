@@ -4,26 +4,26 @@ internal import Platform
 /// Owns memory for trivial elements. Its buffer is valid while the storage is referenced.
 final class Storage<Element>: @unchecked Sendable {
     let buffer: Buffer<Element>
-    private let isMapped: Bool
+    /// The memory, unless it is the allocator's.
+    private let mapping: ReservedMemory?
 
     /// Large zeroed blocks cost nothing until they are written.
     init(count: Int, zeroed: Bool = false) {
         let bytes = max(count * MemoryLayout<Element>.stride, 16)
         let address = unsafe zeroed ? calloc(bytes, 1) : malloc(bytes)
         precondition(unsafe address != nil, "out of memory")
-        (buffer, isMapped) = (unsafe Buffer(address, count: count), false)
+        (buffer, mapping) = (unsafe Buffer(address, count: count), nil)
     }
 
     /// Zeroed memory that is read at random, where small pages would miss the TLB at each access. A large block asks for
     /// huge pages. It is mapped by itself, since in the allocator's heap that advice would outlive it.
     init(scatteredCount count: Int) {
         let bytes = max(count * MemoryLayout<Element>.stride, 16)
-        isMapped = bytes >= KernelLimits.hugePagesBytesMin
-        let address =
-            unsafe isMapped
-            ? mmap(nil, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) : calloc(bytes, 1)
-        precondition(unsafe address != nil && address != MAP_FAILED, "out of memory")
-        if isMapped { unsafe madvise(address, bytes, MADV_HUGEPAGE) }
+        let mapping = bytes >= KernelLimits.hugePagesBytesMin ? try? ReservedMemory(bytes: bytes) : nil
+        if let mapping { unsafe madvise(mapping.base, mapping.count, MADV_HUGEPAGE) }
+        let address: UnsafeMutableRawPointer? = unsafe mapping?.base ?? calloc(bytes, 1)
+        precondition(unsafe address != nil, "out of memory")
+        self.mapping = mapping
         buffer = unsafe Buffer(address, count: count)
     }
 
@@ -32,13 +32,7 @@ final class Storage<Element>: @unchecked Sendable {
         buffer.copy(from: source)
     }
 
-    deinit {
-        if isMapped {
-            unsafe munmap(buffer.base, buffer.count * MemoryLayout<Element>.stride)
-        } else {
-            unsafe free(buffer.base)
-        }
-    }
+    deinit { if mapping == nil { unsafe free(buffer.base) } }
 
     var bytes: Int { buffer.count * MemoryLayout<Element>.stride + 64 }
 }
