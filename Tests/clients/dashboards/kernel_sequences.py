@@ -109,6 +109,10 @@ def push_conditions(server):
 
 def share_expressions(server):
     session = server.connect()
+    # The two intervals compare as equal, and October has 31 days.
+    later = "min(ts + INTERVAL '1 month')::text, max(ts + INTERVAL '30 days')::date::text"
+    found = session.execute(f"SELECT {later} FROM plain WHERE ts < '2025-10-25'").fetchall()
+    equal(found, [("2025-11-24 00:00:00", "2025-11-23")])
     for value in "length(phrase) + qty", "weight * 2", "amount * qty":
         measures = ", ".join(f"{name}({value})" for name in ("count", "avg", "min", "stddev", "median", "max"))
         for where in "true", "country = 'a'", "account = 7":

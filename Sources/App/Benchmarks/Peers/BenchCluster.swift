@@ -12,7 +12,6 @@ final class BenchCluster {
     private var port: Int = 0
 
     init(_ context: BenchContext, folder: String) throws {
-        // Below the ports that the kernel gives to connections, and above the test broker's.
         let (storePort, peerPort) = (PeerPort.free(), PeerPort.free())
         func start(_ role: String, _ name: String, _ flags: [String]) throws -> (child: ChildProcess, port: Int) {
             let own = "\(folder)/\(name)"

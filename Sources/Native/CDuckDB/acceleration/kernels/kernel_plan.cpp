@@ -112,18 +112,17 @@ private:
 		return {LBX_INPUT_EXPRESSION, kind, uint32_t(plan.computed.size() - 1)};
 	}
 
-	// Measures of one expression share its evaluation.
+	// Measures of one expression share its evaluation. Signatures decide, as they do for terms and caches.
 	lbx_kernel_input ComputeForMeasure(const Expression &expression, lbx_value_kind kind) {
-		for (auto [known, index] : measured) {
-			if (known->Equals(expression) && known->return_type == expression.return_type) {
-				auto &computed = plan.computed[index];
-				computed.is_shared = true;
-				computed.kind = kind == LBX_VALUE_OPAQUE ? computed.kind : kind;
-				return {LBX_INPUT_EXPRESSION, kind, index};
-			}
+		auto signature = Signature(expression, aggregate.settings);
+		if (auto known = measured.find(signature); known != measured.end() && !signature.empty()) {
+			auto &computed = plan.computed[known->second];
+			computed.is_shared = true;
+			computed.kind = kind == LBX_VALUE_OPAQUE ? computed.kind : kind;
+			return {LBX_INPUT_EXPRESSION, kind, known->second};
 		}
 		auto input = Compute(expression, kind);
-		measured.emplace_back(&expression, input.source);
+		measured.emplace(std::move(signature), input.source);
 		return input;
 	}
 
@@ -278,8 +277,8 @@ private:
 	const EpochAggregate &aggregate;
 	const shared_ptr<Snapshot> dataset;
 	KernelPlan &plan;
-	// The measures' expressions, which the aggregate owns, and their places in `plan.computed`.
-	vector<std::pair<const Expression *, uint32_t>> measured;
+	// By the signature of a measure's expression: its place in `plan.computed`.
+	std::map<string, uint32_t> measured;
 };
 
 } // namespace
