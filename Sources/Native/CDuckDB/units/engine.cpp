@@ -4,6 +4,7 @@
 #include "../catalog_entries.cpp"
 #include "../growth.cpp"
 #include "../interface.cpp"
+#include "../execute.cpp"
 #include "../live.cpp"
 #include "../plan.cpp"
 #include "../replay.cpp"

@@ -97,8 +97,7 @@ public struct PreparedQuery: ~Copyable {
         watch.willTake()
         defer { watch.didGive() }
         var result = unsafe duckdb_result()
-        let state =
-            unsafe streaming ? duckdb_execute_prepared_streaming(handle, &result) : duckdb_execute_prepared(handle, &result)
+        let state = unsafe lbx_prepared_execute(handle, streaming, { IdleWait.pause(idleMicros: Int($0)) }, &result)
         guard state == DuckDBSuccess else {
             defer { unsafe duckdb_destroy_result(&result) }
             let message = unsafe duckdb_result_error(&result).map { unsafe String(cString: $0) }
