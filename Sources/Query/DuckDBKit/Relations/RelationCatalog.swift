@@ -33,6 +33,8 @@ public final class RelationCatalog: @unchecked Sendable {
     /// Keeps the instance.
     private let connection: Connection
     private let published = Atomic<UInt64>(0)
+    /// By name. Every DDL statement publishes all system relations again, with the same columns.
+    private let systemShapes = Lock<[String: RelationSnapshot]>([:])
 
     /// Of the last publication; each has a larger one.
     public var version: UInt64 { published.load(ordering: .acquiring) }
@@ -77,7 +79,7 @@ public final class RelationCatalog: @unchecked Sendable {
                 unsafe part.schema = arena.add(schema)
                 unsafe part.name = arena.add(name)
             case .virtual(let schema, let name, let columns, let version, let fixed, let rows):
-                let shape = try RelationSnapshot(columns: columns, rowGroups: [])
+                let shape = try virtualShape(columns, schema: schema, name: name)
                 kept.append(shape)
                 unsafe part.schema = arena.add(schema)
                 unsafe part.name = arena.add(name)
@@ -108,6 +110,16 @@ public final class RelationCatalog: @unchecked Sendable {
         guard version > 0 else { throw unsafe .taken(message) }
         published.max(version, ordering: .releasing)
         return version
+    }
+
+    private func virtualShape(_ columns: [RelationColumn], schema: String, name: String)
+        throws(LeibrixError) -> RelationSnapshot
+    {
+        let isSystem = schema == "pg_catalog" || schema == "information_schema"
+        if isSystem, let known = systemShapes.withLock({ $0[name] }), known.columns == columns { return known }
+        let shape = try RelationSnapshot(columns: columns, rowGroups: [])
+        if isSystem { systemShapes.withLock { $0[name] = shape } }
+        return shape
     }
 
     private static func withNames(_ names: [String: String]?, _ arena: NameArena, _ body: (UnsafePointer<lbx_other_names>?) -> UInt64) -> UInt64 {
