@@ -1,6 +1,7 @@
 // What is left before the kernel would kill a process. The limits of statements, tables and streams count only what
 // each knows of, and together they may exceed the machine, so those who take much memory also ask here.
 internal import CHeap
+internal import Glibc
 internal import Platform
 
 enum FreeMemory {
@@ -21,23 +22,26 @@ enum FreeMemory {
 
     /// The least that the machine or any control group has left. Cached files count as free.
     static var available: Int {
-        let machine = fields("/proc/meminfo")["MemAvailable:"].map { $0 << 10 } ?? .max
+        let machine = number("MemAvailable:", in: lines("/proc/meminfo")).map { $0 << 10 } ?? .max
         return groups.reduce(machine) { least, folder in
-            let used = fields(folder + "/memory.stat")
-            let names = used["total_rss"] == nil ? ["anon", "shmem"] : ["total_rss", "total_shmem"]
-            let held = names.compactMap { used[$0] }.reduce(0, +)
+            let used = lines(folder + "/memory.stat")
+            let names = number("total_rss", in: used) == nil ? ["anon", "shmem"] : ["total_rss", "total_shmem"]
+            let held = names.compactMap { number($0, in: used) }.reduce(0, +)
             return min(least, (ControlGroup.memoryLimit(of: folder) ?? .max) - held)
         }
     }
 
-    /// Lines of a name and a number.
-    private static func fields(_ path: String) -> [String: Int] {
-        guard let bytes = try? File(path, .read).read(4_096, at: 0) else { return [:] }
-        var found: [String: Int] = [:]
-        for line in bytes.split(separator: UInt8(ascii: "\n")) {
-            let words = line.split(separator: UInt8(ascii: " ")).map { String(decoding: $0, as: UTF8.self) }
-            if words.count > 1 { found[words[0]] = Int(words[1]) }
+    /// The file's text, with a line break before its first line too.
+    private static func lines(_ path: String) -> String {
+        "\n" + String(decoding: (try? File(path, .read).read(4_096, at: 0)) ?? [], as: UTF8.self)
+    }
+
+    /// Of the line that begins with `name`. Running statements ask twenty times a second, so nothing else is parsed.
+    private static func number(_ name: String, in lines: String) -> Int? {
+        let start = "\n\(name) "
+        return unsafe lines.withCString { text in
+            guard let found = unsafe strstr(text, start) else { return nil }
+            return unsafe strtol(found + start.utf8.count, nil, 10)
         }
-        return found
     }
 }
