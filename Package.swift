@@ -306,6 +306,15 @@ let tests: [(path: String, uses: [String])] = [
     ]),
 ]
 
+/// What tests read from their own folders. SwiftPM warns of files that it is not told about.
+let testData: [String: [String]] = [
+    "StreamEngineTests": ["checkpoint-1", "checkpoint-2", "queries.jsonl", "queries.sql", "update.py"]
+        .map { "Fixtures/\($0)" },
+    "PostgresCatalogTests": ["Captures"],
+    "SQLPlanningTests": ["Fixtures/queries.jsonl"],
+    "DatasetEngineTests": ["flight_sql", "frontend", "iceberg_rest", "lake"].map { "Support/\($0).py" },
+]
+
 /// `LEIBRIX_ONLY=SQLSyntaxTests swift test` builds that test target and what it needs, nothing else.
 let only = Context.environment["LEIBRIX_ONLY"].map { $0.split(separator: ",").map(String.init) }
 let wantedTests = tests.filter { only?.contains(targetName($0.path)) ?? true }
@@ -344,10 +353,15 @@ let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], 
 let simulated: Set = ["Platform", "Coordination", "TextFiles"]
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 /// Loops over rows, which call generic functions of other files: unspecialized they take a hundred times as long.
-let rowLoops: Set<String> = ["ScanKernels", "ColumnStore", "CheckpointSegments"]
+let rowLoops: Set<String> = ["Base", "Columnar", "ScanKernels", "ColumnStore", "CheckpointSegments"]
 let wholeModule: [SwiftSetting] = [
-    .unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
+    .unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug)),
+    // Dependent targets wait for the whole command, so a second process for the interface only repeats work.
+    .unsafeFlags(["-no-emit-module-separately-wmo", "-disable-batch-mode"], .when(configuration: .debug)),
 ]
+/// A module compiles a third faster as a whole, but then again as a whole after every edit. CI, which builds once, asks.
+let buildsOnce: Bool = Context.environment["BUILD_WHOLE_MODULES"] != nil
+func compilationMode(_ name: String) -> [SwiftSetting] { buildsOnce || rowLoops.contains(name) ? wholeModule : [] }
 /// Release builds optimise these less, since they do no work for each row or query. `-Osize` saves a quarter
 /// of the compiler's time, and `-Onone` four fifths.
 let coldTargets: [String: String] = [
@@ -416,13 +430,13 @@ func target(_ room: Room) -> Target {
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
             swiftSettings: swiftSettings + (specialized.contains(room.name) ? crossModule : [])
-                + (simulated.contains(room.name) ? optimized : [])
-                + (rowLoops.contains(room.name) ? optimized + wholeModule : [])
+                + (simulated.union(rowLoops).contains(room.name) ? optimized : []) + compilationMode(room.name)
                 + releaseOptimization(room.name), linkerSettings: links)
     case .executable:
         return .executableTarget(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
-            swiftSettings: swiftSettings + releaseOptimization(room.name), linkerSettings: links)
+            swiftSettings: swiftSettings + compilationMode(room.name) + releaseOptimization(room.name),
+            linkerSettings: links)
     }
 }
 
@@ -442,8 +456,9 @@ let package = Package(
         + wantedTests.map { test in
             .testTarget(
                 name: targetName(test.path), dependencies: (test.uses + ["Waiting"]).map { .target(name: $0) }, path: "Tests/\(test.path)",
+                exclude: testData[targetName(test.path)] ?? [],
                 // The rules of the house read the whole tree, simulations live through hours, and some write columns of their own: unoptimised they take minutes.
-                swiftSettings: swiftSettings
+                swiftSettings: swiftSettings + compilationMode(targetName(test.path))
                     + (["TidyTests", "CoordinationTests", "DuckDBKitTests"].contains(targetName(test.path)) ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []))
         },
     cxxLanguageStandard: .cxx17
