@@ -65,6 +65,15 @@ import Testing
         #expect(first == [query("DISCARD ALL")] && second.isEmpty)
     }
 
+    @Test(arguments: ["a", "z"]) func aStatementIsPreparedAfterTheOneThatItExecutes(name: String) {
+        var client = Client()
+        client.send([query("PREPARE inner AS TABLE d")])
+        let outer = extended(name, "EXECUTE inner")
+        client.send(outer)
+        let needs = client.send(Array(outer.dropFirst())).needs
+        #expect(client.journal.oldestFirst(needs.sorted()) == ["inner", name])
+    }
+
     @Test func noWriteIsReplayed() {
         var client = Client()
         let insert = extended("s", "INSERT INTO t VALUES (1)")

@@ -44,6 +44,11 @@ struct SessionJournal: Sendable {
         statements[name].map { $0.number == applied.statements[name] } ?? false
     }
 
+    /// The order in which to prepare statements elsewhere: one may be an EXECUTE of an earlier one.
+    func oldestFirst(_ names: some Sequence<String>) -> [String] {
+        names.sorted { statements[$0]?.number ?? 0 < statements[$1]?.number ?? 0 }
+    }
+
     static func deallocation(of name: String) -> [UInt8] { Exchange.query("DEALLOCATE \(sqlIdentifier(name))") }
 
     /// Messages that remove from a worker's session what the client has removed since.
@@ -71,8 +76,7 @@ struct SessionJournal: Sendable {
     /// Those of the named statements (nil: of all) that a worker lacks. The unnamed one comes last, because making the others may replace it.
     func statements(_ names: Set<String>?, for applied: inout Applied) -> [[UInt8]] {
         let wanted = names.map(Array.init) ?? Array(statements.keys)
-        var lacking = wanted.filter { !$0.isEmpty && statements[$0]?.number != applied.statements[$0] }
-        lacking.sort { statements[$0]?.number ?? 0 < statements[$1]?.number ?? 0 }
+        var lacking = oldestFirst(wanted.filter { !$0.isEmpty && statements[$0]?.number != applied.statements[$0] })
         if !lacking.isEmpty { applied.statements[""] = nil }
         if wanted.contains(""), statements[""]?.number != applied.statements[""] { lacking.append("") }
         for name in lacking { applied.statements[name] = statements[name]?.number }

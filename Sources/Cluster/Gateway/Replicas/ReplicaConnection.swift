@@ -38,7 +38,7 @@ final class ReplicaConnection {
     func prepare(_ names: Set<String>, _ journal: SessionJournal, _ anchor: WorkerConnection) async throws(LeibrixError)
         -> ReplicaRefusal?
     {
-        for name in names where !journal.isPrepared(name, in: worker.applied) {
+        for name in journal.oldestFirst(names) where !journal.isPrepared(name, in: worker.applied) {
             // The unnamed statement rarely runs twice, and stays where it was parsed.
             guard !name.isEmpty, journal.isPrepared(name, in: anchor.applied) else { return .notCurrent }
             for messages in journal.statements([name], for: &worker.applied) {
