@@ -187,7 +187,8 @@ bool lbx_prepared_plan(duckdb_prepared_statement statement, uint64_t rows_max, u
 // Called while other threads hold all tasks of a statement, with the microseconds for which they have.
 typedef void (*lbx_idle)(int64_t micros);
 // As duckdb_execute_prepared and its streaming form, which spin where this calls `idle`.
-duckdb_state lbx_prepared_execute(duckdb_prepared_statement statement, bool streaming, lbx_idle idle, duckdb_result *result);
+duckdb_state lbx_prepared_execute(duckdb_prepared_statement statement, bool streaming, lbx_idle idle,
+                                  duckdb_result *result);
 // Gives back what the statement's last run gathered, when its result is closed. False while the connection's query may still use it: that is over
 // when the connection has begun another one, which the caller then says.
 bool lbx_prepared_settle(duckdb_prepared_statement statement, bool is_over);
