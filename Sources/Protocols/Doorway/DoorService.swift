@@ -130,6 +130,8 @@ public protocol DoorSession: AnyObject, Sendable {
     func userTypeOID(_ type: DataType) -> UInt32?
     /// Of a MOVE FORWARD: the cursor, which may be a portal of the door's, and how many rows; nil is all.
     func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)?
+    /// Whether a run that failed because its columns had changed leaves no writes behind.
+    func mayRestart(_ statement: PreparedStatement) -> Bool
     /// What functions have raised and no result has carried, since their statement failed.
     func takeFunctionNotices() -> [LeibrixError]
     /// What NOTIFY has told the session since the last call; none inside a transaction block.
@@ -153,6 +155,7 @@ extension DoorSession {
     }
 
     public var lastRoute: String? { nil }
+    public func mayRestart(_ statement: PreparedStatement) -> Bool { false }
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {}
     public func note(portal name: String, _ statement: PreparedStatement?) {}
     public func cursorColumns(_ name: String) -> [ResultColumn]? { nil }

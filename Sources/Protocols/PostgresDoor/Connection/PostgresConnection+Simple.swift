@@ -34,6 +34,7 @@ extension PostgresConnection {
             guard statement.parameterTypes.isEmpty else {
                 throw LeibrixError(.undefinedParameter, "there is no parameter $1", hint: "Use the extended protocol to send parameters.")
             }
+            var replans = 0
             while true {
                 let portal = Portal(statement: statement, parameters: [], formats: textFormats(statement))
                 running = portal
@@ -42,10 +43,8 @@ extension PostgresConnection {
                 } catch  where portal.execution == nil && error.message == "cached plan must not change result type" {
                     // A table was altered since the planning. The client has not been told of any columns yet.
                     let fresh = try await session.prepare(text, parameterTypes: [])
-                    guard case .rows(let old) = statement.outcome, case .rows(let new) = fresh.outcome,
-                        old.map(\.type) != new.map(\.type)
-                    else { throw error }
-                    statement = fresh
+                    guard isWorthRunning(fresh, after: statement, earlier: replans) else { throw error }
+                    (statement, replans) = (fresh, replans + 1)
                     continue
                 }
                 if case .goesOn(let closing) = portal.close() { await closing() }

@@ -28,6 +28,21 @@ extension SQLSession {
             }
         }
     }
+
+    public func mayRestart(_ statement: PreparedStatement) -> Bool {
+        (tables?.isolation ?? .readCommitted) == .readCommitted && statement.sessionPlan?.isRestartingQuery == true
+    }
+}
+
+extension StatementPlan {
+    fileprivate var isRestartingQuery: Bool {
+        switch self {
+        case .engine: true
+        case .point(let point), .lifted(let point, _, _): if case .query = point.general { true } else { false }
+        case .gathered(let plan, _): plan.isRestartingQuery
+        default: false
+        }
+    }
 }
 
 extension LeibrixError {
