@@ -62,14 +62,7 @@ struct QueryPlanner: StatementWork {
             description = known
         } else {
             do throws(LeibrixError) {
-                // The engine may compute now() when it plans.
-                let moment = context.transaction.isBlock ? context.moment() : 0
-                description = try await context.tracked { (control) async throws(LeibrixError) in
-                    try await context.server.engine.withExecutor(profile, scanToken: token, momentMicros: moment, session: context.sessionNumber, control) {
-                        (executor) throws(LeibrixError) in
-                        try describer.describe(executor)
-                    }
-                }
+                description = try await engineDescription(describer, profile, token)
             } catch {
                 // The session's own worker may have the dataset that a replica lacks.
                 if !context.isAtReplica, var source = try await SourceRoute(context).sourceDescription(describer, error)
@@ -79,7 +72,13 @@ struct QueryPlanner: StatementWork {
                         parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,
                         sourceNames: source.names, scope: scope)
                 }
-                throw explained(error)
+                // A dataset may have become READY since the engine looked for it, so that its source is not asked.
+                guard error.code == .undefinedRelation, context.server.relationVersion != key.version else {
+                    throw explained(error)
+                }
+                do throws(LeibrixError) {
+                    description = try await engineDescription(describer, profile, token)
+                } catch { throw explained(error) }
             }
             if context.work.definitions == 0 { context.server.descriptions.insert(key, description) }
         }
@@ -89,6 +88,18 @@ struct QueryPlanner: StatementWork {
             parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: description, tag: tag,
             types: context.tableCatalog.types,
             scope: scope)
+    }
+
+    private func engineDescription(_ describer: Describer, _ profile: ExecutionProfile, _ token: UInt64)
+        async throws(LeibrixError) -> Description
+    {
+        // The engine may compute now() when it plans.
+        let moment = context.transaction.isBlock ? context.moment() : 0
+        return try await context.tracked { (control) async throws(LeibrixError) in
+            try await context.server.engine.withExecutor(
+                profile, scanToken: token, momentMicros: moment, session: context.sessionNumber, control
+            ) { (executor) throws(LeibrixError) in try describer.describe(executor) }
+        }
     }
 
     /// Functions that may answer otherwise each time: the engine's, and all whose statements the session runs.

@@ -1,0 +1,59 @@
+"""Queries do not fail when a relation changes while they are planned. usage: planning_races.py LEIBRIX FOLDER"""
+
+import contextlib
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from check import checked, done, equal
+from own_server import Server
+
+program, folder = sys.argv[1:]
+READERS = 6
+
+
+@contextlib.contextmanager
+def reading(sql):
+    """Every answer that the readers get meanwhile is one row that begins with 1."""
+    stop = threading.Event()
+
+    def read():
+        with server.connect() as connection:
+            while not stop.is_set():
+                equal([row[0] for row in connection.execute(sql, prepare=False)], [1])
+
+    with ThreadPoolExecutor(READERS) as pool:
+        readers = [pool.submit(read) for _ in range(READERS)]
+        try:
+            yield
+        finally:
+            stop.set()
+    for reader in readers:
+        reader.result()
+
+
+with Server(program, f"{folder}/server") as server:
+
+    @checked
+    def _():
+        """a column is added and dropped again"""
+        server.execute("CREATE TABLE shifting AS SELECT 1 AS id")
+        with reading("SELECT *, rank() OVER () FROM shifting WHERE id % 1000 = 1"):
+            for _ in range(15):
+                server.execute("ALTER TABLE shifting ADD x text")
+                server.execute("ALTER TABLE shifting DROP x")
+
+    @checked
+    def _():
+        """a dataset's first load ends"""
+        Path(folder, "lake").mkdir()
+        Path(folder, "lake/orders.csv").write_text("id\n1\n")
+        server.execute(f"CREATE CATALOG lake WITH (type = 'files', uri = '{folder}/lake')")
+        for number in range(15):
+            server.execute(f"CREATE DATASET orders_{number} FROM lake.orders")
+            with reading(f"SELECT count(*) FROM orders_{number}"):
+                server.execute(f"REFRESH DATASET orders_{number}")
+
+
+done()
