@@ -90,15 +90,12 @@ with Cluster(program, folder, gateways=2) as cluster:
     @checked
     def _():
         """with cluster.require_standby nothing is committed to one disk"""
-
-        def restarts_as_standby():
-            # The standby that was frozen may not have caught up, and then a stop hands nothing over.
-            cluster.home("a")
-            w1.stop()
-            w1.start("--cluster-require-standby")
-            return cluster.home("a") == [w2, w1]
-
-        until(restarts_as_standby)
+        # The record names the standby that was lost until the primary has opened again, which a commit shows.
+        until(lambda: not failure(lambda: cluster.connect("a").execute("INSERT INTO ledger VALUES (1)")))
+        cluster.home("a")
+        w1.stop()
+        w1.start("--cluster-require-standby")
+        until(lambda: cluster.home("a") == [w2, w1])
         w2.stop()
         a = cluster.connect("a")
         equal(refusal(a, "INSERT INTO ledger VALUES (2)").sqlstate, "55000")
