@@ -6,7 +6,8 @@ import Platform
 import SQLPlanning
 import Testing
 
-@Suite struct ScalarOracleTests {
+/// Serialized, since the tests share one connection, which only one thread at a time may use.
+@Suite(.serialized) struct ScalarOracleTests {
     static let seed: UInt64 = 20_261_121
     static let oracle = try? Oracle(seed: seed, rows: 2_000)
 
