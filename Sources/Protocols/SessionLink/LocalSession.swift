@@ -38,8 +38,9 @@ final class LocalSession<Session: DoorSession>: TextSession {
         for (name, value) in session.takeParameterStatus() { context.apply(name, value) }
         do throws(LeibrixError) {
             let statement = try await session.prepare(StatementText(sql: sql), parameterTypes: [])
-            execution = try await session.execute(statement, parameters: []).finished()
-            return Self.columns(statement)
+            let started = try await session.executeFollowingColumns(statement, parameters: [])
+            execution = started.execution
+            return Self.columns(started.statement)
         } catch { throw await failed(error) }
     }
 

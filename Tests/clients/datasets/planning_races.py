@@ -1,8 +1,10 @@
 """Queries do not fail when a relation changes while they are planned. usage: planning_races.py LEIBRIX FOLDER"""
 
 import contextlib
+import json
 import sys
 import threading
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -10,7 +12,24 @@ from check import checked, done, equal
 from own_server import Server
 
 program, folder = sys.argv[1:]
-READERS = 6
+READERS_PER_PROTOCOL = 2
+
+
+def simple_query(connection, sql):
+    return connection.execute(sql).fetchall()
+
+
+def extended_query(connection, sql):
+    return connection.execute(sql, binary=True).fetchall()
+
+
+def http_query(_, sql):
+    body, headers = json.dumps({"sql": sql}).encode(), {"Content-Type": "application/json"}
+    request = urllib.request.Request(f"http://127.0.0.1:{server.http_port}/query", body, headers)
+    with urllib.request.urlopen(request) as response:
+        answer = json.load(response)
+    equal(len(answer["rows"][0]), len(answer["columns"]))
+    return answer["rows"]
 
 
 @contextlib.contextmanager
@@ -18,13 +37,14 @@ def reading(sql):
     """Every answer that the readers get meanwhile is one row that begins with 1."""
     stop = threading.Event()
 
-    def read():
+    def read(query):
         with server.connect() as connection:
             while not stop.is_set():
-                equal([row[0] for row in connection.execute(sql, prepare=False)], [1])
+                equal([row[0] for row in query(connection, sql)], [1])
 
-    with ThreadPoolExecutor(READERS) as pool:
-        readers = [pool.submit(read) for _ in range(READERS)]
+    queries = [simple_query, extended_query, http_query] * READERS_PER_PROTOCOL
+    with ThreadPoolExecutor(len(queries)) as pool:
+        readers = [pool.submit(read, query) for query in queries]
         try:
             yield
         finally:

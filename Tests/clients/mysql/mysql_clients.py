@@ -236,6 +236,23 @@ def shells():
 
 
 @checked
+def changing_columns():
+    """a query does not fail when its table's columns change while it is planned"""
+
+    def alter():
+        for _ in range(10):
+            server.execute("ALTER TABLE shifting ADD x text")
+            server.execute("ALTER TABLE shifting DROP x")
+
+    server.execute("CREATE TABLE shifting AS SELECT 1 AS id")
+    with ThreadPoolExecutor(1) as pool, server.pymysql(database="leibrix") as reader:
+        altering = pool.submit(alter)
+        while not altering.done():
+            assert rows("SELECT * FROM shifting", on=reader) in ([(1,)], [(1, None)])
+        altering.result()
+
+
+@checked
 def quota_and_shutdown():
     """the tenant's quotas apply, and the server stops with clients connected"""
     server.admin(f"ALTER TENANT {server.tenant} SET (max_result_rows = 100)")

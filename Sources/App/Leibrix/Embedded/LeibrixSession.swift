@@ -67,24 +67,25 @@ public final class LeibrixSession: Sendable {
         -> QueryRows
     {
         do throws(LeibrixError) {
-            let statement = try await session.prepare(text, parameterTypes: parameters.map(\.declaredType))
+            let types = parameters.map(\.declaredType)
+            let statement = try await session.prepare(text, parameterTypes: types)
             guard statement.parameterTypes.count == parameters.count else {
                 throw LeibrixError(
                     .protocolViolation, "the statement has \(statement.parameterTypes.count) parameters but \(parameters.count) were given",
                     hint: "Give one value for each of $1, $2 ….")
             }
-            let columns: [ResultColumn]
             switch statement.outcome {
-            case .rows(let made): columns = made
-            case .empty, .command: columns = []
+            case .rows, .empty, .command: break
             case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Push into a source, or INSERT.")
             }
             let zone = currentZone()
             let values = try zip(parameters, statement.parameterTypes).map { parameter, type throws(LeibrixError) in
                 try parameter.value(as: type, in: zone)
             }
-            let execution = try await session.execute(statement, parameters: values).finished()
-            return QueryRows(columns.map { DataType.Field($0.name, $0.type) }, execution, session, closesSession ? self : nil)
+            let (executed, execution) = try await session.executeFollowingColumns(
+                statement, declaredTypes: types, parameters: values)
+            let fields = executed.rowColumns.map { DataType.Field($0.name, $0.type) }
+            return QueryRows(fields, execution, session, closesSession ? self : nil)
         } catch {
             try? await session.endImplicitTransaction(failed: true).finished()
             throw error

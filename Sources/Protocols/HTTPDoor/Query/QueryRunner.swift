@@ -231,15 +231,14 @@ final class QueryRunner<Service: HTTPService> {
         }
         let statement = try await session.prepare(texts[0], parameterTypes: [])
         let parameters = try query.values(statement.parameterTypes)
-        let columns: [ResultColumn]
         switch statement.outcome {
-        case .rows(let made): columns = made
-        case .empty, .command: columns = []
+        case .rows, .empty, .command: break
         case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Use psql or a driver.")
         }
-        var writer = try ResultWriter(query, columns, body)
-        let execution = try await session.execute(statement, parameters: parameters).finished()
+        var writer = try ResultWriter(query, statement.rowColumns, body)
+        let (executed, execution) = try await session.executeFollowingColumns(statement, parameters: parameters)
         do throws(LeibrixError) {
+            if executed !== statement { writer = try ResultWriter(query, executed.rowColumns, body) }
             try await writer.writeRows(of: execution)
         } catch {
             await execution.close().finished()

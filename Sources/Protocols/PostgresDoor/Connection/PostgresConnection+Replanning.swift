@@ -39,28 +39,16 @@ struct UnsentStatement {
 }
 
 extension PostgresConnection {
-    private static let replansMax = 20
-    /// Few, since a plan that is always wrong about its columns looks the same.
-    private static let sameColumnReplansMax: Int = 5
-
-    /// Whether to run `fresh` after `old` has met other columns than it was planned with, `earlier` times before.
-    /// Equal columns may have changed and changed back.
-    func isWorthRunning(_ fresh: PreparedStatement, after old: PreparedStatement, earlier: Int) -> Bool {
-        guard case .rows(let before) = old.outcome, case .rows(let now) = fresh.outcome else { return false }
-        return before.map(\.type) != now.map(\.type)
-            || earlier < Self.sameColumnReplansMax && session?.mayRestart(old) == true
-    }
-
     /// Execute of the portal that `unsent` describes.
     func executeFollowingColumns(_ portal: Portal, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {
         guard case .goesOn(let rest) = try execute(portal, rowsMax) else { return .done }
         return .goesOn { [self] () async throws(LeibrixError) in
             var (portal, step) = (portal, Step<Void>.goesOn(rest))
-            for earlier in 0..<Self.replansMax {
+            for earlier in 0..<Replanning.attemptsMax {
                 do throws(LeibrixError) { return try await step.finished() } catch {
-                    guard error.message == "cached plan must not change result type",
-                        let fresh = try await replan(portal, earlier: earlier)
-                    else { throw error }
+                    guard error.changesResultType, let fresh = try await replan(portal, earlier: earlier) else {
+                        throw error
+                    }
                     (portal, step) = (fresh, try execute(fresh, rowsMax))
                 }
             }
@@ -75,9 +63,7 @@ extension PostgresConnection {
         else { return nil }
         let old = portal.statement
         let fresh = try await session.prepare(old.text, parameterTypes: known.parameterTypes)
-        guard fresh.describesRows, fresh.parameterTypes == old.parameterTypes,
-            isWorthRunning(fresh, after: old, earlier: earlier)
-        else { return nil }
+        guard fresh.describesRows, session.isWorthRunning(fresh, after: old, earlier: earlier) else { return nil }
         let formats = try WireFormat.expand(known.resultFormats ?? [], count: fresh.columns.count, of: "result")
         let declared = statements.declared(of: "")
         statements[""] = fresh

@@ -40,10 +40,10 @@ extension PostgresConnection {
                 running = portal
                 do throws(LeibrixError) {
                     if case .goesOn(let rest) = try run(portal, rowsMax: 0, describes: true) { try await rest() }
-                } catch  where portal.execution == nil && error.message == "cached plan must not change result type" {
+                } catch  where portal.execution == nil && error.changesResultType {
                     // A table was altered since the planning. The client has not been told of any columns yet.
                     let fresh = try await session.prepare(text, parameterTypes: [])
-                    guard isWorthRunning(fresh, after: statement, earlier: replans) else { throw error }
+                    guard session.isWorthRunning(fresh, after: statement, earlier: replans) else { throw error }
                     (statement, replans) = (fresh, replans + 1)
                     continue
                 }

@@ -44,8 +44,3 @@ extension StatementPlan {
         }
     }
 }
-
-extension LeibrixError {
-    /// The statement's result no longer has the columns that it was prepared with.
-    var changesResultType: Bool { message == "cached plan must not change result type" }
-}
