@@ -168,13 +168,22 @@ import Waiting
     /// A tenant is a record until somebody connects, and gives up what it needed when they have gone.
     @Test(arguments: ["none", "process"]) func emptyTenantsCostNothing(isolation: String) throws {
         let stage = try Stage(isolation)
-        func threads() throws -> Int { try FileManager.default.contentsOfDirectory(atPath: "/proc/\(stage.server.processID)/task").count }
+        let tasks = "/proc/\(stage.server.processID)/task"
+        func threads() throws -> Int { try FileManager.default.contentsOfDirectory(atPath: tasks).count }
+        // The shared pools start a thread whenever none happens to be idle, up to their limits.
+        func unpooledThreads() throws -> Int {
+            try FileManager.default.contentsOfDirectory(atPath: tasks)
+                .compactMap { try? String(contentsOfFile: "\(tasks)/\($0)/comm", encoding: .utf8) }
+                .count { $0 != "engine\n" && !$0.contains("qos") }
+        }
+        let unpooled = try unpooledThreads()
         func bytes(_ path: String) throws -> Int {
             Int(try CommandResult.run("/usr/bin/du", ["-sk", path]).output.split(separator: "\t")[0]) ?? -1
         }
         let (before, disk) = (try threads(), try bytes(stage.folder.path + "/data"))
         for number in 0..<20 { _ = try stage.admin.query("CREATE TENANT t\(number); CREATE USER u\(number) PASSWORD 'p' TENANT t\(number)") }
-        #expect(try threads() <= before + 1)
+        #expect(unpooled > 0)
+        #expect(try unpooledThreads() <= unpooled + 1)
         #expect(try bytes(stage.folder.path + "/data") - disk < 1_024)
         do {
             let one = try stage.connect("u3", "p")
