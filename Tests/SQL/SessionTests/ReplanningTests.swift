@@ -46,6 +46,21 @@ internal import Testing
         #expect(try await other.run("SELECT n FROM log") == [[7]])
     }
 
+    @Test(arguments: ["READ COMMITTED", "REPEATABLE READ"])
+    func aFunctionWritesOnceAndItsBlockCommits(_ isolation: String) async throws {
+        try await other.run("CREATE TABLE log (n int)")
+        try await other.run(
+            "CREATE FUNCTION note() RETURNS int LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log VALUES (7); RETURN 1; END $$"
+        )
+        let stale = try await prepare("SELECT *, note() FROM t")
+        try await other.run("ALTER TABLE t ADD x text")
+        try await session.run("BEGIN ISOLATION LEVEL \(isolation)")
+        let (_, execution) = try await session.executeFollowingColumns(stale, parameters: [])
+        while try await execution.next() != nil {}
+        #expect(try await session.tagged("COMMIT").tag == "COMMIT")
+        #expect(try await other.run("SELECT n FROM log") == [[7]])
+    }
+
     @Test func valuesAreNotPassedToParametersOfAnotherType() async throws {
         let stale = try await prepare("SELECT * FROM t WHERE id = $1")
         try await other.run("ALTER TABLE t ALTER id TYPE bigint")

@@ -23,6 +23,11 @@ def extended_query(connection, sql):
     return connection.execute(sql, binary=True).fetchall()
 
 
+def query_in_block(connection, sql):
+    with connection.transaction():
+        return connection.execute(sql).fetchall()
+
+
 def http_query(_, sql):
     body, headers = json.dumps({"sql": sql}).encode(), {"Content-Type": "application/json"}
     request = urllib.request.Request(f"http://127.0.0.1:{server.http_port}/query", body, headers)
@@ -42,7 +47,7 @@ def reading(sql):
             while not stop.is_set():
                 equal([row[0] for row in query(connection, sql)], [1])
 
-    queries = [simple_query, extended_query, http_query] * READERS_PER_PROTOCOL
+    queries = [simple_query, extended_query, query_in_block, http_query] * READERS_PER_PROTOCOL
     with ThreadPoolExecutor(len(queries)) as pool:
         readers = [pool.submit(read, query) for query in queries]
         try:

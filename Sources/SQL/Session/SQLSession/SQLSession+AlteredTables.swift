@@ -16,12 +16,13 @@ extension SQLSession {
         while true {
             do throws(LeibrixError) { return try await query(plan, parameters, tag: tag) } catch {
                 // The engine has replanned in vain at this snapshot, or a scan has met a newer definition.
-                let isAltered = ["40000", "40001"].contains(error.sqlState)
-                guard isAltered || error.changesResultType, let tables, tables.isolation == .readCommitted else {
+                let isAltered = error.mayFollowAlteredTable
+                guard let tables, error.changesResultType || isAltered && tables.isolation == .readCommitted else {
                     throw error
                 }
-                // The query's functions may have written.
+                // The query's functions may have written, and the protocol may run it again at any isolation level.
                 tables.rollBack(to: mark)
+                guard tables.isolation == .readCommitted else { throw error }
                 server.tables?.announceNewest()
                 restarts += 1
                 guard isAltered, restarts <= Self.queryRestartsMax else { throw error }
@@ -43,4 +44,8 @@ extension StatementPlan {
         default: false
         }
     }
+}
+
+extension LeibrixError {
+    var mayFollowAlteredTable: Bool { ["40000", "40001"].contains(sqlState) }
 }

@@ -38,7 +38,7 @@ extension SQLSession {
             return later(statement.text.sql) { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
         } catch {
             auditIfDenied(error, statement.text.sql)
-            failed()
+            if !error.changesResultType { failed() }
             throw error
         }
     }
