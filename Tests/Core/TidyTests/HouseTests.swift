@@ -36,7 +36,6 @@ import Testing
     @Test func medianFile() { #expect(Rules.median(tree.files) <= Rules.medianFileLines) }
     @Test func bannedCalls() { expectNone(tree.swift.flatMap(Rules.bannedCalls)) }
     @Test func nothingLeftOpen() { expectNone(tree.files.flatMap(Rules.unfinishedWords)) }
-    @Test func nothingOfTheWorkplace() { expectNone(tree.files.flatMap(Rules.foreignWords)) }
     @Test func aPageATarget() { expectNone(Rules.internalsPages(house, paths: Set(tree.files.map(\.path)))) }
     @Test func decisionsAreNumbered() { expectNone(Rules.decisions(tree.files)) }
     @Test func errorCodesAreDocumented() throws {

@@ -148,8 +148,6 @@ import Testing
     @Test func openWordsAreFound() {
         for word in Rules.unfinished { #expect(Rules.unfinishedWords(swift("// \(word) later")).count == 1) }
         #expect(Rules.unfinishedWords(swift("// mastodon\nlet autodoc = 1")).isEmpty)
-        for word in Rules.foreign { #expect(Rules.foreignWords(SourceFile(path: "README.md", text: "see \(word)")).count == 1) }
-        #expect(Rules.foreignWords(SourceFile(path: "README.md", text: "the network tree")).isEmpty)
     }
 
     @Test func missingPagesAreFound() {

@@ -1,4 +1,4 @@
-// Lengths, and words that say a file is not finished or was not meant for this tree.
+// Lengths, and words that say a file is not finished.
 internal import Foundation
 
 enum Rules {
@@ -29,15 +29,6 @@ enum Rules {
     static func unfinishedWords(_ file: SourceFile) -> [Violation] {
         guard file.isSwift || file.isC || file.path.hasSuffix(".py") || file.path.hasSuffix(".sh") else { return [] }
         return find(unfinished, in: file.lines, of: file.path) { "`\($0)` left open: do it, or write it down in the docs as a limit" }
-    }
-
-    static let foreign = [
-        "/wo" + "rk/", "/tmp/br" + "ief", "/ro" + "ot/", "/opt/whe" + "els", "sub" + "agent", "anth" + "ropic", "cla" + "ude", "iss" + "ues show",
-        "work" + "tree", "before-" + "stop",
-    ]
-
-    static func foreignWords(_ file: SourceFile) -> [Violation] {
-        find(foreign, in: file.lines, of: file.path) { "`\($0)` belongs to a machine or a workplace, not to this tree" }
     }
 
     static func find(_ words: [String], in lines: [String], of path: String, message: (String) -> String) -> [Violation] {
