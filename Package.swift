@@ -12,7 +12,9 @@ let deps: [String] = {
 }()
 let headers = deps.map { "-I\($0)/duckdb/include" }
 
-enum Kind { case swift, c, system, executable }
+/// A `plugin` is C++ that extends DuckDB and defines functions of CDuckDB's headers. No target imports one: products
+/// link them all, so that an edit there recompiles no Swift.
+enum Kind { case swift, c, system, plugin, executable }
 
 func targetName(_ path: String) -> String { String(path.split(separator: "/")[1]) }
 
@@ -44,7 +46,7 @@ struct Room {
 // swift-format-ignore
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
-    Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++", "pcre2-8", "stemmer", "roaring", "crypto"], units: ["CDuckDB.c", "units"]),
+    Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++"], units: ["CDuckDB.c"]),
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/CAffinity", .c),
     Room(0, "Native/CScanKernels", .c),
@@ -87,6 +89,9 @@ let rooms: [Room] = [
     Room(1, "SQL/PostgresInput", uses: ["Base", "Platform", "Columnar"]),
     Room(1, "Protocols/Doorway", uses: ["Base", "Columnar", "Reactor"]),
     // Floor 2: what the engines are made of.
+    Room(2, "Query/DuckDBScan", .plugin),
+    Room(2, "SQL/DuckDBPostgres", .plugin, links: ["pcre2-8", "stemmer", "crypto"]),
+    Room(2, "Query/AccelerationPlanner", .plugin, links: ["roaring"]),
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
     Room(2, "Query/ScanKernels", uses: ["CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
@@ -319,12 +324,23 @@ let testData: [String: [String]] = [
 let only = Context.environment["LEIBRIX_ONLY"].map { $0.split(separator: ",").map(String.init) }
 let wantedTests = tests.filter { only?.contains(targetName($0.path)) ?? true }
 
+let plugins: [String] = rooms.filter { $0.kind == .plugin }.map(\.name)
+
+/// These targets and all that a program made of them links.
+func linked(_ roots: [String]) -> Set<String> {
+    var names = Set(roots)
+    for room in rooms.reversed() where names.contains(room.name) { names.formUnion(room.uses) }
+    return names.contains("CDuckDB") ? names.union(plugins) : names
+}
+
 func wantedRooms() -> [Room] {
     guard let only else { return rooms }
-    var names = Set(only + wantedTests.flatMap(\.uses))
-    for room in rooms.reversed() where names.contains(room.name) { names.formUnion(room.uses) }
+    let names: Set<String> = linked(only + wantedTests.flatMap(\.uses))
     return rooms.filter { names.contains($0.name) }
 }
+
+/// All tests are one program, so one of them brings the plugins.
+let testWithPlugins: String? = wantedTests.first { linked($0.uses).contains("CDuckDB") }?.path
 
 /// Backtraces need line tables only. Describing variables slows the compiler and the linker, so a debugger's user asks.
 let describesVariables: Bool = Context.environment["LEIBRIX_DEBUG_VARIABLES"] != nil
@@ -395,8 +411,11 @@ let cSettings: [CSetting] = [.unsafeFlags(headers + lines + ["-fvisibility=hidde
 let cxxSettings: [CXXSetting] = [
     .unsafeFlags(headers + ["-w", "-UDEBUG"]), .define("NDEBUG", .when(configuration: .release)),
 ]
-/// Optimising DuckDB's templates would double a debug build's wait for them.
-let unoptimized: [CXXSetting] = [.unsafeFlags(["-O0"], .when(configuration: .debug))]
+/// Plugins name each other's headers by their paths below Sources. They touch every row, so debug builds optimise them.
+let pluginSettings: [CXXSetting] = [
+    .unsafeFlags(["", "/Native/CDuckDB/include"].map { "-I\(Context.packageDirectory)/Sources\($0)" }),
+    .unsafeFlags(["-O2"]),
+]
 /// DuckDB's headers are compiled once, as a Clang module, and not for each unit.
 let precompiled: [CXXSetting] = {
     let folder = "\(Context.packageDirectory)/Sources/Native/CDuckDB/precompiled"
@@ -424,8 +443,11 @@ func target(_ room: Room) -> Target {
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", sources: room.units,
             cSettings: cSettings + room.headers.map { folder in .unsafeFlags(["-w"] + deps.map { "-I\($0)/\(folder)" }) },
-            cxxSettings: cxxSettings + (room.name == "CDuckDB" ? unoptimized + precompiled : []),
-            linkerSettings: linkPaths + links)
+            cxxSettings: cxxSettings, linkerSettings: linkPaths + links)
+    case .plugin:
+        return .target(
+            name: room.name, path: "Sources/\(room.path)", sources: ["units"], publicHeadersPath: "units",
+            cSettings: cSettings, cxxSettings: cxxSettings + pluginSettings + precompiled, linkerSettings: links)
     case .swift:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
@@ -434,7 +456,8 @@ func target(_ room: Room) -> Target {
                 + releaseOptimization(room.name), linkerSettings: links)
     case .executable:
         return .executableTarget(
-            name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",
+            name: room.name, dependencies: dependencies + plugins.map { .target(name: $0) },
+            path: "Sources/\(room.path)",
             swiftSettings: swiftSettings + compilationMode(room.name) + releaseOptimization(room.name),
             linkerSettings: links)
     }
@@ -445,17 +468,20 @@ let package = Package(
     products: only != nil
         ? []
         : [
-            .library(name: "Leibrix", targets: ["Leibrix"]),
-            .library(name: "ConnectorTestKit", targets: ["ConnectorTestKit"]),
-            .library(name: "JournalConnector", targets: ["JournalConnector"]),
-            .library(name: "leibrix-c", type: .dynamic, targets: ["LeibrixC"]),
+            .library(name: "Leibrix", targets: ["Leibrix"] + plugins),
+            .library(name: "ConnectorTestKit", targets: ["ConnectorTestKit"] + plugins),
+            .library(name: "JournalConnector", targets: ["JournalConnector"] + plugins),
+            .library(name: "leibrix-c", type: .dynamic, targets: ["LeibrixC"] + plugins),
             .executable(name: "leibrix", targets: ["leibrix-cli"]),
             .executable(name: "leibrix-bench", targets: ["leibrix-bench"]),
         ],
     targets: wantedRooms().map(target) + [.target(name: "Waiting", path: "Tests/Waiting", swiftSettings: swiftSettings)]
         + wantedTests.map { test in
             .testTarget(
-                name: targetName(test.path), dependencies: (test.uses + ["Waiting"]).map { .target(name: $0) }, path: "Tests/\(test.path)",
+                name: targetName(test.path),
+                dependencies: (test.uses + ["Waiting"] + (test.path == testWithPlugins ? plugins : []))
+                    .map { .target(name: $0) },
+                path: "Tests/\(test.path)",
                 exclude: testData[targetName(test.path)] ?? [],
                 // The rules of the house read the whole tree, simulations live through hours, and some write columns of their own: unoptimised they take minutes.
                 swiftSettings: swiftSettings + compilationMode(targetName(test.path))

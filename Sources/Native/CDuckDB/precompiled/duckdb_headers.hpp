@@ -1,9 +1,6 @@
 // The headers of DuckDB that every unit reads. A file still includes what it uses, so it compiles without this one.
 #pragma once
 
-// SwiftPM gives the C++ flags to CDuckDB.c too.
-#ifdef __cplusplus
-
 #include "duckdb.hpp"
 #include "duckdb/catalog/catalog.hpp"
 #include "duckdb/catalog/catalog_entry/table_catalog_entry.hpp"
@@ -24,4 +21,3 @@
 #include "duckdb/planner/binder.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
-#endif

@@ -2,7 +2,7 @@
 internal import Foundation
 
 struct House {
-    enum Kind: String { case swift, c, system, executable }
+    enum Kind: String { case swift, c, system, plugin, executable }
 
     struct Room {
         let floor: Int
@@ -49,7 +49,7 @@ struct House {
         guard let floor = Int(row.drop(while: \.isWhitespace).prefix { $0 != "," }) else { return nil }
         let head = row.range(of: "uses:").map { row[..<$0.lowerBound] } ?? row
         guard let path = strings(head).first, let name = path.split(separator: "/").last.map(String.init) else { return nil }
-        let kind = [Kind.c, .system, .executable].first { head.contains(", .\($0.rawValue)") } ?? .swift
+        let kind = [Kind.c, .system, .plugin, .executable].first { head.contains(", .\($0.rawValue)") } ?? .swift
         let tail = row.range(of: "uses:").map { row[$0.upperBound...] } ?? ""
         let uses = strings(tail.range(of: "links:").map { tail[..<$0.lowerBound] } ?? tail)
         return Room(floor: floor, path: path, name: name, kind: kind, uses: uses, position: position, line: line)

@@ -1,0 +1,205 @@
+// The part of an aggregate that depends on one dataset alone: keys, filters and mergeable measures. Its result over any
+// rows is a Partial, and the plan above it merges the partials of disjoint sets of rows.
+#pragma once
+#include "../kernels/kernel_plan.hpp"
+
+#include "duckdb/common/serializer/memory_stream.hpp"
+
+namespace lbx {
+
+// Numbers for the strings of a column, the same in all its epochs, so that bitmaps of them can be merged.
+struct StringIds {
+	// The one that cached bitmaps of this column use, or a new one.
+	static shared_ptr<StringIds> Of(const string &dataset, const string &column);
+	static constexpr idx_t COUNT_MAX = 1 << 20;
+
+	uint64_t serial;
+	std::mutex lock;
+	StringNumbering numbering;
+};
+
+struct Term {
+	lbx_role role;
+	Bound expression;
+	string signature;
+	vector<uint32_t> columns;
+	int64_t grain = 0;
+	bool is_opaque = false;
+	// A key whose expression is the time column, grouped by buckets of `grain`.
+	bool is_bucket = false;
+	shared_ptr<StringIds> ids;
+	std::optional<Statistic> statistic;
+	// A statistic's second input: y, where `expression` is x.
+	Bound second;
+	// A distinct count or a quantile at a holder of a spread dataset: its result is the values
+	// (kernels/value_lists.cpp).
+	bool gives_values = false;
+
+	// Without what was noted of its inputs.
+	Term Copy() const;
+	bool IsMeasure() const { return role != LBX_KEY && role != LBX_FILTER && role != LBX_COLUMN; }
+	// In a partial. Exact sums are 128-bit integers without their decimal point.
+	LogicalType Type() const;
+};
+
+struct Partial {
+	// Once the columns are filled: sets the number of rows, and counts their bytes.
+	void Finish(idx_t count);
+
+	DataChunk rows;
+	idx_t bytes = 0;
+	vector<shared_ptr<StringIds>> ids;
+};
+
+struct Step {
+	shared_ptr<Partial> cached;
+	shared_ptr<Snapshot> rollup;
+	idx_t first_row, rows;
+	lbx_time_range range;
+	bool is_merged = false;
+	bool is_kernel = false;
+};
+
+// ORDER BY a measure LIMIT count. `measure` counts among the measures.
+struct TopGroups {
+	uint32_t count = 0, measure = 0;
+	bool is_ascending = false;
+};
+
+// The steps of one run, and the results that it leaves for the cache.
+struct Assignment {
+	vector<Step> steps;
+	std::mutex lock;
+	// One for each step, and then the union of the merged steps.
+	vector<shared_ptr<Partial>> results;
+	idx_t bytes_left = 0;
+	bool wants_steps = false;
+};
+
+struct EpochAggregate {
+	EpochAggregate(const shared_ptr<Snapshot> &snapshot, ExpressionSettings settings);
+
+	// The index of the term, which is added unless an equal one is there.
+	idx_t Add(lbx_role role, Bound expression);
+	idx_t AddStatistic(const Statistic &statistic, Bound expression, Bound second);
+	// Groups by buckets of the time column that divide `grain`.
+	idx_t AddBucket(Bound column, int64_t grain);
+	// Once all terms are there.
+	void Finish();
+	// Throws "lbx:replan" once it has retired.
+	shared_ptr<Snapshot> Dataset() const;
+	vector<LogicalType> Types() const;
+	// Whether a measure needs the set of its inputs; and whether it then has no result that could be merged.
+	bool HasSets() const;
+	bool NeedsKernel() const;
+	// Whether zone maps show that no row passes the filters.
+	bool IsPruned(const lbx_row_group &group) const;
+	// Equal for aggregates with equal results over the same rows.
+	string Key() const;
+	// A template never runs itself: each execution has an instance (templates.cpp).
+	bool IsTemplate() const { return !origin && (lacks_filter || table_facts); }
+	void Assign(shared_ptr<Assignment> next);
+	shared_ptr<Assignment> Assigned();
+
+	weak_ptr<Snapshot> snapshot;
+	const ExpressionSettings settings;
+	const string dataset, settings_text;
+	string relation;
+	vector<Term> terms;
+	// Indexes of the terms that are a partial's columns: keys, then measures.
+	vector<idx_t> outputs;
+	idx_t key_count = 0;
+	duckdb::optional_idx time_column;
+	int32_t time_term = -1;
+	// `written_range` is what the conditions say of any time. `range` may also use the bounds of the dataset's times.
+	lbx_time_range range = ALL_TIMES, written_range = ALL_TIMES;
+	bool has_joins = false;
+	// As an ordinary aggregate, by each shard or each branch of a UNION ALL.
+	bool is_computed_elsewhere = false;
+	// At a holder of a spread dataset: the partials go to the worker that planned it, and are merged with others.
+	bool is_sent = false;
+	// The query of CREATE ROLLUP, whose terms must also serve rows that are not loaded yet.
+	bool is_declaration = false;
+	vector<lbx_slice> slices;
+	// For each row group: its epoch, and its place in that.
+	vector<std::pair<uint64_t, uint32_t>> group_keys;
+	idx_t estimated_rows = 1, slice_groups = 1;
+	// Each combination of the keys is one group of the query's aggregate, and no join stands between the two.
+	bool has_exact_keys = false;
+	TopGroups top;
+	unique_ptr<KernelPlan> kernel;
+
+	// Of a template, the conditions that its filters and range come from. With `lacks_filter` a statement's are added.
+	vector<Bound> conditions;
+	bool lacks_filter = false;
+	// Of a table.
+	weak_ptr<LiveRows> table;
+	shared_ptr<Snapshot> table_facts;
+	// Of an instance: its template, and what it keeps of a table.
+	shared_ptr<EpochAggregate> origin;
+	shared_ptr<Snapshot> held_rows;
+	shared_ptr<LiveRows> held_table;
+
+private:
+	Term MakeTerm(lbx_role role, Bound expression) const;
+	idx_t Add(Term term);
+
+	const vector<string> names;
+	// Filters that are ranges of a column.
+	vector<std::pair<column_t, lbx_time_range>> bounds;
+	static constexpr idx_t SLICE_GROUPS = 4;
+	// A query that was abandoned may still start its pipelines.
+	std::mutex lock;
+	shared_ptr<Assignment> assignment;
+};
+
+// Whether a row group's zone maps give all measures of an aggregate without keys and filters.
+bool IsInStatistics(const EpochAggregate &aggregate, const Snapshot &rows, idx_t group);
+
+// templates.cpp. The instance that the running statement has for a template, or that it needs now. Throws "lbx:replan".
+shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate);
+// Stands for the WHERE clause in the text of a template.
+constexpr const char *FILTER_MARKER = "lbx_statement_filter";
+duckdb::ScalarFunction FilterMarkerFunction();
+
+// source.cpp: the operator that gives the partials of aggregate number `index` of the connection's facts.
+unique_ptr<duckdb::LogicalOperator> MakePartialSource(ClientContext &context, idx_t index, idx_t table);
+duckdb::TableFunction PartialSourceFunction();
+// The same rows without a plan, with small partials merged.
+vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate);
+
+// remote.cpp: an aggregate over a spread dataset, whose holders compute its partials.
+// Whether the expression, as a term, means the same there.
+bool CanBeSent(ClientContext &context, const Expression &expression);
+// Blocks until all have answered. A result's `step` is the number of the answer that it is part of.
+vector<KernelResult> AskHolders(ClientContext &context, const EpochAggregate &aggregate);
+string DescribeHolders(ClientContext &context, const EpochAggregate &aggregate);
+// At a holder, over its rows.
+shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, duckdb::MemoryStream &stream,
+                                         const shared_ptr<Snapshot> &rows);
+
+// holder_results.cpp. Replaces the values of distinct counts and quantiles by each group's result over all holders.
+void FinishValueLists(ClientContext &context, const EpochAggregate &aggregate, vector<KernelResult> &answers);
+// Whether the groups that each holder has sent, at least `sent` of its best, are sure to have the complete top.
+bool HasWholeTop(const EpochAggregate &aggregate, const vector<KernelResult> &answers, idx_t sent);
+
+// merge.cpp
+struct MergeOptions {
+	enum Kind : uint8_t { COUNT, SUM, AVERAGE, DISTINCT } kind;
+	// The values are inputs that stand for `count` rows each, and not sums.
+	bool is_weighted = false;
+	uint8_t scale = 0;
+};
+// Arguments: the sum, the count, and the scale to show. For DISTINCT the first is a bitmap.
+Bound MakeMerge(MergeOptions options, vector<Bound> arguments, const LogicalType &type);
+duckdb::AggregateFunction MergeCatalogFunction();
+
+} // namespace lbx
+
+struct lbx_aggregate {
+	lbx::shared_ptr<lbx::EpochAggregate> aggregate;
+};
+
+struct lbx_partial {
+	lbx::shared_ptr<lbx::Partial> partial;
+};

@@ -1,0 +1,100 @@
+// Questions about bound expressions over one dataset. A column reference has the column's number in the snapshot as its
+// index and the column's name as its alias.
+#pragma once
+#include "Query/DuckDBScan/facts.hpp"
+#include "SQL/DuckDBPostgres/functions/binding.hpp"
+
+#include "duckdb/execution/expression_executor.hpp"
+#include "duckdb/main/connection.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
+#include "duckdb/planner/binder.hpp"
+#include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
+#include "duckdb/planner/operator/list.hpp"
+
+namespace lbx {
+
+using duckdb::BoundColumnRefExpression;
+using duckdb::Expression;
+
+inline ClientContext &ContextOf(duckdb_connection connection) {
+	return *reinterpret_cast<duckdb::Connection *>(connection)->context;
+}
+
+// Each is null or empty for anything else.
+ScanBindData *ScanOf(duckdb::LogicalOperator &op);
+const BoundColumnRefExpression *ColumnOf(const Expression &expression);
+const duckdb::Value *ConstantOf(const Expression &expression);
+const string &FunctionName(const Expression &expression);
+string ConstantText(const Expression &expression);
+
+void EachColumn(const Expression &expression, const std::function<void(const BoundColumnRefExpression &)> &visit);
+void ReplaceColumns(Bound &expression, const std::function<Bound(const BoundColumnRefExpression &)> &replace);
+
+// What an expression's value depends on besides its columns.
+struct ExpressionSettings {
+	bool is_postgres;
+	int day_order;
+	string zone;
+
+	static ExpressionSettings Of(ClientContext &context);
+	static ExpressionSettings Parse(const string &text);
+	string Text() const;
+	bool IsUTC() const { return zone == "UTC" || zone == "Etc/UTC" || zone == "GMT"; }
+};
+
+// Equal only for expressions with equal values. Empty where the expression does not show all that it depends on.
+string Signature(const Expression &expression, const ExpressionSettings &settings);
+// Whether it means the same after it was serialized, or on another connection.
+bool IsPortable(const Expression &expression);
+
+// time.cpp
+
+constexpr lbx_time_range ALL_TIMES{false, INT64_MIN, INT64_MAX};
+
+// The bounds of an integer-like column in a row group.
+struct Zone {
+	int64_t min, max;
+	bool has_nulls;
+	bool Overlaps(const lbx_time_range &range) const {
+		return !range.is_set || std::max(min, range.low) <= std::min(max, range.high);
+	}
+};
+Zone ZoneOf(const lbx_row_group &group, column_t column);
+// Those of all rows in memory that any run of the plan may read, which for a table are not just today's.
+Zone PlannedZone(const Snapshot &dataset, column_t column);
+
+// The epochs of a dataset, or the periods of one that is spread.
+inline idx_t EpochCount(const Snapshot &dataset) {
+	return dataset.IsSpread() ? dataset.sharding->periods.size() : dataset.dataset.epochs.size();
+}
+
+// 0 for a type that is no date or timestamp.
+int64_t TicksPerDay(const LogicalType &type);
+// The widest bucket, up to a day, in which a unit such as 'month' or 'hour' is constant. 0 for seconds and the unknown.
+int64_t UnitMicros(const string &unit);
+// The start of a value's bucket. Infinities stay.
+int64_t BucketOf(int64_t ticks, int64_t width);
+// Intersects a range with a comparison. False, with nothing changed, if that is no range of integers.
+bool Narrow(lbx_time_range &range, duckdb::ExpressionType comparison, const duckdb::Value &constant);
+// The column of a condition that is exactly a range of its values.
+duckdb::optional_idx RangeOf(const Expression &condition, bool is_utc, lbx_time_range &range);
+lbx_time_range Intersection(const lbx_time_range &a, const lbx_time_range &b);
+// A range that holds all values which pass a condition on one column, through AND and OR.
+lbx_time_range HullOf(const Expression &condition, bool is_utc);
+// Whether a template of to_char or strftime shows no more than the day.
+bool ShowsDateOnly(string format);
+// The width of buckets of the column in which this call is constant, as date_trunc('month', t) is in days. Or 0.
+int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
+
+// hidden_rows.cpp. Under a row policy: whether one of them could fail on a row of the dataset, whose columns are bound
+// to `table`.
+bool MayFailOnRows(vector<Bound> &expressions, const Snapshot &dataset, idx_t table);
+
+// dataset_bounds.cpp
+void FoldDatasetBounds(ClientContext &context, unique_ptr<duckdb::LogicalOperator> &plan);
+
+// latest_rows.cpp
+void PlanLatestRows(duckdb::LogicalOperator &plan);
+
+} // namespace lbx

@@ -1,0 +1,218 @@
+// The aggregate function over partials. It has the type, the scale and the rounding of the call that it replaces, in
+// either dialect, so nothing above it changes.
+#include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
+#include "bitmaps.hpp"
+
+#include "duckdb/common/operator/cast_operators.hpp"
+#include "duckdb/common/serializer/deserializer.hpp"
+#include "duckdb/common/serializer/serializer.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+struct MergeData final : FunctionData {
+	explicit MergeData(MergeOptions options) : options(options) {}
+	unique_ptr<FunctionData> Copy() const override { return make_uniq<MergeData>(options); }
+	bool Equals(const FunctionData &data) const override {
+		auto &other = data.Cast<MergeData>().options;
+		return options.kind == other.kind && options.is_weighted == other.is_weighted && options.scale == other.scale;
+	}
+	const MergeOptions options;
+};
+
+// DuckDB aligns states to eight bytes.
+struct __attribute__((packed, aligned(8))) MergeState {
+	Wide exact;
+	double real;
+	int64_t count;
+	int32_t shown_scale;
+	bool is_set, is_real;
+
+	void Add(const MergeState &other) {
+		Wide sum;
+		if (__builtin_add_overflow(+exact, +other.exact, &sum)) {
+			throw OutOfRangeException("Overflow in HUGEINT addition");
+		}
+		*this = {sum,
+		         real + other.real,
+		         count + other.count,
+		         MaxValue<int32_t>(shown_scale, other.shown_scale),
+		         is_set || other.is_set,
+		         is_real || other.is_real};
+	}
+};
+
+template <class STATE_OF>
+void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF state_of) {
+	bool is_weighted = input.bind_data->Cast<MergeData>().options.is_weighted;
+	auto physical = inputs[0].GetType().InternalType();
+	UnifiedVectorFormat sums, counts, scales;
+	inputs[0].ToUnifiedFormat(count, sums);
+	inputs[1].ToUnifiedFormat(count, counts);
+	inputs[2].ToUnifiedFormat(count, scales);
+	for (idx_t row = 0; row < count; row++) {
+		auto index = sums.sel->get_index(row), scale = scales.sel->get_index(row);
+		if (!sums.validity.RowIsValid(index) || !scales.validity.RowIsValid(scale)) {
+			continue;
+		}
+		MergeState part{0,
+		                0,
+		                Load<int64_t>(counts.data + 8 * counts.sel->get_index(row)),
+		                Load<int32_t>(scales.data + 4 * scale),
+		                true,
+		                physical == PhysicalType::DOUBLE};
+		if (part.is_real) {
+			part.real = Load<double>(sums.data + 8 * index) * double(is_weighted ? part.count : 1);
+		} else if (physical == PhysicalType::INT128) {
+			auto sum = Load<hugeint_t>(sums.data + 16 * index);
+			part.exact = ToWide(is_weighted ? Hugeint::Multiply(sum, hugeint_t(part.count)) : sum);
+		}
+		state_of(row).Add(part);
+	}
+}
+
+struct MergeSums {
+	template <class STATE>
+	static void Initialize(STATE &state) {
+		state = {};
+	}
+	template <class STATE, class OP>
+	static void Combine(const STATE &source, STATE &target, AggregateInputData &) {
+		target.Add(source);
+	}
+	template <class T, class STATE>
+	static void Finalize(STATE &state, T &target, AggregateFinalizeData &data) {
+		auto &options = data.input.bind_data->Cast<MergeData>().options;
+		bool is_average = options.kind == MergeOptions::AVERAGE;
+		if (!state.is_set && options.kind != MergeOptions::COUNT) {
+			return data.ReturnNull();
+		}
+		Wide exact = options.kind == MergeOptions::COUNT ? state.count : state.exact;
+		hugeint_t huge(int64_t(exact >> 64), uint64_t(exact));
+		if constexpr (std::is_same_v<T, string_t>) {
+			int shown = std::clamp<int>(+state.shown_scale, 0, options.scale);
+			auto sum = OpenOf(exact / PowerOfTen(options.scale - shown), shown);
+			target = Keep(data.result, is_average ? sum / OpenNumeric::Whole(state.count) : sum);
+		} else if constexpr (!std::is_floating_point_v<T>) {
+			target = Cast::Operation<hugeint_t, T>(huge);
+		} else if (state.is_real) {
+			target = T(is_average ? state.real / double(state.count) : state.real);
+		} else {
+			auto divisor = static_cast<long double>(state.count) * double(PowerOfTen(options.scale));
+			target = T(Hugeint::Cast<long double>(huge) / divisor);
+		}
+	}
+};
+
+struct MergeBitmaps {
+	static bool IgnoreNull() { return true; }
+	template <class STATE>
+	static void Initialize(STATE &state) {
+		state = {};
+	}
+	template <class INPUT, class STATE, class OP>
+	static void Operation(STATE &state, const INPUT &bytes, AggregateUnaryInput &) {
+		state.Add(bytes);
+	}
+	template <class INPUT, class STATE, class OP>
+	static void ConstantOperation(STATE &state, const INPUT &bytes, AggregateUnaryInput &input, idx_t) {
+		Operation<INPUT, STATE, OP>(state, bytes, input);
+	}
+	template <class STATE, class OP>
+	static void Combine(const STATE &source, STATE &target, AggregateInputData &) {
+		target.counted += source.counted;
+		if (source.bitmap) {
+			roaring_bitmap_repair_after_lazy(source.bitmap);
+			target.Add(source.bitmap, source.bytes_seen);
+		}
+	}
+	template <class T, class STATE>
+	static void Finalize(STATE &state, T &target, AggregateFinalizeData &) {
+		if (state.bitmap) {
+			roaring_bitmap_repair_after_lazy(state.bitmap);
+		}
+		target = state.bitmap ? roaring_bitmap_get_cardinality(state.bitmap) : state.counted;
+	}
+	template <class STATE>
+	static void Destroy(STATE &state, AggregateInputData &) {
+		state.Free();
+	}
+};
+
+aggregate_finalize_t FinalizerOf(const LogicalType &type) {
+	switch (type.InternalType()) {
+	case PhysicalType::INT64:
+		return AggregateFunction::StateFinalize<MergeState, int64_t, MergeSums>;
+	case PhysicalType::INT128:
+		return AggregateFunction::StateFinalize<MergeState, hugeint_t, MergeSums>;
+	case PhysicalType::FLOAT:
+		return AggregateFunction::StateFinalize<MergeState, float, MergeSums>;
+	case PhysicalType::DOUBLE:
+		return AggregateFunction::StateFinalize<MergeState, double, MergeSums>;
+	default:
+		return AggregateFunction::StateFinalize<MergeState, string_t, MergeSums>;
+	}
+}
+
+void MergeGrouped(Vector inputs[], AggregateInputData &input, idx_t, Vector &states, idx_t count) {
+	UnifiedVectorFormat format;
+	states.ToUnifiedFormat(count, format);
+	auto pointers = reinterpret_cast<MergeState **>(format.data);
+	MergeRows(inputs, input, count, [&](idx_t row) -> MergeState & { return *pointers[format.sel->get_index(row)]; });
+}
+
+void MergeUngrouped(Vector inputs[], AggregateInputData &input, idx_t, data_ptr_t state, idx_t count) {
+	MergeRows(inputs, input, count, [&](idx_t) -> MergeState & { return *reinterpret_cast<MergeState *>(state); });
+}
+
+AggregateFunction MergeFunction(MergeOptions::Kind kind, const vector<LogicalType> &arguments,
+                                const LogicalType &type) {
+	AggregateFunction function(arguments, type, AggregateFunction::StateSize<MergeState>,
+	                           AggregateFunction::StateInitialize<MergeState, MergeSums>, MergeGrouped,
+	                           AggregateFunction::StateCombine<MergeState, MergeSums>, FinalizerOf(type),
+	                           FunctionNullHandling::SPECIAL_HANDLING, MergeUngrouped);
+	if (kind == MergeOptions::DISTINCT) {
+		function = AggregateFunction::UnaryAggregateDestructor<UnionState, string_t, int64_t, MergeBitmaps>(
+			LogicalType::BLOB, type);
+	}
+	function.name = "lbx_merge";
+	function.SetOrderDependent(AggregateOrderDependent::NOT_ORDER_DEPENDENT);
+	function.serialize = [](Serializer &serializer, const optional_ptr<FunctionData> data,
+	                        const AggregateFunction &own) {
+		auto &options = data->Cast<MergeData>().options;
+		serializer.WriteProperty(100, "options", vector<uint8_t>{options.kind, options.is_weighted, options.scale});
+		serializer.WriteProperty(101, "type", own.return_type);
+	};
+	function.deserialize = [](Deserializer &deserializer, AggregateFunction &own) -> unique_ptr<FunctionData> {
+		auto fields = deserializer.ReadProperty<vector<uint8_t>>(100, "options");
+		MergeOptions options{MergeOptions::Kind(fields[0]), fields[1] != 0, fields[2]};
+		own = MergeFunction(options.kind, own.arguments, deserializer.ReadProperty<LogicalType>(101, "type"));
+		return make_uniq<MergeData>(options);
+	};
+	return function;
+}
+
+} // namespace
+
+Bound MakeMerge(MergeOptions options, vector<Bound> arguments, const LogicalType &type) {
+	vector<LogicalType> types;
+	for (auto &argument : arguments) {
+		types.push_back(argument->return_type);
+	}
+	return make_uniq<BoundAggregateExpression>(MergeFunction(options.kind, types, type), std::move(arguments), nullptr,
+	                                           make_uniq<MergeData>(options), AggregateType::NON_DISTINCT);
+}
+
+// The optimizer copies plans by the names of their functions.
+AggregateFunction MergeCatalogFunction() {
+	auto function = MergeFunction(MergeOptions::COUNT, {LogicalType::ANY}, LogicalType::BIGINT);
+	function.varargs = LogicalType::ANY;
+	function.bind = [](auto &, auto &, auto &) -> unique_ptr<FunctionData> {
+		throw BinderException("lbx_merge is part of plans and cannot be called");
+	};
+	return function;
+}
+
+} // namespace lbx

@@ -1,0 +1,173 @@
+// What lies above a per-epoch aggregate depends neither on its filters nor on its rows. So a plan can hold a template
+// of the aggregate, with keys and measures alone, and each execution makes an instance of it:
+//
+// - over a table, with the row groups that its snapshot sees;
+// - for statements that differ in their WHERE clauses, with the conditions of each (lbx_plan_part in lbx_facts.h).
+//
+// An instance is what matching the whole statement would have given, so both share partials, rollups and results.
+#include "SQL/DuckDBPostgres/drafts.hpp"
+#include "splitter.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+[[noreturn]] void ThrowOutdated(const string &relation) {
+	throw BinderException("lbx:replan relation \"%s\" has changed after the statement was planned", relation);
+}
+
+// Null where the conditions would have led to other keys, or cannot be terms.
+shared_ptr<EpochAggregate> Instantiate(ClientContext &context, const shared_ptr<EpochAggregate> &origin,
+                                       const EpochAggregate *filter, const shared_ptr<Snapshot> &rows) {
+	auto instance = make_shared_ptr<EpochAggregate>(rows, origin->settings);
+	instance->origin = origin;
+	instance->relation = origin->relation;
+	std::tie(instance->has_joins, instance->has_exact_keys, instance->slice_groups, instance->top) =
+		std::tie(origin->has_joins, origin->has_exact_keys, origin->slice_groups, origin->top);
+	TermSplitter splitter(context, *instance, 0, 0);
+	vector<Bound> conditions, grouped;
+	for (auto source : {filter, static_cast<const EpochAggregate *>(origin.get())}) {
+		for (idx_t i = 0; source && i < source->conditions.size(); i++) {
+			conditions.push_back(source->conditions[i]->Copy());
+		}
+	}
+	if (origin->time_column.IsValid()) {
+		grouped.push_back(splitter.Column(origin->time_column.GetIndex()));
+	}
+	splitter.AddFilters(std::move(conditions), grouped);
+	for (auto &term : origin->terms) {
+		if (term.is_bucket && !(instance->time_column == origin->time_column)) {
+			return nullptr;
+		}
+		if (term.role == LBX_KEY || term.IsMeasure()) {
+			instance->terms.push_back(term.Copy());
+		}
+	}
+	splitter.NoteInputs();
+	if (!splitter.declined.empty()) {
+		return nullptr;
+	}
+	instance->Finish();
+	instance->kernel = origin->kernel ? KernelPlan::Of(context, *instance) : nullptr;
+	return instance->kernel || !origin->kernel ? instance : nullptr;
+}
+
+// `rows` are those of the table that the statement sees.
+shared_ptr<EpochAggregate> InstantiateOverTable(ClientContext &context, const shared_ptr<EpochAggregate> &origin,
+                                                const EpochAggregate *filter, shared_ptr<LiveRows> table,
+                                                const shared_ptr<Snapshot> &rows) {
+	for (auto part : {filter, static_cast<const EpochAggregate *>(origin.get())}) {
+		if (part && rows->statistics_version > part->table_facts->statistics_version) {
+			ThrowOutdated(origin->relation);
+		}
+	}
+	auto viewed = Snapshot::WithFacts(rows, origin->table_facts);
+	auto instance = Instantiate(context, origin, filter, viewed);
+	if (instance) {
+		instance->held_rows = std::move(viewed);
+		instance->held_table = std::move(table);
+	}
+	return instance;
+}
+
+shared_ptr<LiveRows> TableOf(const EpochAggregate &origin) {
+	auto table = origin.table.lock();
+	return table ? table : (ThrowOutdated(origin.relation), nullptr);
+}
+
+// Whether the rows that the filter selects are those that the template aggregates.
+bool FitTogether(const QueryFacts &statement, const QueryFacts &filter) {
+	auto is_same = [](auto &a, auto &b) { return a.numbers.version == b.numbers.version; };
+	if (!statement.is_reusable || !filter.is_reusable || statement.is_postgres != filter.is_postgres ||
+	    !std::equal(statement.relations.begin(), statement.relations.end(), filter.relations.begin(),
+	                filter.relations.end(), is_same)) {
+		return false;
+	}
+	auto &a = *statement.aggregates[0], &b = *filter.aggregates[0];
+	return a.relation == b.relation && a.settings_text == b.settings_text;
+}
+
+unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &statement, const QueryFacts *filter,
+                                      bool is_description) {
+	if (filter && !FitTogether(statement, *filter)) {
+		return nullptr;
+	}
+	auto facts = make_uniq<QueryFacts>(statement);
+	if (filter) {
+		facts->volatility = MaxValue(facts->volatility, filter->volatility);
+		facts->plan = filter->plan.empty() ? "" : facts->plan;
+	}
+	auto conditions = filter ? filter->aggregates[0].get() : nullptr;
+	// Not through the ScanContext, which would keep the rows for the next statement if this one does not run.
+	std::map<LiveRows *, shared_ptr<Snapshot>> snapshots;
+	for (auto &aggregate : facts->aggregates) {
+		if (aggregate->table_facts && !is_description) {
+			auto table = TableOf(*aggregate);
+			auto &rows = snapshots[table.get()];
+			rows = rows ? rows : table->Scan(ScanContext::Of(context)->token);
+			aggregate = InstantiateOverTable(context, aggregate, conditions, table, rows);
+		} else if (!aggregate->table_facts && aggregate->lacks_filter) {
+			aggregate = Instantiate(context, aggregate, conditions, aggregate->Dataset());
+		}
+		if (!aggregate) {
+			return nullptr;
+		}
+	}
+	facts->NoteAggregates();
+	return facts;
+}
+
+} // namespace
+
+shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate) {
+	for (auto &active : FactsState::Of(context)->instances) {
+		if (auto instance = active.lock(); instance && instance->origin == aggregate) {
+			return instance;
+		}
+	}
+	auto table = aggregate->lacks_filter ? nullptr : TableOf(*aggregate);
+	auto rows = table ? ScanContext::Of(context)->Scan(table) : nullptr;
+	auto instance = table ? InstantiateOverTable(context, aggregate, nullptr, table, rows) : nullptr;
+	return instance ? instance : (ThrowOutdated(aggregate->relation), nullptr);
+}
+
+// It is called only if DuckDB has bound a template again by itself, as an ordinary statement.
+ScalarFunction FilterMarkerFunction() {
+	auto refuse = [](DataChunk &, ExpressionState &, Vector &) { ThrowOutdated("of a template"); };
+	return ScalarFunction(FILTER_MARKER, {}, LogicalType::BOOLEAN, refuse);
+}
+
+} // namespace lbx
+
+using namespace lbx;
+
+void lbx_connection_set_plan_part(duckdb_connection connection, lbx_plan_part part) {
+	if (auto state = FactsState::Of(ContextOf(connection))) {
+		state->part = part;
+	}
+}
+
+char *lbx_facts_instantiate(duckdb_connection connection, const lbx_facts *facts, const lbx_facts *filter,
+                            bool is_description, lbx_facts **result) {
+	auto &context = ContextOf(connection);
+	char *message = nullptr;
+	// An internal error that reached the transaction would invalidate the instance.
+	auto instantiate = [&] {
+		try {
+			auto made = InstantiateAll(context, *facts->facts, filter ? filter->facts.get() : nullptr, is_description);
+			*result = made ? new lbx_facts{std::move(made)} : nullptr;
+		} catch (const std::exception &error) {
+			duckdb::ErrorData data(error);
+			data.ConvertErrorToJSON();
+			message = CopyMessage(data.Message());
+		}
+	};
+	auto failure = InTransaction(connection, [&](ClientContext &, duckdb::Catalog &) { instantiate(); });
+	return failure ? (free(message), failure) : message;
+}
+
+void lbx_facts_activate(duckdb_connection connection, const lbx_facts *facts) {
+	auto &aggregates = facts->facts->aggregates;
+	FactsState::Of(ContextOf(connection))->instances.assign(aggregates.begin(), aggregates.end());
+}

@@ -1,0 +1,293 @@
+#include "../aggregates/aggregate.hpp"
+#include "SQL/DuckDBPostgres/dialect.hpp"
+#include "../small_results/small_results.hpp"
+
+#include "duckdb/planner/filter/conjunction_filter.hpp"
+#include "duckdb/planner/filter/constant_filter.hpp"
+#include "duckdb/planner/planner_extension.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
+                    const shared_ptr<CatalogEntry> &entry) {
+	auto state = FactsState::Of(context);
+	if (!state) {
+		return;
+	}
+	if (!state->looked_up) {
+		state->looked_up = make_shared_ptr<Dependencies>();
+	}
+	state->looked_up->catalog = &catalog;
+	auto &lookups = state->looked_up->lookups;
+	for (auto &known : lookups) {
+		if (known.name == name && known.schema == schema && known.entry.lock() == entry) {
+			return;
+		}
+	}
+	lookups.push_back({schema, name, entry != nullptr, entry});
+}
+
+void NoteClockRead(ClientContext &context) {
+	if (auto state = FactsState::Of(context)) {
+		state->has_read_clock = true;
+	}
+}
+
+bool Dependencies::HoldIn(const CatalogState &state) const {
+	if (checked_version == state.version) {
+		return true;
+	}
+	for (auto &lookup : lookups) {
+		bool is_alias = lookup.schema == DEFAULT_SCHEMA;
+		shared_ptr<CatalogEntry> current;
+		if (auto schema = state.schemas.find(is_alias ? "public" : lookup.schema); schema != state.schemas.end()) {
+			auto &entries = is_alias ? schema->second->aliases : schema->second->entries;
+			auto found = entries.find(lookup.name);
+			current = found == entries.end() ? nullptr : found->second;
+		}
+		if (lookup.was_found != (current != nullptr) || current != lookup.entry.lock()) {
+			return false;
+		}
+	}
+	checked_version = state.version;
+	return true;
+}
+
+static lbx_relation_facts *FindRelation(QueryFacts &facts, const Snapshot &columns) {
+	for (auto &relation : facts.relations) {
+		if (relation.numbers.version == columns.serial) {
+			return &relation.numbers;
+		}
+	}
+	return nullptr;
+}
+
+static void AddRelations(LogicalOperator &plan, QueryFacts &facts) {
+	for (auto &child : plan.children) {
+		AddRelations(*child, facts);
+	}
+	auto scan = ScanOf(plan);
+	if (!scan || FindRelation(facts, *scan->entry->relation.columns)) {
+		return;
+	}
+	auto &relation = scan->entry->relation;
+	lbx_relation_facts numbers{};
+	if (relation.snapshot) {
+		numbers.kind = relation.snapshot->sharding ? LBX_SHARDED_DATASET : LBX_DATASET;
+		facts.reads_datasets = true;
+	} else {
+		numbers.kind = relation.live ? LBX_LIVE : LBX_SYSTEM;
+	}
+	numbers.is_partial = relation.columns->is_partial;
+	numbers.version = relation.columns->serial;
+	numbers.rows = scan->is_virtual ? 0 : scan->Known()->RowCount();
+	numbers.loaded_micros = relation.columns->dataset.loaded_micros;
+	numbers.time_low = INT64_MAX;
+	numbers.time_high = INT64_MIN;
+	auto schema = scan->schema == DEFAULT_SCHEMA ? "public" : scan->schema;
+	facts.relations.push_back({schema, scan->name, relation.columns->dataset.source_snapshot, numbers});
+}
+
+static void AddTimeRange(lbx_relation_facts &relation, const Snapshot &snapshot, lbx_time_range range) {
+	auto column = snapshot.dataset.time_column;
+	auto day = column.IsValid() ? TicksPerDay(snapshot.types[column.GetIndex()]) : 0;
+	auto micros = [&](int64_t ticks, int64_t open) {
+		auto exact = day == 0 || ticks == open ? open : __int128(ticks) * Interval::MICROS_PER_DAY / day;
+		return int64_t(std::clamp<__int128>(exact, INT64_MIN, INT64_MAX));
+	};
+	relation.time_low = MinValue(relation.time_low, micros(range.low, INT64_MIN));
+	relation.time_high = MaxValue(relation.time_high, micros(range.high, INT64_MAX));
+}
+
+bool QueryFacts::HasTemplates() const {
+	return std::any_of(aggregates.begin(), aggregates.end(), [](auto &aggregate) { return aggregate->IsTemplate(); });
+}
+
+void QueryFacts::NoteAggregates() {
+	if (HasTemplates()) {
+		return;
+	}
+	key = plan;
+	for (auto &aggregate : aggregates) {
+		key += plan.empty() ? "" : aggregate->Key();
+		auto snapshot = aggregate->Dataset();
+		if (auto relation = FindRelation(*this, *snapshot)) {
+			// Only its holders know how few rows they need.
+			relation->scan_rows_max += snapshot->IsSpread() ? snapshot->RowCount() : 0;
+			bool is_own = aggregate->time_column == snapshot->dataset.time_column;
+			AddTimeRange(*relation, *snapshot, is_own ? aggregate->written_range : ALL_TIMES);
+		}
+	}
+}
+
+// The values of an integer-like column that a pushed filter may let through. Clears `is_exact` if it says more.
+static void NarrowByFilter(const TableFilter &filter, lbx_time_range &range, bool &is_exact) {
+	if (filter.filter_type == TableFilterType::CONJUNCTION_AND) {
+		for (auto &child : filter.Cast<ConjunctionAndFilter>().child_filters) {
+			NarrowByFilter(*child, range, is_exact);
+		}
+	} else if (filter.filter_type == TableFilterType::CONSTANT_COMPARISON) {
+		auto &comparison = filter.Cast<ConstantFilter>();
+		is_exact &= Narrow(range, comparison.comparison_type, comparison.constant);
+	} else {
+		is_exact = false;
+	}
+}
+
+void NoteScan(ClientContext &context, LogicalGet &get, bool may_stop) {
+	auto state = FactsState::Of(context);
+	auto &snapshot = ScanOf(get)->entry->relation.snapshot;
+	auto relation = state && state->facts && snapshot ? FindRelation(*state->facts, *snapshot) : nullptr;
+	if (!relation) {
+		return;
+	}
+	bool is_exact = !may_stop && !get.dynamic_filters;
+	std::map<column_t, lbx_time_range> ranges;
+	for (auto &[column, filter] : get.table_filters.filters) {
+		if (column < snapshot->ColumnCount()) {
+			NarrowByFilter(*filter, ranges[column] = ALL_TIMES, is_exact);
+		} else {
+			is_exact = false;
+		}
+	}
+	auto time = snapshot->dataset.time_column;
+	AddTimeRange(*relation, *snapshot,
+	             time.IsValid() && ranges.count(time.GetIndex()) ? ranges[time.GetIndex()] : ALL_TIMES);
+	// Only a filter on time can skip an absent group.
+	bool is_certain = !may_stop && !get.dynamic_filters;
+	if (auto &filters = get.table_filters.filters; time.IsValid() && filters.count(time.GetIndex())) {
+		NarrowByFilter(*filters[time.GetIndex()], ranges[time.GetIndex()], is_certain);
+	}
+	relation->scan_rows_max += snapshot->sharding ? snapshot->RowCount() : 0;
+	for (idx_t group = 0; group < snapshot->GroupCount(); group++) {
+		auto &rows = snapshot->Group(group);
+		auto overlaps = [&](auto &entry) { return ZoneOf(rows, entry.first).Overlaps(entry.second); };
+		if (std::all_of(ranges.begin(), ranges.end(), overlaps)) {
+			relation->may_read_absent |= snapshot->IsAbsent(group);
+			relation->reads_absent |= snapshot->IsAbsent(group) && is_certain;
+			relation->scan_rows_max += rows.rows;
+			relation->scan_rows_min += is_exact ? rows.rows : 0;
+		}
+	}
+}
+
+static void NoteScans(ClientContext &context, LogicalOperator &op, bool may_stop) {
+	if (ScanOf(op)) {
+		NoteScan(context, op.Cast<LogicalGet>(), may_stop);
+	}
+	// A join with an empty side does not read the other.
+	may_stop |= op.type == LogicalOperatorType::LOGICAL_LIMIT || op.type == LogicalOperatorType::LOGICAL_EXPLAIN ||
+	            op.type == LogicalOperatorType::LOGICAL_SAMPLE || op.children.size() > 1;
+	for (auto &child : op.children) {
+		NoteScans(context, *child, may_stop);
+	}
+}
+
+// The binder computes the arguments of table functions, and LIMIT, so time functions there have left the plan.
+static bool HasFoldedArguments(LogicalOperator &op) {
+	return (op.type == LogicalOperatorType::LOGICAL_GET && !ScanOf(op)) ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasFoldedArguments(*child); });
+}
+
+static bool HasAggregate(LogicalOperator &op) {
+	return op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY ||
+	       op.type == LogicalOperatorType::LOGICAL_DISTINCT ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasAggregate(*child); });
+}
+
+static bool ReadsAccelerated(LogicalOperator &op) {
+	return (ScanOf(op) && ScanOf(op)->IsAccelerated()) ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return ReadsAccelerated(*child); });
+}
+
+static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement) {
+	auto state = FactsState::Of(input.context);
+	if (!state || !statement.plan) {
+		return;
+	}
+	state->binds++;
+	state->facts = make_uniq<QueryFacts>();
+	auto &facts = *state->facts;
+	AddRelations(*statement.plan, facts);
+	auto is_live = [](auto &relation) { return relation.numbers.kind == LBX_LIVE; };
+	facts.aggregates_tables = !facts.relations.empty() && HasAggregate(*statement.plan) &&
+	                          std::all_of(facts.relations.begin(), facts.relations.end(), is_live);
+	facts.is_postgres = !facts.reads_datasets || DialectState::Of(input.context)->IsPostgres(input.context);
+	facts.volatility = VolatilityOf(*statement.plan);
+	if (input.binder.GetStatementProperties().always_require_rebind &&
+	    (facts.volatility == LBX_IMMUTABLE || HasFoldedArguments(*statement.plan))) {
+		facts.volatility = MaxValue(facts.volatility, LBX_PER_TRANSACTION);
+	}
+}
+
+static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	auto state = FactsState::Of(input.context);
+	if (!state || !state->facts) {
+		return;
+	}
+	auto &facts = *state->facts;
+	// The dialect's passes have turned 'today' into a call.
+	facts.volatility = MaxValue(facts.volatility, VolatilityOf(*plan));
+	if (!facts.reads_datasets && !ReadsAccelerated(*plan)) {
+		return;
+	}
+	PlanLatestRows(*plan);
+	if (!facts.reads_datasets && !facts.aggregates_tables) {
+		return;
+	}
+	if (facts.volatility == LBX_VOLATILE) {
+		facts.declined = "the query is volatile";
+	} else if (state->admit) {
+		FoldClock(input.context, *plan);
+		MatchAggregates(input.optimizer, plan, *state);
+		if (state->part == LBX_PLAN_FILTER) {
+			// Only its conditions are wanted, so the optimizer is left with nothing to do.
+			plan = make_uniq<LogicalEmptyResult>(std::move(plan));
+			facts.plan = "filter";
+		} else {
+			facts.plan = PlanKey(input.context, *plan);
+			facts.NoteAggregates();
+		}
+	}
+}
+
+// Before stages are cut, or after. The per-epoch aggregate of a spread dataset needs none.
+static bool MayHaveStage(LogicalOperator &op) {
+	return (ScanOf(op) && ScanOf(op)->entry->Shards()) || op.type == LogicalOperatorType::LOGICAL_EXTENSION_OPERATOR ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return MayHaveStage(*child); });
+}
+
+static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	auto state = FactsState::Of(input.context);
+	if (!state || !state->facts) {
+		return;
+	}
+	if (state->facts->reads_datasets) {
+		NoteScans(input.context, *plan, false);
+	}
+	// Stages are cut from DuckDB's own operators.
+	auto &relations = state->facts->relations;
+	auto is_sharded = [](auto &relation) { return relation.numbers.kind == LBX_SHARDED_DATASET; };
+	bool has_stages = std::any_of(relations.begin(), relations.end(), is_sharded) && MayHaveStage(*plan);
+	if (!state->facts->aggregates.empty() && !has_stages) {
+		small::UseSmallOperators(input.context, plan);
+	}
+}
+
+} // namespace lbx
+
+using namespace lbx;
+
+char *lbx_facts_install(duckdb_connection connection) {
+	return InTransaction(connection, [](ClientContext &context, Catalog &) {
+		MarkClockFunctions(context);
+		PlannerExtension planner;
+		planner.post_bind_function = AfterBinding;
+		PlannerExtension::Register(DBConfig::GetConfig(context), std::move(planner));
+		OptimizerExtension optimizer;
+		optimizer.pre_optimize_function = BeforeOptimizer;
+		optimizer.optimize_function = AfterOptimizer;
+		OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
+	});
+}

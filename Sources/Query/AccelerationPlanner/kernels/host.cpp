@@ -1,0 +1,388 @@
+// Runs the kernels within a query: on DuckDB's threads, under its memory limit, and with its expressions. No exception
+// passes through Swift: a call that fails keeps it and returns false, and it is thrown again at the end.
+#include "../aggregates/aggregate.hpp"
+
+#include "duckdb/parallel/task_executor.hpp"
+#include "duckdb/parallel/task_scheduler.hpp"
+#include "duckdb/storage/buffer_manager.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+static_assert(LBX_BLOCK_ROWS <= STANDARD_VECTOR_SIZE && sizeof(sel_t) == sizeof(uint32_t));
+
+// A time function is evaluated for at most so many buckets, or one for so many rows.
+constexpr idx_t TIME_STEPS_MIN = 8192, ROWS_PER_TIME_STEP = 256;
+
+class WorkerTask final : public BaseExecutorTask {
+public:
+	WorkerTask(TaskExecutor &executor, std::function<void()> work)
+		: BaseExecutorTask(executor), work(std::move(work)) {}
+	void ExecuteTask() override { work(); }
+
+private:
+	const std::function<void()> work;
+};
+
+// One worker's state of one expression.
+struct Evaluator {
+	Evaluator(ClientContext &context, const KernelPlan::Computed &computed, const Snapshot &dataset)
+		: executor(context, *computed.expression),
+		  by_lookup(computed.is_filter ? LookupCondition::Of(context, *computed.expression) : nullptr) {
+		vector<LogicalType> types;
+		for (auto column : computed.columns) {
+			types.push_back(dataset.types[column]);
+		}
+		if (!types.empty()) {
+			input.Initialize(context, types);
+		}
+		output.Initialize(context, {computed.expression->return_type});
+	}
+
+	// Notes the rows that are asked for. Returns whether they are those of the call before, whose values `output` has.
+	bool Repeats(size_t scan, size_t start, const uint32_t *rows, size_t count) {
+		auto end = rows ? rows + count : rows;
+		if (last == std::tuple(scan, start, count) && std::equal(rows, end, last_rows.begin(), last_rows.end())) {
+			return true;
+		}
+		last = {scan, start, count};
+		last_rows.assign(rows, end);
+		return false;
+	}
+
+	ExpressionExecutor executor;
+	const unique_ptr<LookupCondition> by_lookup;
+	DataChunk input, output;
+	std::optional<std::tuple<size_t, size_t, size_t>> last;
+	vector<uint32_t> last_rows;
+};
+
+template <class STORED, class WIDE>
+void CopyWidened(const UnifiedVectorFormat &format, idx_t count, void *values) {
+	for (idx_t row = 0; row < count; row++) {
+		static_cast<WIDE *>(values)[row] = Load<STORED>(format.data + format.sel->get_index(row) * sizeof(STORED));
+	}
+}
+
+void CopyValues(const UnifiedVectorFormat &format, PhysicalType type, idx_t count, const bool *nulls, void *values) {
+	switch (type) {
+	case PhysicalType::BOOL:
+	case PhysicalType::INT8:
+		return CopyWidened<int8_t, int64_t>(format, count, values);
+	case PhysicalType::INT16:
+		return CopyWidened<int16_t, int64_t>(format, count, values);
+	case PhysicalType::INT32:
+		return CopyWidened<int32_t, int64_t>(format, count, values);
+	case PhysicalType::INT128:
+		return CopyWidened<hugeint_t, hugeint_t>(format, count, values);
+	case PhysicalType::FLOAT:
+		return CopyWidened<float, double>(format, count, values);
+	case PhysicalType::VARCHAR:
+		for (idx_t row = 0; row < count; row++) {
+			auto &text = reinterpret_cast<const string_t *>(format.data)[format.sel->get_index(row)];
+			auto address = reinterpret_cast<uint64_t>(nulls[row] ? "" : text.GetData());
+			static_cast<lbx_kernel_value *>(values)[row] = {address, nulls[row] ? 0 : text.GetSize()};
+		}
+		return;
+	default:
+		return CopyWidened<int64_t, int64_t>(format, count, values);
+	}
+}
+
+lbx_kernel_chunk ChunkOf(const lbx_row_group &group, column_t index, const LogicalType &type) {
+	auto &column = group.columns[index];
+	auto &known = column.statistics;
+	lbx_kernel_chunk chunk{column.encoding,
+	                       column.width,
+	                       false,
+	                       column.dictionary_count,
+	                       column.base,
+	                       0,
+	                       0,
+	                       column.validity,
+	                       column.data,
+	                       column.dictionary_offsets,
+	                       column.heap};
+	if (known.null_count == group.rows) {
+		chunk.encoding = LBX_ALL_NULL;
+	} else if (KindOf(type) == LBX_VALUE_INTEGER) {
+		auto zone = ZoneOf(group, index);
+		std::tie(chunk.has_bounds, chunk.min, chunk.max) = std::tuple(true, zone.min, zone.max);
+	} else if (known.kind == LBX_BOUND_DOUBLE) {
+		auto bits = [](const lbx_bound &bound) { return Load<int64_t>(const_data_ptr_cast(&bound.real)); };
+		std::tie(chunk.has_bounds, chunk.min, chunk.max) = std::tuple(true, bits(known.min), bits(known.max));
+	}
+	if (column.encoding == LBX_CONSTANT) {
+		chunk.width = GetTypeIdSize(type.InternalType());
+	}
+	return chunk;
+}
+
+class KernelHost {
+public:
+	KernelHost(ClientContext &context, const EpochAggregate &aggregate)
+		: context(context), aggregate(aggregate), plan(*aggregate.kernel), dataset(aggregate.Dataset()),
+		  budget(ScanBudget::Of(context)), workers(TaskScheduler::GetScheduler(context).NumberOfThreads()),
+		  evaluators(workers * plan.computed.size()) {}
+
+	~KernelHost() { BufferManager::GetBufferManager(context).FreeReservedMemory(reserved); }
+
+	vector<KernelResult> Run(const vector<const Step *> &steps, bool wants_steps, bool is_complete) {
+		for (uint32_t index = 0; index < steps.size(); index++) {
+			auto &step = *steps[index];
+			auto last = dataset->GroupOf(step.first_row + step.rows - 1);
+			for (auto group = dataset->GroupOf(step.first_row); group <= last; group++) {
+				AddScan(group, index, step.range);
+			}
+		}
+		Send(wants_steps, is_complete ? aggregate.top : TopGroups());
+		return std::move(results);
+	}
+
+	FoundRows LookUp(const vector<idx_t> &wanted) {
+		for (auto group : wanted) {
+			if (!dataset->IsAbsent(group)) {
+				AddScan(group, 0, ALL_TIMES);
+			}
+		}
+		Send(false, {});
+		return std::move(found_rows);
+	}
+
+private:
+	void Send(bool wants_steps, TopGroups top) {
+		if (scans.empty()) {
+			return;
+		}
+		for (idx_t i = 0; i < scans.size(); i++) {
+			scans[i].chunks = chunks.data() + i * plan.read.size();
+		}
+		auto keys = Keys();
+		lbx_kernel_request request{Callbacks(),         plan.columns.data(),  scans.data(),        plan.filters.data(),
+		                           keys.data(),         plan.measures.data(), plan.columns.size(), scans.size(),
+		                           plan.filters.size(), keys.size(),          plan.measures.size()};
+		request.time_column = plan.time_column;
+		request.filter_signature = plan.filter_signature.c_str();
+		request.wants_steps = wants_steps;
+		std::tie(request.top_count, request.top_measure, request.top_is_ascending) =
+			std::tuple(top.count, top.count ? plan.measure_inputs[top.measure].first : 0, top.is_ascending);
+		auto &kernels = plan.kernels->given;
+		auto status = kernels.run(kernels.context, aggregate.dataset.c_str(), &request);
+		if (failure) {
+			std::rethrow_exception(failure);
+		}
+		if (status != LBX_KERNEL_DONE) {
+			throw OutOfRangeException("Overflow in HUGEINT addition");
+		}
+		for (auto group : groups) {
+			dataset->CheckMemory(group);
+		}
+	}
+
+	// Zone maps drop row groups before the kernels hear of them.
+	void AddScan(idx_t group, uint32_t step, const lbx_time_range &range) {
+		auto &rows = dataset->Group(group);
+		auto time = aggregate.time_column;
+		if (aggregate.IsPruned(rows) || (time.IsValid() && !ZoneOf(rows, time.GetIndex()).Overlaps(range))) {
+			return;
+		}
+		auto [epoch, ordinal] = aggregate.group_keys[group];
+		groups.push_back(group);
+		scans.push_back({epoch, ordinal, rows.rows, step, range.is_set, range.low, range.high, nullptr, rows.visible});
+		for (auto column : plan.read) {
+			chunks.push_back(ChunkOf(rows, column, dataset->types[column]));
+		}
+	}
+
+	unique_ptr<TimeSteps> StepsOf(const TimeFunction &function) {
+		Zone all{INT64_MAX, INT64_MIN, false};
+		idx_t rows = 0;
+		for (idx_t i = 0; i < scans.size(); i++) {
+			auto zone = ZoneOf(dataset->Group(groups[i]), aggregate.time_column.GetIndex());
+			auto &scan = scans[i];
+			all.min = MinValue(all.min, MaxValue(zone.min, scan.has_range ? scan.low : INT64_MIN));
+			all.max = MaxValue(all.max, MinValue(zone.max, scan.has_range ? scan.high : INT64_MAX));
+			all.has_nulls |= zone.has_nulls && !scan.has_range;
+			rows += scan.rows;
+		}
+		auto count_max = MaxValue(TIME_STEPS_MIN, rows / ROWS_PER_TIME_STEP);
+		return TimeSteps::Of(context, function, all.min, all.max, all.has_nulls, count_max);
+	}
+
+	vector<lbx_kernel_key> Keys() {
+		vector<lbx_kernel_key> keys;
+		for (auto &key : plan.keys) {
+			if (auto &steps = time_steps.emplace_back(key.time ? StepsOf(*key.time) : nullptr)) {
+				keys.push_back({{LBX_INPUT_COLUMN, LBX_VALUE_INTEGER, plan.time_column},
+				                steps->starts.data(),
+				                steps->ids.data(),
+				                steps->starts.size()});
+				numbered.push_back(&steps->Values());
+			} else if (key.lookup) {
+				auto &array = *lookups.emplace_back(key.lookup->Load(context));
+				keys.push_back({key.input, nullptr, nullptr, 0, array.ids.data(), array.ids.size(), array.first_key,
+				                array.value_count});
+				numbered.push_back(array.values.get());
+			} else {
+				keys.push_back({key.input});
+				numbered.push_back(nullptr);
+			}
+		}
+		return keys;
+	}
+
+	template <auto METHOD, class... ARGUMENTS>
+	static bool Guarded(void *self, ARGUMENTS... arguments) {
+		auto &host = *static_cast<KernelHost *>(self);
+		try {
+			return (host.*METHOD)(arguments...);
+		} catch (...) {
+			std::lock_guard<std::mutex> guard(host.lock);
+			host.failure = host.failure ? host.failure : std::current_exception();
+			return false;
+		}
+	}
+
+	lbx_kernel_host Callbacks() {
+		return {this,
+		        uint32_t(workers),
+		        Guarded<&KernelHost::Parallel>,
+		        Guarded<&KernelHost::Enter>,
+		        Guarded<&KernelHost::Reserve>,
+		        Guarded<&KernelHost::Evaluate>,
+		        Guarded<&KernelHost::Emit>};
+	}
+
+	// This thread takes the tasks that no other has begun, so busy threads delay nothing.
+	bool Parallel(size_t count, size_t wanted, bool (*task)(void *, size_t, size_t), void *argument) {
+		std::atomic<size_t> next{0};
+		std::atomic<bool> has_failed{false};
+		auto work = [&](size_t worker) {
+			for (size_t index; !has_failed && (index = next++) < count;) {
+				if (!task(argument, index, worker)) {
+					has_failed = true;
+				}
+			}
+		};
+		TaskExecutor executor(TaskScheduler::GetScheduler(context));
+		for (size_t worker = 1; worker < MinValue(wanted, count); worker++) {
+			executor.ScheduleTask(make_uniq<WorkerTask>(executor, std::bind(work, worker)));
+		}
+		work(0);
+		executor.WorkOnTasks();
+		return !has_failed;
+	}
+
+	bool Enter(size_t scan, size_t rows) {
+		if (context.interrupted) {
+			throw InterruptException();
+		}
+		dataset->Verify(groups[scan], plan.read);
+		budget->Spend(rows);
+		return true;
+	}
+
+	bool Reserve(int64_t bytes) {
+		auto &memory = BufferManager::GetBufferManager(context);
+		bytes < 0 ? memory.FreeReservedMemory(-bytes) : memory.ReserveMemory(bytes);
+		reserved += bytes;
+		return true;
+	}
+
+	bool Evaluate(size_t worker, size_t expression, size_t scan, size_t start, const uint32_t *rows, size_t count,
+	              void *values, bool *nulls) {
+		auto &computed = plan.computed[expression];
+		auto &own = evaluators[worker * plan.computed.size() + expression];
+		if (!own) {
+			own = make_uniq<Evaluator>(context, computed, *dataset);
+		}
+		bool is_known = computed.is_shared && own->Repeats(scan, start, rows, count);
+		if (!is_known) {
+			own->input.Reset();
+			for (idx_t i = 0; i < computed.columns.size(); i++) {
+				Decode(*dataset, groups[scan], computed.columns[i], {start, rows, count}, own->input.data[i]);
+			}
+			own->input.SetCardinality(count);
+		}
+		auto integers = static_cast<int64_t *>(values);
+		std::fill_n(nulls, count, false);
+		if (own->by_lookup) {
+			own->by_lookup->Evaluate(own->input, integers);
+			return true;
+		}
+		if (computed.is_filter) {
+			sel_t passing[LBX_BLOCK_ROWS];
+			SelectionVector selection(passing);
+			auto found = own->executor.SelectExpression(own->input, selection);
+			std::fill_n(integers, count, found == count);
+			for (idx_t i = 0; found < count && i < found; i++) {
+				integers[passing[i]] = true;
+			}
+			return true;
+		}
+		if (!is_known) {
+			own->output.Reset();
+			own->executor.Execute(own->input, own->output);
+		}
+		UnifiedVectorFormat format;
+		own->output.data[0].ToUnifiedFormat(count, format);
+		for (idx_t row = 0; !format.validity.AllValid() && row < count; row++) {
+			nulls[row] = !format.validity.RowIsValid(format.sel->get_index(row));
+		}
+		if (computed.kind != LBX_VALUE_OPAQUE) {
+			CopyValues(format, computed.expression->return_type.InternalType(), count, nulls, values);
+		}
+		for (idx_t row = 0; computed.bucket > 0 && row < count; row++) {
+			integers[row] = BucketOf(integers[row], computed.bucket);
+		}
+		return true;
+	}
+
+	bool Emit(int64_t step, size_t count, const lbx_kernel_result *columns) {
+		if (plan.measures.empty()) {
+			auto &rows = found_rows[groups[step]];
+			std::transform(columns->values, columns->values + count, std::back_inserter(rows),
+			               [](auto &value) { return uint32_t(value.low); });
+			return true;
+		}
+		auto partial = PartialOf(context, aggregate, numbered, columns, count);
+		std::lock_guard<std::mutex> guard(lock);
+		results.push_back({step < 0 ? optional_idx() : optional_idx(step), std::move(partial)});
+		return true;
+	}
+
+	ClientContext &context;
+	const EpochAggregate &aggregate;
+	const KernelPlan &plan;
+	const shared_ptr<Snapshot> dataset;
+	const shared_ptr<ScanBudget> budget;
+	const idx_t workers;
+	vector<unique_ptr<Evaluator>> evaluators;
+	// For each scan: its row group, and its chunks.
+	vector<lbx_kernel_scan> scans;
+	vector<idx_t> groups;
+	vector<lbx_kernel_chunk> chunks;
+	vector<unique_ptr<TimeSteps>> time_steps;
+	vector<shared_ptr<LookupArray>> lookups;
+	vector<Vector *> numbered;
+	std::atomic<int64_t> reserved{0};
+	std::mutex lock;
+	std::exception_ptr failure;
+	vector<KernelResult> results;
+	FoundRows found_rows;
+};
+
+} // namespace
+
+FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups) {
+	return KernelHost(context, aggregate).LookUp(groups);
+}
+
+vector<KernelResult> RunKernels(ClientContext &context, const EpochAggregate &aggregate,
+                                const vector<const Step *> &steps, bool wants_steps, bool is_complete) {
+	return KernelHost(context, aggregate).Run(steps, wants_steps, is_complete);
+}
+
+} // namespace lbx

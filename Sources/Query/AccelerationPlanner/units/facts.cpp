@@ -1,0 +1,10 @@
+// One translation unit for query facts, small results and lakes.
+#include "../facts/facts.cpp"
+#include "../facts/interface.cpp"
+#include "../facts/plan_key.cpp"
+#include "../facts/volatility.cpp"
+#include "../small_results/grouping.cpp"
+#include "../small_results/planning.cpp"
+#include "../small_results/sorting.cpp"
+#include "../lakes/address_guard.cpp"
+#include "../lakes/file_pruning.cpp"

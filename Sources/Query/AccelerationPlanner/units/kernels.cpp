@@ -1,0 +1,10 @@
+// One translation unit for the host of the scan kernels.
+#include "../kernels/conditions.cpp"
+#include "../kernels/host.cpp"
+#include "../kernels/kernel_plan.cpp"
+#include "../kernels/quantiles.cpp"
+#include "../kernels/results.cpp"
+#include "../kernels/sets.cpp"
+#include "../kernels/statistics.cpp"
+#include "../kernels/time_steps.cpp"
+#include "../kernels/value_lists.cpp"

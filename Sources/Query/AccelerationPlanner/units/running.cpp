@@ -1,0 +1,13 @@
+// One translation unit for running per-epoch aggregates.
+#include "../aggregates/aggregate.cpp"
+#include "../aggregates/column_values.cpp"
+#include "../aggregates/hidden_rows.cpp"
+#include "../aggregates/holder_results.cpp"
+#include "../aggregates/index_lookup.cpp"
+#include "../aggregates/interface.cpp"
+#include "../aggregates/lookups.cpp"
+#include "../aggregates/numbering.cpp"
+#include "../aggregates/plain_partials.cpp"
+#include "../aggregates/remote.cpp"
+#include "../aggregates/source.cpp"
+#include "../aggregates/step_runner.cpp"

@@ -1,0 +1,102 @@
+// Facts are gathered by hooks of the one bind that a query has anyway: after binding (relations, volatility), before
+// the optimizer (the plan's key, per-epoch aggregates) and after it (what the scans will read).
+#pragma once
+#include "scan.hpp"
+#include "lbx_acceleration.h"
+
+#include "duckdb/optimizer/optimizer_extension.hpp"
+
+namespace lbx {
+
+struct EpochAggregate;
+
+struct Dependencies {
+	struct Lookup {
+		string schema, name;
+		bool was_found;
+		weak_ptr<duckdb::CatalogEntry> entry;
+	};
+	bool HoldIn(const CatalogState &state) const;
+
+	RelationCatalog *catalog = nullptr;
+	vector<Lookup> lookups;
+	// The last state in which they held.
+	mutable std::atomic<uint64_t> checked_version{0};
+};
+
+struct RelationFacts {
+	string schema, name, source_snapshot;
+	lbx_relation_facts numbers;
+};
+
+struct QueryFacts {
+	lbx_volatility volatility = LBX_IMMUTABLE;
+	bool is_postgres = false;
+	bool reads_datasets = false, aggregates_tables = false, is_reusable = false;
+	vector<RelationFacts> relations;
+	shared_ptr<Dependencies> dependencies;
+	// The plan around the aggregates, without their terms. Empty if it cannot be compared.
+	string plan;
+	vector<shared_ptr<EpochAggregate>> aggregates;
+	string declined;
+	// `plan` and the aggregates together, once these are no templates.
+	string key;
+
+	bool HasTemplates() const;
+	// Once the aggregates are there: sets the key, and adds their time ranges to the relations.
+	void NoteAggregates();
+};
+
+struct FactsState final : duckdb::ClientContextState {
+	static constexpr const char *KEY = "lbx_facts";
+	// Null on a connection that collects none.
+	static shared_ptr<FactsState> Of(ClientContext &context) { return context.registered_state->Get<FactsState>(KEY); }
+
+	unique_ptr<QueryFacts> facts;
+	shared_ptr<Dependencies> looked_up;
+	std::atomic<bool> has_read_clock{false};
+	uint64_t binds = 0;
+	lbx_admit admit = nullptr;
+	void *admit_context = nullptr;
+	bool declares = false;
+	lbx_plan_part part = LBX_PLAN_WHOLE;
+	// Those of lbx_facts_activate.
+	vector<weak_ptr<EpochAggregate>> instances;
+
+	void QueryEnd() override { instances.clear(); }
+};
+
+void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
+                    const shared_ptr<duckdb::CatalogEntry> &entry);
+// A cast has read 'now' or 'today'.
+void NoteClockRead(ClientContext &context);
+// Of an optimized scan. `may_stop`: an operator above it may not need all its rows.
+void NoteScan(ClientContext &context, duckdb::LogicalGet &get, bool may_stop);
+
+// plan_key.cpp. Replaces time functions by their values.
+void FoldClock(ClientContext &context, duckdb::LogicalOperator &plan);
+// Empty for a plan that cannot be compared.
+string PlanKey(ClientContext &context, duckdb::LogicalOperator &plan);
+// volatility.cpp
+lbx_volatility VolatilityOf(duckdb::LogicalOperator &plan);
+void MarkClockFunctions(ClientContext &context);
+
+// acceleration/match.cpp
+void MatchAggregates(duckdb::Optimizer &optimizer, unique_ptr<duckdb::LogicalOperator> &plan, FactsState &state);
+// Marks an aggregate whose results are merged above it, so that each shard can run it alone.
+constexpr const char *PARTIAL_ALIAS = "\x01partial";
+inline bool IsPartial(const duckdb::LogicalOperator &op) {
+	auto is_marked = [](auto &call) { return call->GetAlias() == PARTIAL_ALIAS; };
+	return op.type == duckdb::LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY &&
+	       std::any_of(op.expressions.begin(), op.expressions.end(), is_marked);
+}
+
+} // namespace lbx
+
+struct lbx_facts {
+	lbx::unique_ptr<lbx::QueryFacts> facts;
+};
+
+struct lbx_dependencies {
+	lbx::shared_ptr<lbx::Dependencies> dependencies;
+};

@@ -1,0 +1,126 @@
+// One tree, two meanings. DuckDB's parser makes the tree; in PostgreSQL's dialect each call of a function that has
+// another meaning there is directed to the function of that name in pg_catalog, and unnamed columns get PostgreSQL's
+// names.
+//
+// What a statement reads decides (LBX_DIALECT_AUTO): one that reads a dataset of DuckDB's dialect has DuckDB's meaning.
+// A view is read in the dialect that its own query asks for, whoever reads it.
+#pragma once
+#include "Query/DuckDBScan/engine.hpp"
+#include "Query/DuckDBScan/replay.hpp"
+#include "drafts.hpp"
+#include "lbx_dialect.h"
+
+#include "duckdb/catalog/catalog_entry/macro_catalog_entry.hpp"
+#include "duckdb/main/client_context_state.hpp"
+#include "duckdb/main/prepared_statement_data.hpp"
+#include "duckdb/parser/parsed_data/create_macro_info.hpp"
+#include "duckdb/parser/query_node.hpp"
+#include "duckdb/parser/sql_statement.hpp"
+#include "duckdb/transaction/meta_transaction.hpp"
+
+#include <array>
+#include <optional>
+
+namespace lbx {
+
+class DialectState final : public duckdb::ClientContextState {
+public:
+	lbx_dialect dialect = LBX_DIALECT_NONE;
+	lbx_day_order order = LBX_MONTH_FIRST;
+	// From which similarity on %, <% and <<% of texts are true.
+	std::array<double, 3> likeness = {0.3, 0.6, 0.5};
+	// now() of the client's transaction, in microseconds since 1970; 0 is that of the engine's own.
+	int64_t moment = 0;
+	// The number of the client's session.
+	int32_t session = 0;
+	shared_ptr<Replay> replay;
+	shared_ptr<Drafts> drafts;
+	// Set when a plan is made that calls a function whose statements the session runs.
+	bool calls_session = false;
+	// When the engine's transaction began, which is when the statement did.
+	duckdb::timestamp_t statement_start {0};
+	// What `lbx_prepare` has decided for the statement that it binds.
+	std::optional<bool> prepares_postgres;
+	// Set when a plan was refused because it would round numbers that meet (lost_digits.cpp).
+	bool loses_digits = false;
+	// While that statement is bound once more: casts to numeric are widened also where its tree does not show them, in macros.
+	bool widens = false;
+	// While a statement is planned once more after an internal error: scans tell nothing of their values. The optimiser loses track of columns when
+	// it takes out a join that statistics show to match nothing.
+	bool hides_statistics = false;
+	// The catalog of a view that was looked up since this was last cleared.
+	optional_ptr<duckdb::Catalog> viewed;
+
+	static shared_ptr<DialectState> Of(ClientContext &context);
+	// Whether the statement that is being bound has PostgreSQL's meaning.
+	bool IsPostgres(ClientContext &context);
+
+	void TransactionBegin(duckdb::MetaTransaction &transaction, ClientContext &) override {
+		statement_start = replay ? replay->Started(transaction.start_timestamp) : transaction.start_timestamp;
+		if (moment != 0) {
+			transaction.start_timestamp = duckdb::timestamp_t(moment);
+		}
+	}
+	// For as long as it lives, the statement is being bound. It is looked at only if somebody asks.
+	class Binding {
+	public:
+		Binding(DialectState &state, duckdb::SQLStatement *statement) : state(state) {
+			state.bound = statement;
+		}
+		~Binding() {
+			state.bound = nullptr;
+		}
+
+	private:
+		DialectState &state;
+	};
+	// The engine binds a statement anew for its parameters.
+	duckdb::RebindQueryInfo OnExecutePrepared(ClientContext &, duckdb::PreparedStatementCallbackInfo &info, duckdb::RebindQueryInfo) override {
+		bound = info.prepared_statement.unbound_statement.get();
+		loses_digits = false;
+		return duckdb::RebindQueryInfo::DO_NOT_REBIND;
+	}
+	// Only with its parameters may it show that it must be planned once more.
+	bool CanRequestRebind() override { return bound && dialect != LBX_DIALECT_NONE; }
+	duckdb::RebindQueryInfo OnPlanningError(ClientContext &, duckdb::SQLStatement &statement, duckdb::ErrorData &) override;
+	void QueryEnd() override {
+		if (bound) {
+			widens = hides_statistics = false;
+		}
+		bound = nullptr;
+	}
+
+private:
+	optional_ptr<duckdb::SQLStatement> bound;
+};
+
+// Reads a statement in a dialect, and says whether it is PostgreSQL's. Inside a transaction of the context. With `keeps_sets` functions of several
+// rows beside a row stay as they were written: for who does not run the query in the engine. Without `is_exact` aggregates give all numbers one scale.
+bool Translate(ClientContext &context, duckdb::SQLStatement &statement, lbx_dialect dialect, lbx_day_order order, bool keeps_sets = false, bool is_exact = true);
+// What the datasets of a query have, also those behind views.
+struct DatasetTraits {
+	bool duckdb_dialect = false;
+	// Timestamps that are not of microseconds.
+	bool other_precision = false;
+};
+// Inside a transaction of the context.
+DatasetTraits TraitsOf(ClientContext &context, duckdb::QueryNode &node);
+// Gives every call in a query PostgreSQL's meaning, or takes our spelling of operators back to DuckDB's.
+void Translate(duckdb::QueryNode &node, bool is_postgres, optional_ptr<ClientContext> context = nullptr);
+// Whether a query in PostgreSQL's dialect would round numbers where they meet others, and the same query without that. Inside a transaction of the context.
+bool LosesDigits(ClientContext &context, const duckdb::SelectStatement &query);
+void WidenDecimals(duckdb::QueryNode &node);
+// Subqueries in branches of CASE run only for the rows that get there. False where there is none.
+bool GuardSubqueries(ClientContext &context, duckdb::QueryNode &node);
+// The query of a SELECT, an EXPLAIN or a COPY.
+optional_ptr<duckdb::QueryNode> QueryOf(duckdb::SQLStatement &statement);
+// A macro in schema main, where sessions put theirs: of values or of rows.
+optional_ptr<duckdb::MacroCatalogEntry> FindMacro(ClientContext &context, const string &name, duckdb::CatalogType type);
+
+// Before a macro is made: its own calls are no copies of a statement's (effects.cpp).
+void MarkMacroPlaces(duckdb::CreateMacroInfo &info);
+
+// Whether pg_catalog has a function of that name that stands before DuckDB's.
+bool IsPostgresFunction(const string &name);
+
+} // namespace lbx

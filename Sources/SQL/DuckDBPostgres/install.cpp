@@ -1,0 +1,245 @@
+// The C interface of lbx_dialect.h. No C++ exception leaves this file.
+#include "dialect.hpp"
+#include "functions/functions.hpp"
+#include "passes/passes.hpp"
+#include "rewrites/shapes.hpp"
+#include "Query/DuckDBScan/growth.hpp"
+#include "Query/DuckDBScan/replay.hpp"
+
+#include "duckdb/main/capi/capi_internal.hpp"
+#include "duckdb/main/connection.hpp"
+#include "duckdb/main/prepared_statement.hpp"
+#include "duckdb/main/prepared_statement_data.hpp"
+#include "duckdb/function/scalar_macro_function.hpp"
+#include "duckdb/function/table_macro_function.hpp"
+#include "duckdb/parser/parsed_data/create_macro_info.hpp"
+#include "duckdb/parser/parser.hpp"
+#include "duckdb/parser/query_node/select_node.hpp"
+#include "duckdb/parser/statement/create_statement.hpp"
+#include "duckdb/parser/statement/drop_statement.hpp"
+#include "duckdb/parser/tableref/emptytableref.hpp"
+#include "duckdb/planner/binder.hpp"
+
+using namespace lbx;
+using namespace duckdb;
+
+static void AddAll(ClientContext &context, Functions &functions) {
+	AddConstants(functions);
+	AddArithmetic(context, functions);
+	AddDivision(functions);
+	AddOrders(context, functions);
+	AddIntervalChoices(functions);
+	AddSeries(functions);
+	AddSubscripts(functions);
+	AddWholeRows(functions);
+	AddNumbers(functions);
+	AddNumberCasts(context);
+	AddAggregates(functions);
+	AddOpenCasts(context);
+	AddOpenKeys(context, functions);
+	AddTerms(functions);
+	AddOpenOperators(functions);
+	AddOpenFunctions(functions);
+	AddOpenCalls(functions);
+	AddOwnScales(functions);
+	AddOpenAggregates(functions);
+	AddVariance(functions);
+	AddRegressions(functions);
+	AddNetworks(context, functions);
+	AddHstore(context, functions);
+	AddCitext(context, functions);
+	AddTrigrams(functions);
+	AddRangeTypes(context, functions);
+	AddRanges(context, functions);
+	AddSearch(context, functions);
+	AddText(context, functions);
+	AddUnicode(functions);
+	AddPatterns(functions);
+	AddDates(functions);
+	AddFields(functions);
+	AddTimeBuckets(functions);
+	AddBins(functions);
+	AddLeniencies(functions);
+	AddRowPolicies(functions);
+	AddMoments(context, functions);
+	AddAngles(functions);
+	AddDigests(functions);
+	AddRounding(context, functions);
+	AddBytes(functions);
+	AddBits(functions);
+	AddHashes(functions);
+	AddTruncation(context, functions);
+	AddMomentCasts(context);
+	AddJsonbType(context, Catalog::GetSystemCatalog(context));
+	AddTypes(context, Catalog::GetSystemCatalog(context));
+	AddByteaCast(context);
+	AddReadings(context);
+	AddArrays(context, functions);
+	AddConcatenation(context, functions);
+	AddJsonPaths(functions);
+	AddJsonRecords(functions);
+	AddJsonb(functions);
+	AddValues(functions);
+	AddJsonPath(functions);
+}
+
+char *lbx_dialect_install(duckdb_connection connection) {
+	return InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
+		Functions functions;
+		AddAll(context, functions);
+		RegisterPasses(context);
+		functions.Install(context, catalog);
+		LimitGrowth(context);
+		ReplayVolatile(context);
+	});
+}
+
+// An expression is read as the list of a query.
+static void TranslateAlone(ClientContext &context, unique_ptr<ParsedExpression> &expression) {
+	SelectNode node;
+	node.select_list.push_back(std::move(expression));
+	node.from_table = make_uniq<EmptyTableRef>();
+	Translate(node, true, &context);
+	expression = std::move(node.select_list[0]);
+	expression->ClearAlias();
+}
+
+static void TranslateMacro(ClientContext &context, CreateMacroInfo &info) {
+	for (auto &macro : info.macros) {
+		for (auto &type : macro->types) {
+			Binder::CreateBinder(context)->BindLogicalType(type);
+		}
+		for (auto &entry : macro->default_parameters) {
+			TranslateAlone(context, entry.second);
+		}
+		if (macro->type == MacroType::TABLE_MACRO) {
+			Translate(*macro->Cast<TableMacroFunction>().query_node, true, &context);
+		} else {
+			TranslateAlone(context, macro->Cast<ScalarMacroFunction>().expression);
+		}
+	}
+	MarkMacroPlaces(info);
+}
+
+char *lbx_dialect_macro(duckdb_connection connection, const char *statement) {
+	return InTransaction(connection, [&](ClientContext &context, Catalog &) {
+		Parser parser(context.GetParserOptions());
+		parser.ParseQuery(statement);
+		auto &parsed = *parser.statements.at(0);
+		if (parsed.type == StatementType::DROP_STATEMENT) {
+			auto &info = *parsed.Cast<DropStatement>().info;
+			return Drafts::Define(context, info.type, info.name, nullptr);
+		}
+		auto &info = parsed.Cast<CreateStatement>().info->Cast<CreateMacroInfo>();
+		TranslateMacro(context, info);
+		Drafts::Define(context, info.type, info.name, info.Copy());
+	});
+}
+
+void lbx_connection_set_dialect(duckdb_connection connection, lbx_dialect dialect, lbx_day_order order) {
+	auto state = DialectState::Of(*reinterpret_cast<Connection *>(connection)->context);
+	state->dialect = dialect;
+	state->order = order;
+}
+
+void lbx_connection_set_likeness(duckdb_connection connection, double whole, double word, double strict_word) {
+	DialectState::Of(*reinterpret_cast<Connection *>(connection)->context)->likeness = {whole, word, strict_word};
+}
+
+void lbx_connection_set_moment(duckdb_connection connection, int64_t micros) {
+	DialectState::Of(*reinterpret_cast<Connection *>(connection)->context)->moment = micros;
+}
+
+// Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
+static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement, lbx_caution caution,
+                                             bool hides_statistics = false) {
+	bool is_postgres = false;
+	bool is_guarded = false;
+	state.loses_digits = false;
+	state.viewed = nullptr;
+	auto translate = [&]() {
+		is_postgres = Translate(*connection.context, *statement, state.dialect, state.order);
+		is_guarded = is_postgres && QueryOf(*statement) && caution.guards && GuardSubqueries(*connection.context, *QueryOf(*statement));
+	};
+	connection.context->RunFunctionInTransaction(translate, false);
+	bool widens = caution.widens && is_postgres && QueryOf(*statement);
+	if (widens) {
+		WidenDecimals(*QueryOf(*statement));
+	} else if (caution.guards && !is_guarded) {
+		return make_uniq<PreparedStatement>(ErrorData(ExceptionType::NOT_IMPLEMENTED, "the statement has no other reading"));
+	}
+	state.prepares_postgres = is_postgres;
+	state.widens = widens;
+	state.hides_statistics = hides_statistics;
+	auto planned = connection.Prepare(std::move(statement));
+	state.widens = state.hides_statistics = false;
+	state.prepares_postgres.reset();
+	// The engine notes the catalogs of tables alone: a plan over a view that reads none would outlive the view.
+	if (state.viewed && !planned->HasError()) {
+		connection.context->RunFunctionInTransaction([&]() { planned->data->properties.RegisterDBRead(*state.viewed, *connection.context); }, false);
+	}
+	return planned;
+}
+
+RebindQueryInfo DialectState::OnPlanningError(ClientContext &, SQLStatement &statement, ErrorData &error) {
+	auto query = std::exchange(loses_digits, false) ? QueryOf(statement) : nullptr;
+	if (query) {
+		WidenDecimals(*query);
+	}
+	widens = query != nullptr;
+	hides_statistics = error.Type() == ExceptionType::INTERNAL;
+	return widens || hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
+}
+
+static unique_ptr<PreparedStatement> Refusal(const std::exception &error) {
+	ErrorData refusal(error);
+	refusal.ConvertErrorToJSON();
+	return make_uniq<PreparedStatement>(std::move(refusal));
+}
+
+duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution, duckdb_prepared_statement *statement) {
+	auto &own = *reinterpret_cast<Connection *>(connection);
+	auto state = DialectState::Of(*own.context);
+	vector<unique_ptr<SQLStatement>> statements;
+	try {
+		if (state->dialect != LBX_DIALECT_NONE) {
+			statements = own.ExtractStatements(sql);
+		}
+	} catch (const NotImplementedException &error) {
+		auto wrapper = make_uniq<PreparedStatementWrapper>();
+		wrapper->statement = Refusal(error);
+		*statement = reinterpret_cast<duckdb_prepared_statement>(wrapper.release());
+		return DuckDBError;
+	} catch (const std::exception &) {
+		// What cannot be parsed is told by the engine itself, below.
+	}
+	if (statements.size() != 1) {
+		return duckdb_prepare(connection, sql, statement);
+	}
+	auto wrapper = make_uniq<PreparedStatementWrapper>();
+	try {
+		wrapper->statement = Planned(own, *state, std::move(statements[0]), caution);
+		if (state->loses_digits && !caution.widens) {
+			caution.widens = true;
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution);
+		}
+		if (wrapper->statement->HasError() && wrapper->statement->GetErrorObject().Type() == ExceptionType::INTERNAL) {
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution, true);
+		}
+	} catch (const TooComplex &error) {
+		wrapper->statement = Refusal(error);
+	} catch (const std::exception &error) {
+		// The engine has the better words for what is wrong, if it finds it, too.
+		if (duckdb_prepare(connection, sql, statement) == DuckDBError) {
+			return DuckDBError;
+		}
+		duckdb_destroy_prepare(statement);
+		wrapper->statement = Refusal(error);
+	}
+	for (auto &entry : wrapper->statement->named_param_map) {
+		wrapper->param_index_to_name[entry.second] = entry.first;
+	}
+	bool has_failed = wrapper->statement->HasError();
+	*statement = reinterpret_cast<duckdb_prepared_statement>(wrapper.release());
+	return has_failed ? DuckDBError : DuckDBSuccess;
+}

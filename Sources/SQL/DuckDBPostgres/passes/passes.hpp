@@ -1,0 +1,34 @@
+// The passes that give a bound plan PostgreSQL's meaning. passes.cpp has their order.
+#pragma once
+#include "Query/DuckDBScan/engine.hpp"
+
+#include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/planner_extension.hpp"
+
+namespace lbx {
+
+using BindPass = void(duckdb::PlannerExtensionInput &input, duckdb::BoundStatement &statement);
+using PlanPass = void(duckdb::OptimizerExtensionInput &input, duckdb::unique_ptr<duckdb::LogicalOperator> &plan);
+
+BindPass ApplyRowPolicies;
+BindPass PlanCorrelatedSubqueries;
+PlanPass RejectLostDigits;
+PlanPass UseGinTerms;
+PlanPass CompareBySortKeys;
+PlanPass RewriteTruncatedComparisons;
+PlanPass CastZonedTexts;
+PlanPass ComputeBucketsAsIntegers;
+PlanPass GuardRowPolicies;
+PlanPass CompareEnumLabels;
+PlanPass DistinguishEqualIntervals;
+PlanPass KeepGuardOrder;
+PlanPass KeepRowOrder;
+PlanPass LimitTopNHeaps;
+PlanPass KeepSubqueryDomains;
+PlanPass FactorDisjunctions;
+PlanPass OrderSideEffects;
+PlanPass KeyNestedBounds;
+
+void RegisterPasses(ClientContext &context);
+
+} // namespace lbx

@@ -1,0 +1,25 @@
+// A connection's policies come by lbx_connection_add_policy. A dataset's entry is its condition. An entry for a table
+// or view has a first line that says what it is for:
+//
+//   -- scope N     the condition for lookups in scope N. Scope 0 is the session's user, the others are owners of views.
+//   -- target      the condition for the statement's own scans that give row ids, in the place of scope 0's
+//   -- owner N     the view's query is in scope N
+//   -- partition   the view's query is in the scope of whoever names the view
+//
+// An empty condition refuses the statement.
+#pragma once
+
+#include "Query/DuckDBScan/scan.hpp"
+
+namespace lbx {
+
+// Whether the connection sees only some rows of the scan. Nothing that CanThrow() may then run beside or below the
+// policy's filter.
+bool HasRowPolicy(duckdb::ClientContext &context, const ScanBindData &scan);
+// How many different relations or views among these schemas and names have one.
+idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, string>> &relations);
+
+// The view as a lookup in `scope` finds it: filtered by its own policies, and reading with those of its owner.
+ViewEntry &SecuredView(duckdb::ClientContext &context, RelationTransaction &transaction, ViewEntry &view, idx_t scope);
+
+} // namespace lbx
