@@ -104,7 +104,7 @@ final class AcceleratedDataset: Sendable {
     }
 
     func noteDemand(_ plan: AggregatePlan) {
-        guard plan.plainRows > 0, let key = RollupNeed(plan.aggregate, isComplete: false),
+        guard plan.plainRows > 0, !plan.aggregate.isFinal, let key = RollupNeed(plan.aggregate, isComplete: false),
             let need = state.withLock({ $0.demands[key]?.need }) ?? RollupNeed(plan.aggregate, isComplete: true)
         else { return }
         let share = Double(plan.plainRows) / Double(plan.aggregate.slices[...].rows.count)

@@ -16,8 +16,8 @@ enum AccelerationLimits {
     static let memoryBytesMin = 8 << 20
     /// The part of that which automatic rollups may take.
     static let rollupShare = 0.6
-    /// With the ids, indexes and selections of the scan kernels they take this share, or twice the minimum.
-    static let derivedShare: Double = 0.4
+    /// With the ids, indexes, selections and memos of the scan kernels they take this share, or twice the minimum.
+    static let derivedShare: Double = 0.6
     /// The kernels leave a partial for each slice while those have at most so many groups together.
     static let kernelPartialGroupsMax: Int = 65_536
     /// Distinct values are collected in bitmaps, which can be cached, if at most so many rows are left to scan.

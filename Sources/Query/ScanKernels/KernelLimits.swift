@@ -9,6 +9,19 @@ enum KernelLimits {
     /// More values than this are looked up, and not compared one by one.
     static let comparedValuesMax: Int = 8
 
+    /// A set of more integers is not looked up in an index.
+    static let indexedValuesMax: Int = 2_048
+
+    /// The bits of an index into a virtual column's memo: of one operand, and of several together.
+    static let memoBitsMax: Int = 25
+    static let combinedMemoBitsMax: Int = 20
+    /// The host takes about so many times as long for a row as a memo does.
+    static let evaluationCost: Int = 8
+    /// An expression gets a memo by row in the run that asks for it this often.
+    static let hotExpressionRuns: Int = 2
+    /// The expressions of one dataset that are remembered. The least recently used goes first.
+    static let keptExpressionsMax: Int = 256
+
     /// Groups index arrays directly while there are at most so many possible ones: in all, and for each row.
     static let directGroupsMax: Int = 1 << 24
     static let directGroupsPerRow: Int = 4

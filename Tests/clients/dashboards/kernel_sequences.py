@@ -120,24 +120,23 @@ def share_expressions(server):
                 visits.judge(session, f"SELECT device, {measures}{more} FROM plain WHERE {where} GROUP BY 1")
 
 
-def choose_plain_plans(server):
+def finish_many_groups(server):
     session = server.connect()
     for day in range(12):
         keys = f"(hash(i // 3, {day}) >> 1)::BIGINT AS session, (hash(hash(i, {day}) % 10000) >> 1)::BIGINT AS member"
         rows = f"SELECT DATE '2025-01-01' + {day} AS d, {keys}, i + {day} * 20000 AS head FROM range(30000) r(i)"
         visits.write(f"{lake}/lines/{day}.parquet", rows)
     visits.create(session, "lines", "lines", "time_column = 'd', granularity = 'day'")
-    for name, rows in ("few_heads", 250_000), ("many_heads", 250_001):
-        visits.write(f"{lake}/{name}/all.parquet", f"SELECT i AS head, i % 5 AS kind FROM range({rows}) r(i)")
-        visits.create(session, name, name, "dialect = 'duckdb'")
+    visits.write(f"{lake}/heads/all.parquet", "SELECT i AS head, i % 5 AS kind FROM range(300000) r(i)")
+    visits.create(session, "heads", "heads", "dialect = 'duckdb'")
 
-    def is_plain(sql):
-        return "as many groups as rows" in visits.judge(session, sql)["not partials"]
+    def aggregates(sql):
+        assert "as many groups as rows" not in visits.judge(session, sql).get("not partials", ""), sql
+        return "".join(row[0] for row in session.execute("EXPLAIN " + sql).fetchall()).count("Group Key")
 
     by_key = "SELECT max(n) FROM (SELECT count(*) AS n FROM lines GROUP BY {}) g"
-    equal([is_plain(by_key.format(key)) for key in ("member", "session")], [False, True])
-    by_kind = "SELECT kind, count(*) FROM lines JOIN {} USING (head) GROUP BY 1"
-    equal([is_plain(by_kind.format(name)) for name in ("few_heads", "many_heads")], [False, True])
+    equal([aggregates(by_key.format(key)) for key in ("d", "session")], [1, 0])
+    equal(aggregates("SELECT kind, count(*) FROM lines JOIN heads USING (head) GROUP BY 1"), 1)
 
 
 def count_characters(server):
@@ -166,7 +165,7 @@ with Server(program, f"{folder}/server") as running:
     if thinning == 1:
         check("conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running))
     check("measures of one expression agree", lambda: share_expressions(running))
-    check("keys that never recur and large dimensions get the plain plan", lambda: choose_plain_plans(running))
+    check("keys that never recur need no merge, and large dimensions are looked up", lambda: finish_many_groups(running))
     check("characters are counted at every alignment", lambda: count_characters(running))
     check(f"{count} tiles agree", lambda: run(running))
 done()

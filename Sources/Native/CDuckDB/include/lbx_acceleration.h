@@ -92,6 +92,8 @@ typedef struct lbx_aggregate_view {
 	bool has_kernel; // the scan kernels can compute it; bitmaps only by counting over all rows at once
 	uint64_t slice_groups;
 	void *table; // the context of the live relation that it reads, or NULL
+	// The plan merges nothing above it, so the kernels must compute all its rows together.
+	bool is_final;
 } lbx_aggregate_view;
 
 typedef struct lbx_step {

@@ -53,10 +53,13 @@ typedef struct lbx_kernel_scan {
 } lbx_kernel_scan;
 
 typedef enum lbx_filter_kind {
-	LBX_FILTER_RANGE,     // of integers, inclusive
-	LBX_FILTER_VALUES,    // one of them
-	LBX_FILTER_NOT_NULL,  // the only one that a NULL passes when it is negated
-	LBX_FILTER_EXPRESSION // `source` is an expression of the host
+	LBX_FILTER_RANGE,      // of integers, or of the sort keys of doubles; inclusive
+	LBX_FILTER_VALUES,     // one of them
+	LBX_FILTER_NOT_NULL,   // the only one that a NULL passes when it is negated
+	LBX_FILTER_EXPRESSION, // `source` is an expression of the host
+	// Of `parts`, which are no expressions. They are never negated.
+	LBX_FILTER_ANY,
+	LBX_FILTER_ALL
 } lbx_filter_kind;
 
 typedef struct lbx_kernel_filter {
@@ -66,7 +69,39 @@ typedef struct lbx_kernel_filter {
 	int64_t low, high;
 	const lbx_kernel_value *values;
 	size_t value_count;
+	const struct lbx_kernel_filter *parts;
+	size_t part_count;
 } lbx_kernel_filter;
+
+// A step function of a time column: from starts[i] on its value is number ids[i]. Without steps there is none.
+typedef struct lbx_kernel_steps {
+	const int64_t *starts;
+	const uint32_t *ids;
+	size_t count;
+} lbx_kernel_steps;
+
+// A column, or an earlier expression.
+typedef struct lbx_kernel_operand {
+	bool is_expression;
+	uint32_t source;
+} lbx_kernel_operand;
+
+// What the host can evaluate. Rows whose operands are identical have identical values.
+typedef struct lbx_kernel_expression {
+	lbx_value_kind kind;
+	const lbx_kernel_operand *operands;
+	size_t operand_count;
+	lbx_kernel_steps steps; // of its only operand
+	// Not NULL if its values are worth keeping for later runs. Equal signatures mean equal values.
+	const char *signature;
+	bool may_fail;
+} lbx_kernel_expression;
+
+// The values of an operand that is an expression, laid out as `evaluate` writes them.
+typedef struct lbx_kernel_argument {
+	const void *values;
+	const bool *nulls; // NULL: none is
+} lbx_kernel_argument;
 
 typedef enum lbx_input_kind { LBX_INPUT_COLUMN, LBX_INPUT_CONSTANT, LBX_INPUT_EXPRESSION } lbx_input_kind;
 
@@ -81,18 +116,10 @@ typedef struct lbx_kernel_input {
 	bool otherwise_zero;
 } lbx_kernel_input;
 
-// With intervals it is a step function of the input, a time column: from starts[i] on its value is number ids[i]. That
-// number is returned in place of the value. With `by_value` it is number by_value[input - first_value] instead, and
-// NULL outside that array and for the number `value_count`.
+// With steps the input is the time column, and their numbers are returned in place of values.
 typedef struct lbx_kernel_key {
 	lbx_kernel_input input;
-	const int64_t *starts;
-	const uint32_t *ids;
-	size_t interval_count;
-	const uint32_t *by_value;
-	size_t by_value_count;
-	int64_t first_value;
-	uint32_t value_count;
+	lbx_kernel_steps steps;
 } lbx_kernel_key;
 
 typedef enum lbx_measure_kind {
@@ -155,9 +182,9 @@ typedef struct lbx_kernel_host {
 	// Charges working memory to the tenant, or returns it.
 	bool (*reserve)(void *context, int64_t bytes);
 	// For `rows`, or if that is NULL for those from `start` on, a multiple of 64. Integers and doubles take 8 bytes
-	// each, the others 16. Texts stay valid until the worker's next call.
+	// each, the others 16. Texts stay valid until the worker's next call for that expression.
 	bool (*evaluate)(void *context, size_t worker, size_t expression, size_t scan, size_t start, const uint32_t *rows,
-	                 size_t count, void *values, bool *nulls);
+	                 size_t count, const lbx_kernel_argument *arguments, void *values, bool *nulls);
 	// Keys, then measures: of one step, or with -1 of some groups of all steps together.
 	bool (*emit)(void *context, int64_t step, size_t groups, const lbx_kernel_result *columns);
 } lbx_kernel_host;
@@ -178,6 +205,9 @@ typedef struct lbx_kernel_request {
 	// If not 0, only groups that may be among so many with the greatest, or least, value of a measure are needed.
 	uint32_t top_count, top_measure;
 	bool top_is_ascending;
+	const lbx_kernel_expression *expressions;
+	size_t expression_count;
+	uint64_t dataset_rows;
 } lbx_kernel_request;
 
 typedef enum lbx_kernel_status { LBX_KERNEL_DONE, LBX_KERNEL_HOST_FAILED, LBX_KERNEL_OVERFLOW } lbx_kernel_status;

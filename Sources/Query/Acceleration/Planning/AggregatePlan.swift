@@ -75,7 +75,8 @@ package struct AggregatePlan: Sendable {
         merged: [MergedPartials.Entry]
     ) {
         (self.aggregate, self.shape) = (aggregate, shape)
-        let covering = rollups.filter { $0.definition.covers(aggregate) }.sorted { $0.rows < $1.rows }
+        let usable = aggregate.isFinal ? [] : rollups
+        let covering = usable.filter { $0.definition.covers(aggregate) }.sorted { $0.rows < $1.rows }
         let paying = covering.filter { $0.isDeclared || !aggregate.hasKernel || $0.beatsKernels(on: aggregate) }
         uses = paying.map { Use(rollup: $0, bucket: $0.definition.bucket(for: aggregate)) }
         if uses.isEmpty { planMerge(merged) }
@@ -105,7 +106,7 @@ package struct AggregatePlan: Sendable {
 
     private mutating func chooseKernel(_ cached: PartialCache.Partials) {
         guard aggregate.hasKernel else { return }
-        isWhole = aggregate.terms.contains { $0.role == .distinct || $0.role == .statistic }
+        isWhole = aggregate.isFinal || aggregate.terms.contains { $0.role == .distinct || $0.role == .statistic }
         let hasBitmaps = aggregate.terms.contains { $0.role == .bitmap }
         if hasBitmaps, !isWhole {
             let known = Set(cached.keys.map(\.epoch)).union((reused?.slices ?? []).map(\.epoch))
@@ -160,6 +161,7 @@ package struct AggregatePlan: Sendable {
         if aggregate.terms.contains(where: { $0.role == .bitmap || $0.role == .distinct }) {
             return "rollups hold no large distinct counts"
         }
+        if aggregate.isFinal { return "it may have too many groups to be kept for each epoch" }
         guard let covering else {
             return hasRollups
                 ? "no rollup has its dimensions, measures and time grain" : "the dataset has no rollup yet"

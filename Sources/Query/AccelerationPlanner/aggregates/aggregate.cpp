@@ -67,11 +67,7 @@ static void RemoveNumericMarkers(Bound &expression) {
 
 Term EpochAggregate::MakeTerm(lbx_role role, Bound expression) const {
 	RemoveNumericMarkers(expression);
-	// An expression that was simplified to a column still carries the user's label, which may name another column.
-	ReplaceColumns(expression, [&](auto &column) -> Bound {
-		auto &name = names[column.binding.column_index];
-		return make_uniq<BoundColumnRefExpression>(name, column.return_type, column.binding);
-	});
+	NameColumns(expression, names);
 	Term term{role, std::move(expression)};
 	term.signature = Signature(*term.expression, settings);
 	if (term.IsMeasure() && !term.signature.empty()) {
@@ -88,7 +84,7 @@ idx_t EpochAggregate::Add(lbx_role role, Bound expression) {
 	return Add(MakeTerm(role, std::move(expression)));
 }
 
-idx_t EpochAggregate::AddStatistic(const Statistic &statistic, Bound expression, Bound second) {
+Term EpochAggregate::MakeStatistic(const Statistic &statistic, Bound expression, Bound second) const {
 	auto term = MakeTerm(LBX_STATISTIC, std::move(expression));
 	term.statistic = statistic;
 	if (second) {
@@ -97,7 +93,24 @@ idx_t EpochAggregate::AddStatistic(const Statistic &statistic, Bound expression,
 		term.signature = term.signature.empty() || other.signature.empty() ? "" : term.signature + other.signature;
 	}
 	term.signature += term.signature.empty() ? "" : statistic.Signature();
-	return Add(std::move(term));
+	return term;
+}
+
+idx_t EpochAggregate::AddStatistic(const Statistic &statistic, Bound expression, Bound second) {
+	return Add(MakeStatistic(statistic, std::move(expression), std::move(second)));
+}
+
+bool EpochAggregate::AddRebound(const Term &term, LookupRebinder &rebinder) {
+	auto &copy = terms.emplace_back(term.Copy());
+	if (!LooksUpTable(*copy.expression) && !(copy.second && LooksUpTable(*copy.second))) {
+		return true;
+	}
+	if (!rebinder.Rebind(copy.expression) || (copy.second && !rebinder.Rebind(copy.second))) {
+		return false;
+	}
+	copy = copy.statistic ? MakeStatistic(*term.statistic, std::move(copy.expression), std::move(copy.second))
+	                      : MakeTerm(copy.role, std::move(copy.expression));
+	return true;
 }
 
 idx_t EpochAggregate::Add(Term term) {

@@ -34,6 +34,9 @@ struct Term {
 	// A distinct count or a quantile at a holder of a spread dataset: its result is the values
 	// (kernels/value_lists.cpp).
 	bool gives_values = false;
+	// Of a filter: see FactFilter.
+	shared_ptr<const std::vector<int64_t>> keys;
+	double share = 1;
 
 	// Without what was noted of its inputs.
 	Term Copy() const;
@@ -79,9 +82,12 @@ struct Assignment {
 struct EpochAggregate {
 	EpochAggregate(const shared_ptr<Snapshot> &snapshot, ExpressionSettings settings);
 
+	Term MakeTerm(lbx_role role, Bound expression) const;
 	// The index of the term, which is added unless an equal one is there.
 	idx_t Add(lbx_role role, Bound expression);
 	idx_t AddStatistic(const Statistic &statistic, Bound expression, Bound second);
+	// A key or measure of a template, with its lookups bound anew. False if that fails.
+	bool AddRebound(const Term &term, LookupRebinder &rebinder);
 	// Groups by buckets of the time column that divide `grain`.
 	idx_t AddBucket(Bound column, int64_t grain);
 	// Once all terms are there.
@@ -97,7 +103,7 @@ struct EpochAggregate {
 	// Equal for aggregates with equal results over the same rows.
 	string Key() const;
 	// A template never runs itself: each execution has an instance (templates.cpp).
-	bool IsTemplate() const { return !origin && (lacks_filter || table_facts); }
+	bool IsTemplate() const { return !origin && (lacks_filter || table_facts || !table_lookups.empty()); }
 	void Assign(shared_ptr<Assignment> next);
 	shared_ptr<Assignment> Assigned();
 
@@ -126,12 +132,16 @@ struct EpochAggregate {
 	idx_t estimated_rows = 1, slice_groups = 1;
 	// Each combination of the keys is one group of the query's aggregate, and no join stands between the two.
 	bool has_exact_keys = false;
+	// Its keys are exact, and the plan merges nothing above it: the kernels give each group once.
+	bool is_final = false;
 	TopGroups top;
 	unique_ptr<KernelPlan> kernel;
 
 	// Of a template, the conditions that its filters and range come from. With `lacks_filter` a statement's are added.
 	vector<Bound> conditions;
 	bool lacks_filter = false;
+	// See JoinTree::TableLookups.
+	vector<Bound> table_lookups;
 	// Of a table.
 	weak_ptr<LiveRows> table;
 	shared_ptr<Snapshot> table_facts;
@@ -139,9 +149,10 @@ struct EpochAggregate {
 	shared_ptr<EpochAggregate> origin;
 	shared_ptr<Snapshot> held_rows;
 	shared_ptr<LiveRows> held_table;
+	shared_ptr<DimensionTables> held_dimensions;
 
 private:
-	Term MakeTerm(lbx_role role, Bound expression) const;
+	Term MakeStatistic(const Statistic &statistic, Bound expression, Bound second) const;
 	idx_t Add(Term term);
 
 	const vector<string> names;
@@ -193,6 +204,9 @@ struct MergeOptions {
 // Arguments: the sum, the count, and the scale to show. For DISTINCT the first is a bitmap.
 Bound MakeMerge(MergeOptions options, vector<Bound> arguments, const LogicalType &type);
 duckdb::AggregateFunction MergeCatalogFunction();
+// What a call that the splitter made gives for a group of one partial. Null for a call that needs more of them.
+Bound FinishCall(const duckdb::BoundAggregateExpression &call);
+duckdb::ScalarFunction FinishCatalogFunction();
 
 } // namespace lbx
 

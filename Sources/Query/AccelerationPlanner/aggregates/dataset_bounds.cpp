@@ -107,13 +107,6 @@ KnownRow RowOf(ClientContext &context, LogicalOperator &op) {
 	return row;
 }
 
-bool IsInnerJoin(LogicalOperator &op) {
-	if (op.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN && op.type != LogicalOperatorType::LOGICAL_ANY_JOIN) {
-		return op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT;
-	}
-	return op.Cast<LogicalJoin>().join_type == JoinType::INNER;
-}
-
 // The other input of an inner join, under the join's conditions.
 unique_ptr<LogicalOperator> WithoutSide(LogicalOperator &join, idx_t side) {
 	auto filter = make_uniq<LogicalFilter>();

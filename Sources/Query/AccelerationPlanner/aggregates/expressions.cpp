@@ -1,6 +1,6 @@
 #include "expressions.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
-#include "lookups.hpp"
+#include "../kernels/kernel_plan.hpp"
 
 #include "duckdb/common/type_visitor.hpp"
 
@@ -50,6 +50,58 @@ void ReplaceColumns(Bound &expression, const std::function<Bound(const BoundColu
 	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { ReplaceColumns(child, replace); });
 }
 
+std::set<column_t> ColumnsOf(const Expression &expression) {
+	std::set<column_t> columns;
+	EachColumn(expression, [&](auto &column) { columns.insert(column.binding.column_index); });
+	return columns;
+}
+
+void NameColumns(Bound &expression, const vector<string> &names) {
+	ReplaceColumns(expression, [&](auto &column) -> Bound {
+		auto &name = names[column.binding.column_index];
+		return make_uniq<BoundColumnRefExpression>(name, column.return_type, column.binding);
+	});
+}
+
+const Expression &WithoutIntegerWidening(const Expression &expression) {
+	auto is_integer = [](const Expression &own) {
+		return own.return_type.IsIntegral() && KindOf(own.return_type) == LBX_VALUE_INTEGER;
+	};
+	if (expression.GetExpressionClass() != ExpressionClass::BOUND_CAST || !is_integer(expression)) {
+		return expression;
+	}
+	auto &child = *expression.Cast<BoundCastExpression>().child;
+	auto size = [](const Expression &own) { return GetTypeIdSize(own.return_type.InternalType()); };
+	return is_integer(child) && size(child) <= size(expression) ? WithoutIntegerWidening(child) : expression;
+}
+
+Bound AllOf(vector<Bound> conditions) {
+	if (conditions.size() == 1) {
+		return std::move(conditions[0]);
+	}
+	auto all = make_uniq<BoundConjunctionExpression>(ExpressionType::CONJUNCTION_AND);
+	all->children = std::move(conditions);
+	return std::move(all);
+}
+
+vector<Bound> ColumnsOfPlan(LogicalOperator &plan) {
+	plan.ResolveOperatorTypes();
+	vector<Bound> columns;
+	for (auto binding : plan.GetColumnBindings()) {
+		columns.push_back(make_uniq<BoundColumnRefExpression>(plan.types[columns.size()], binding));
+	}
+	return columns;
+}
+
+void RethrowUnlessOfValue(const std::exception &error) {
+	static const std::set<ExceptionType> of_statement{ExceptionType::INTERRUPT, ExceptionType::OUT_OF_MEMORY,
+	                                                  ExceptionType::BINDER, ExceptionType::INTERNAL,
+	                                                  ExceptionType::FATAL};
+	if (of_statement.count(ErrorData(error).Type())) {
+		throw;
+	}
+}
+
 ExpressionSettings ExpressionSettings::Of(ClientContext &context) {
 	Value zone;
 	context.TryGetCurrentSetting("TimeZone", zone);
@@ -78,7 +130,8 @@ static bool DependsOnZone(const LogicalType &type) {
 static bool ShowsZoneOfDate(const BoundFunctionExpression &call) {
 	auto &arguments = call.children;
 	return call.function.name == "to_char" && arguments.size() == 2 &&
-	       arguments[0]->return_type.id() == LogicalTypeId::DATE && !ShowsDateOnly(ConstantText(*arguments[1]));
+	       arguments[0]->return_type.id() == LogicalTypeId::DATE &&
+	       TemplateMicros(ConstantText(*arguments[1])) != Interval::MICROS_PER_DAY;
 }
 
 namespace {

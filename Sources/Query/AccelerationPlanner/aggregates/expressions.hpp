@@ -12,6 +12,9 @@
 #include "duckdb/planner/expression_iterator.hpp"
 #include "duckdb/planner/operator/list.hpp"
 
+#include <deque>
+#include <numeric>
+
 namespace lbx {
 
 using duckdb::BoundColumnRefExpression;
@@ -30,6 +33,16 @@ string ConstantText(const Expression &expression);
 
 void EachColumn(const Expression &expression, const std::function<void(const BoundColumnRefExpression &)> &visit);
 void ReplaceColumns(Bound &expression, const std::function<Bound(const BoundColumnRefExpression &)> &replace);
+std::set<column_t> ColumnsOf(const Expression &expression);
+// An expression that was simplified to a column still carries the user's label, which may name another column.
+void NameColumns(Bound &expression, const vector<string> &names);
+const Expression &WithoutIntegerWidening(const Expression &expression);
+// Of at least one condition.
+Bound AllOf(vector<Bound> conditions);
+// A reference to each column of the operator.
+vector<Bound> ColumnsOfPlan(duckdb::LogicalOperator &plan);
+// In a handler: returns only if the error may be that of a value, as a failed cast is.
+void RethrowUnlessOfValue(const std::exception &error);
 
 // What an expression's value depends on besides its columns.
 struct ExpressionSettings {
@@ -61,6 +74,8 @@ struct Zone {
 	}
 };
 Zone ZoneOf(const lbx_row_group &group, column_t column);
+// Those of the snapshot's rows in memory.
+Zone ZoneOfRows(const Snapshot &rows, column_t column);
 // Those of all rows in memory that any run of the plan may read, which for a table are not just today's.
 Zone PlannedZone(const Snapshot &dataset, column_t column);
 
@@ -82,8 +97,8 @@ duckdb::optional_idx RangeOf(const Expression &condition, bool is_utc, lbx_time_
 lbx_time_range Intersection(const lbx_time_range &a, const lbx_time_range &b);
 // A range that holds all values which pass a condition on one column, through AND and OR.
 lbx_time_range HullOf(const Expression &condition, bool is_utc);
-// Whether a template of to_char or strftime shows no more than the day.
-bool ShowsDateOnly(string format);
+// The unit, from a minute to a day, within which a template of to_char or strftime shows the same text. Otherwise 0.
+int64_t TemplateMicros(string format);
 // The width of buckets of the column in which this call is constant, as date_trunc('month', t) is in days. Or 0.
 int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
 

@@ -18,9 +18,11 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 		source.on_conflict = merge.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 		catalog.CreateTableFunction(context, source);
 		catalog.CreateFunction(context, merge);
-		CreateScalarFunctionInfo marker(FilterMarkerFunction());
-		marker.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
-		catalog.CreateFunction(context, marker);
+		for (auto function : {FilterMarkerFunction(), FinishCatalogFunction()}) {
+			CreateScalarFunctionInfo info(std::move(function));
+			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
+			catalog.CreateFunction(context, info);
+		}
 	});
 }
 
@@ -54,7 +56,8 @@ lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *handle) {
 	        own.has_joins,
 	        own.kernel != nullptr,
 	        own.slice_groups,
-	        own.held_table ? own.held_table->Context() : nullptr};
+	        own.held_table ? own.held_table->Context() : nullptr,
+	        own.is_final};
 }
 
 lbx_term lbx_aggregate_term(const lbx_aggregate *handle, size_t index) {

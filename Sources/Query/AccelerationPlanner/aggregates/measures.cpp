@@ -133,6 +133,36 @@ private:
 	std::vector<State> states;
 };
 
+// The least or greatest text, by its bytes.
+class TextExtreme final : public Measure {
+public:
+	explicit TextExtreme(bool is_greatest) : is_greatest(is_greatest) {}
+
+	void Add(Vector &values, const GroupedRows &rows) override {
+		states.resize(rows.groups);
+		EachValue<string_t>(values, rows.count, [&](idx_t row, const string_t &value) {
+			auto &state = states[rows.numbers[rows.differ ? row : 0]];
+			std::string_view text(value.GetData(), value.GetSize());
+			if (!state || (is_greatest ? text > *state : text < *state)) {
+				state = text;
+			}
+		});
+	}
+
+	idx_t Finish(Vector &result) override {
+		for (idx_t group = 0; group < states.size(); group++) {
+			FlatVector::GetData<string_t>(result)[group] =
+				StringVector::AddStringOrBlob(result, states[group].value_or(""));
+			FlatVector::Validity(result).Set(group, states[group].has_value());
+		}
+		return 0;
+	}
+
+private:
+	const bool is_greatest;
+	std::vector<std::optional<string>> states;
+};
+
 // Distinct values as a serialized Roaring bitmap of their low 32 bits, or of the numbers of strings.
 class Bitmap final : public Measure {
 public:
@@ -259,6 +289,9 @@ unique_ptr<Measure> Measure::Make(const Term &term, bool merges) {
 	}
 	if (term.role == LBX_COUNT) {
 		return merges ? unique_ptr<Measure>(make_uniq<Fold<int64_t, int64_t, LBX_SUM>>()) : make_uniq<Count>();
+	}
+	if (term.Type().InternalType() == PhysicalType::VARCHAR) {
+		return make_uniq<TextExtreme>(term.role == LBX_MAX);
 	}
 	unique_ptr<Measure> result;
 	WithNumberType(merges ? term.Type() : term.expression->return_type, [&](auto type) {

@@ -167,6 +167,18 @@ void MergeUngrouped(Vector inputs[], AggregateInputData &input, idx_t, data_ptr_
 	MergeRows(inputs, input, count, [&](idx_t) -> MergeState & { return *reinterpret_cast<MergeState *>(state); });
 }
 
+template <class FUNCTION>
+void WriteOptions(Serializer &serializer, const optional_ptr<FunctionData> data, const FUNCTION &function) {
+	auto &options = data->Cast<MergeData>().options;
+	serializer.WriteProperty(100, "options", vector<uint8_t>{options.kind, options.is_weighted, options.scale});
+	serializer.WriteProperty(101, "type", function.return_type);
+}
+
+MergeOptions ReadOptions(Deserializer &deserializer) {
+	auto fields = deserializer.ReadProperty<vector<uint8_t>>(100, "options");
+	return {MergeOptions::Kind(fields[0]), fields[1] != 0, fields[2]};
+}
+
 AggregateFunction MergeFunction(MergeOptions::Kind kind, const vector<LogicalType> &arguments,
                                 const LogicalType &type) {
 	AggregateFunction function(arguments, type, AggregateFunction::StateSize<MergeState>,
@@ -179,16 +191,39 @@ AggregateFunction MergeFunction(MergeOptions::Kind kind, const vector<LogicalTyp
 	}
 	function.name = "lbx_merge";
 	function.SetOrderDependent(AggregateOrderDependent::NOT_ORDER_DEPENDENT);
-	function.serialize = [](Serializer &serializer, const optional_ptr<FunctionData> data,
-	                        const AggregateFunction &own) {
-		auto &options = data->Cast<MergeData>().options;
-		serializer.WriteProperty(100, "options", vector<uint8_t>{options.kind, options.is_weighted, options.scale});
-		serializer.WriteProperty(101, "type", own.return_type);
-	};
+	function.serialize = WriteOptions<AggregateFunction>;
 	function.deserialize = [](Deserializer &deserializer, AggregateFunction &own) -> unique_ptr<FunctionData> {
-		auto fields = deserializer.ReadProperty<vector<uint8_t>>(100, "options");
-		MergeOptions options{MergeOptions::Kind(fields[0]), fields[1] != 0, fields[2]};
+		auto options = ReadOptions(deserializer);
 		own = MergeFunction(options.kind, own.arguments, deserializer.ReadProperty<LogicalType>(101, "type"));
+		return make_uniq<MergeData>(options);
+	};
+	return function;
+}
+
+// The merge of each row alone.
+void FinishRows(DataChunk &arguments, ExpressionState &state, Vector &result) {
+	auto count = arguments.size();
+	ArenaAllocator arena(Allocator::DefaultAllocator());
+	AggregateInputData input(state.expr.Cast<BoundFunctionExpression>().bind_info.get(), arena);
+	std::vector<MergeState> states(count);
+	MergeRows(arguments.data.data(), input, count, [&](idx_t row) -> MergeState & { return states[row]; });
+	Vector pointers(LogicalType::POINTER, count);
+	for (idx_t row = 0; row < count; row++) {
+		FlatVector::GetData<MergeState *>(pointers)[row] = &states[row];
+	}
+	FinalizerOf(result.GetType())(pointers, input, result, count, 0);
+	if (arguments.AllConstant()) {
+		result.SetVectorType(VectorType::CONSTANT_VECTOR);
+	}
+}
+
+ScalarFunction FinishFunction(const vector<LogicalType> &arguments, const LogicalType &type) {
+	ScalarFunction function("lbx_finish", arguments, type, FinishRows);
+	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	function.serialize = WriteOptions<ScalarFunction>;
+	function.deserialize = [](Deserializer &deserializer, ScalarFunction &own) -> unique_ptr<FunctionData> {
+		auto options = ReadOptions(deserializer);
+		own = FinishFunction(own.arguments, deserializer.ReadProperty<LogicalType>(101, "type"));
 		return make_uniq<MergeData>(options);
 	};
 	return function;
@@ -203,6 +238,40 @@ Bound MakeMerge(MergeOptions options, vector<Bound> arguments, const LogicalType
 	}
 	return make_uniq<BoundAggregateExpression>(MergeFunction(options.kind, types, type), std::move(arguments), nullptr,
 	                                           make_uniq<MergeData>(options), AggregateType::NON_DISTINCT);
+}
+
+Bound FinishCall(const BoundAggregateExpression &call) {
+	static const unordered_set<string> of_one_value{"min", "max", "first", "bool_and", "bool_or"};
+	if (call.filter || call.children.empty()) {
+		return nullptr;
+	}
+	if (of_one_value.count(call.function.name)) {
+		return call.children.size() == 1 && call.children[0]->return_type == call.return_type ? call.children[0]->Copy()
+		                                                                                      : nullptr;
+	}
+	auto data = call.function.name == "lbx_merge" ? &call.bind_info->Cast<MergeData>() : nullptr;
+	if (!data || data->options.kind == MergeOptions::DISTINCT) {
+		return nullptr;
+	}
+	if (auto counted = ConstantOf(*call.children[0]);
+	    data->options.kind == MergeOptions::COUNT && counted && !counted->IsNull()) {
+		return call.children[1]->Copy();
+	}
+	vector<Bound> arguments;
+	for (auto &child : call.children) {
+		arguments.push_back(child->Copy());
+	}
+	return make_uniq<BoundFunctionExpression>(call.return_type,
+	                                          FinishFunction(call.function.arguments, call.return_type),
+	                                          std::move(arguments), data->Copy());
+}
+
+ScalarFunction FinishCatalogFunction() {
+	auto function = FinishFunction({LogicalType::ANY, LogicalType::ANY, LogicalType::ANY}, LogicalType::BIGINT);
+	function.bind = [](auto &, auto &, auto &) -> unique_ptr<FunctionData> {
+		throw BinderException("lbx_finish is part of plans and cannot be called");
+	};
+	return function;
 }
 
 // The optimizer copies plans by the names of their functions.

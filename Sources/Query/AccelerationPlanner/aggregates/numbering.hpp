@@ -10,6 +10,28 @@ namespace lbx {
 
 constexpr uint32_t NO_NUMBER = UINT32_MAX;
 
+// A vector of integers of any width.
+class Integers {
+public:
+	Integers(Vector &values, idx_t count) : width(duckdb::GetTypeIdSize(values.GetType().InternalType())) {
+		values.ToUnifiedFormat(count, format);
+	}
+
+	bool IsNull(idx_t row) const { return !format.validity.RowIsValid(format.sel->get_index(row)); }
+
+	int64_t operator[](idx_t row) const {
+		auto bytes = format.data + format.sel->get_index(row) * width;
+		return width == 8   ? duckdb::Load<int64_t>(bytes)
+		       : width == 4 ? duckdb::Load<int32_t>(bytes)
+		       : width == 2 ? duckdb::Load<int16_t>(bytes)
+		                    : duckdb::Load<int8_t>(bytes);
+	}
+
+private:
+	const idx_t width;
+	duckdb::UnifiedVectorFormat format;
+};
+
 // Open addressing with linear probing, at most half full.
 template <class KEY>
 class NumberTable {

@@ -8,12 +8,18 @@ bool IsJoin(const LogicalOperator &op) {
 	       op.type == LogicalOperatorType::LOGICAL_ANY_JOIN || op.type == LogicalOperatorType::LOGICAL_DELIM_JOIN;
 }
 
-static bool FillsWithNulls(LogicalOperator &op, idx_t side) {
+bool IsInnerJoin(const LogicalOperator &op) {
+	if (op.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN && op.type != LogicalOperatorType::LOGICAL_ANY_JOIN) {
+		return op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT;
+	}
+	return op.Cast<LogicalJoin>().join_type == JoinType::INNER;
+}
+
+bool FillsWithNulls(LogicalOperator &op, idx_t side) {
 	return IsJoin(op) && op.Cast<LogicalJoin>().join_type == (side == 0 ? JoinType::RIGHT : JoinType::LEFT);
 }
 
-// Whether each row of this input passes, repeats or is dropped by its own values.
-static bool PassesRows(LogicalOperator &op, idx_t side) {
+bool PassesRows(LogicalOperator &op, idx_t side) {
 	if (!IsJoin(op)) {
 		return op.type == LogicalOperatorType::LOGICAL_PROJECTION || op.type == LogicalOperatorType::LOGICAL_FILTER ||
 		       op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT;
@@ -73,6 +79,14 @@ idx_t FirstFillingJoin(const Path &path) {
 		}
 	}
 	return path.size();
+}
+
+idx_t LastFillingJoin(const Path &path) {
+	auto i = path.size() - 1;
+	while (i > 0 && !FillsWithNulls(**path[i], path[i - 1] - (*path[i])->children.data())) {
+		i--;
+	}
+	return i;
 }
 
 bool KeepsNull(const Expression &expression) {

@@ -13,6 +13,12 @@ Path FindPath(unique_ptr<duckdb::LogicalOperator> &plan);
 idx_t RowsOf(const Path &path);
 bool IsUnionAll(const duckdb::LogicalOperator &op);
 bool IsJoin(const duckdb::LogicalOperator &op);
+bool IsInnerJoin(const duckdb::LogicalOperator &op);
+// Whether each row of this input passes, repeats or is dropped by its own values.
+bool PassesRows(duckdb::LogicalOperator &op, idx_t side);
+bool FillsWithNulls(duckdb::LogicalOperator &op, idx_t side);
+// The place in the path of the highest outer join that fills the dataset's columns with NULLs, or 0.
+idx_t LastFillingJoin(const Path &path);
 // The place in the path of the lowest outer join that fills the dataset's columns with NULLs, or the path's size.
 idx_t FirstFillingJoin(const Path &path);
 // Whether it is a column under casts and truncations, which are NULL where that is.

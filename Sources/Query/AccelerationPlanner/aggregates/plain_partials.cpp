@@ -30,10 +30,7 @@ LogicalPlan MakePlainPartial(Binder &binder, const EpochAggregate &aggregate, Lo
 		} else if (term.role == LBX_KEY) {
 			partial->groups.push_back(std::move(expression));
 		} else if (term.IsMeasure()) {
-			auto &entry = Catalog::GetEntry<AggregateFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA,
-			                                                               names.at(term.role));
-			auto function = entry.functions.GetFunctionByArguments(context, {expression->return_type});
-			auto call = FunctionBinder(context).BindAggregateFunction(function, Arguments(std::move(expression)));
+			auto call = BindAggregate(context, names.at(term.role), std::move(expression));
 			call->SetAlias(alias);
 			partial->expressions.push_back(std::move(call));
 		}
@@ -74,6 +71,12 @@ idx_t DistinctValues(LogicalOperator &op, ColumnBinding binding) {
 
 } // namespace
 
+Bound BindAggregate(ClientContext &context, const string &name, Bound argument) {
+	auto &entry = Catalog::GetEntry<AggregateFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, name);
+	auto function = entry.functions.GetFunctionByArguments(context, {argument->return_type});
+	return FunctionBinder(context).BindAggregateFunction(function, Arguments(std::move(argument)));
+}
+
 LogicalPlan MakeShardPartial(Binder &binder, const EpochAggregate &aggregate, LogicalPlan scan) {
 	auto &get = scan->Cast<LogicalGet>();
 	get.ClearColumnIds();
@@ -88,12 +91,7 @@ LogicalPlan MakeBranchPartials(Binder &binder, const EpochAggregate &aggregate, 
 	vector<LogicalPlan> branches;
 	for (auto &branch : all->children) {
 		auto partial = MakePlainPartial(binder, aggregate, std::move(branch), "");
-		partial->ResolveOperatorTypes();
-		vector<Bound> columns;
-		for (auto binding : partial->GetColumnBindings()) {
-			columns.push_back(make_uniq<BoundColumnRefExpression>(partial->types[columns.size()], binding));
-		}
-		branches.push_back(make_uniq<LogicalProjection>(binder.GenerateTableIndex(), std::move(columns)));
+		branches.push_back(make_uniq<LogicalProjection>(binder.GenerateTableIndex(), ColumnsOfPlan(*partial)));
 		branches.back()->AddChild(std::move(partial));
 	}
 	return make_uniq<LogicalSetOperation>(binder.GenerateTableIndex(), aggregate.outputs.size(), std::move(branches),

@@ -19,4 +19,7 @@ LogicalPlan MakeBranchPartials(duckdb::Binder &binder, const EpochAggregate &agg
 // The columns of a UNION ALL, with the numbers of values that its largest input suggests.
 shared_ptr<Snapshot> DescribeUnion(LogicalPlan &all);
 
+// One of DuckDB's own aggregate functions.
+Bound BindAggregate(ClientContext &context, const string &name, Bound argument);
+
 } // namespace lbx

@@ -2,7 +2,6 @@
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "plain_partials.hpp"
 #include "splitter.hpp"
-#include "star_joins.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -11,10 +10,12 @@ namespace {
 
 using Op = LogicalOperatorType;
 
-// Views over views can double an expression at each level.
-constexpr idx_t INLINED_COLUMNS_MAX = 1000;
 // Up to so many combinations of the dimensions' rows, grouping by their keys is cheap.
 constexpr double GROUPED_KEYS_MAX = 16384;
+// So many groups take DuckDB about a millisecond to merge.
+constexpr double MERGED_GROUPS_MAX = 16384;
+// Where no filter leaves fewer, a group for every other row is DuckDB's work: it partitions them, and can spill.
+constexpr idx_t UNFILTERED_GROUPS_MAX = 1'000'000;
 
 constexpr const char *NOT_AT_HOLDERS = "an expression is computed where the session is";
 
@@ -31,38 +32,18 @@ shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
 	}
 }
 
-// Conjunctions and BETWEEN become single conditions, with constants on the right.
-void Normalize(vector<Bound> &conditions) {
-	LogicalFilter::SplitPredicates(conditions);
-	for (idx_t i = 0; i < conditions.size(); i++) {
-		if (conditions[i]->GetExpressionClass() == ExpressionClass::BOUND_BETWEEN) {
-			auto &between = conditions[i]->Cast<BoundBetweenExpression>();
-			conditions.push_back(make_uniq<BoundComparisonExpression>(between.UpperComparisonType(),
-			                                                          between.input->Copy(), std::move(between.upper)));
-			conditions[i] = make_uniq<BoundComparisonExpression>(between.LowerComparisonType(),
-			                                                     std::move(between.input), std::move(between.lower));
-		}
-		if (conditions[i]->GetExpressionClass() == ExpressionClass::BOUND_COMPARISON) {
-			if (auto &comparison = conditions[i]->Cast<BoundComparisonExpression>(); ConstantOf(*comparison.left)) {
-				std::swap(comparison.left, comparison.right);
-				comparison.SetExpressionTypeUnsafe(FlipComparisonExpression(comparison.GetExpressionType()));
-			}
-		}
-	}
-}
-
 class AggregateRewrite {
 public:
-	AggregateRewrite(Optimizer &optimizer, FactsState &state, LogicalOperator &top, const Path &path,
-	                 shared_ptr<Snapshot> rows, RewriteOptions options)
+	AggregateRewrite(Optimizer &optimizer, FactsState &state, JoinSearch &search, LogicalOperator &top,
+	                 const Path &path, shared_ptr<Snapshot> rows, RewriteOptions options)
 		: optimizer(optimizer), context(optimizer.context), state(state), top(top), path(path), options(options),
 		  scan(ScanOf(**path[0])), input_table((*path[0])->GetTableIndex()[0]), dataset(std::move(rows)),
 		  table(optimizer.binder.GenerateTableIndex()),
 		  aggregate(make_shared_ptr<EpochAggregate>(dataset, ExpressionSettings::Of(context))),
-		  splitter(context, *aggregate, input_table, table) {
+		  splitter(context, *aggregate, input_table, table), tree(search, path, dataset) {
 		aggregate->is_computed_elsewhere = !scan || (dataset->sharding && !dataset->IsSpread() && !state.declares);
 		aggregate->is_declaration = state.declares;
-		aggregate->has_joins = JoinCount() > 0;
+		aggregate->has_joins = tree.JoinsLeft() > 0;
 		if (scan) {
 			aggregate->relation = scan->schema + "." + scan->name;
 			aggregate->table = scan->live;
@@ -70,7 +51,7 @@ public:
 		}
 	}
 
-	// Whether Run took the groups as they are, for the sake of a distinct count or a quantile.
+	// Whether Run took the groups as they are, see RewriteOptions.
 	bool is_split_exactly = false;
 	vector<LogicalOperator *> branches;
 
@@ -95,11 +76,13 @@ public:
 	string Run(const vector<Bound> &implied, const Limit &limit) {
 		SimplifyOuterJoins();
 		splitter.is_null_filled = filling_join < path.size();
-		if (options.lookups != RewriteOptions::Lookups::NONE && !FindDimensions()) {
-			return "it has no star join";
-		}
-		if (auto reason = Admit(1); !reason.empty()) {
+		bool wants_lookups = options.lookups != RewriteOptions::Lookups::NONE;
+		aggregate->has_joins &= !wants_lookups;
+		if (auto reason = Admit({}); !reason.empty()) {
 			return reason;
+		}
+		if (wants_lookups && !FindLookups()) {
+			return "it has no to-one join";
 		}
 		if (auto reason = CollectSimplified(implied); !reason.empty()) {
 			return reason;
@@ -107,22 +90,86 @@ public:
 		if (!ReachesHolders(filters.expressions)) {
 			return NOT_AT_HOLDERS;
 		}
+		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
+		bool filters_dimension = std::any_of(filters.expressions.begin(), filters.expressions.end(), ReadsDimension);
+		AddFilters();
+		is_split_exactly = options.may_split_exactly && IsPlainAggregate() &&
+		                   std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set);
+		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly && !filters_dimension &&
+		    tree.DimensionRows() <= GROUPED_KEYS_MAX) {
+			return "its dimensions are small";
+		}
+		is_split_exactly |= aggregate->is_final = HasManyGroups();
+		auto ranked = SplitAll(limit);
+		splitter.Finish();
+		if (auto reason = splitter.declined.empty() ? CheckTerms() : splitter.declined; !reason.empty()) {
+			return reason;
+		}
+		auto groups = splitter.EstimateGroups();
+		PlanKernel(limit, ranked);
+		if (is_split_exactly && !aggregate->kernel) {
+			return "the scan kernels cannot compute it";
+		}
+		auto reason = Admit(groups);
+		if (reason.empty()) {
+			aggregate->slice_groups = MinValue<double>(groups.in_slice, dataset->RowCount());
+			aggregate->estimated_rows = EstimateRows(groups);
+			if (IsRemote() && !aggregate->NeedsKernel()) {
+				// It served for the estimates. Each holder plans its own.
+				aggregate->kernel = nullptr;
+			}
+			Commit();
+		}
+		return reason;
+	}
+
+	bool IsFinal() const { return aggregate->is_final; }
+
+private:
+	static bool IsCall(const Expression &copy) { return copy.GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE; }
+
+	// More than whether there is a partner.
+	static bool ReadsDimension(const Bound &condition) {
+		auto lookup = LookupOf(*condition);
+		return lookup && !lookup->column.IsValid() ? !lookup->dimension->conditions.empty() : HasLookup(*condition);
+	}
+
+	bool FindLookups() {
+		bool may_look_up =
+			!aggregate->is_computed_elsewhere && !IsRemote() && !state.declares && !splitter.is_null_filled;
+		bool has_lookups = may_look_up && tree.FindLookups();
+		aggregate->has_joins = tree.JoinsLeft() > 0;
+		return has_lookups;
+	}
+
+	void AddFilters() {
+		aggregate->table_lookups = tree.TableLookups();
 		for (idx_t i = 0; aggregate->IsTemplate() && i < filters.expressions.size(); i++) {
 			aggregate->conditions.push_back(filters.expressions[i]->Copy());
 		}
 		splitter.AddFilters(std::move(filters.expressions), copies.expressions);
-		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
-		is_split_exactly = options.may_split_exactly && IsPlainAggregate() &&
-		                   std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set);
-		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly &&
-		    dimension_keys <= GROUPED_KEYS_MAX) {
-			return "its dimensions are small";
+	}
+
+	// Whether partials of epochs would hardly be smaller than their rows. The kernels then finish the groups
+	// themselves, however many the filters leave.
+	bool HasManyGroups() {
+		vector<const Expression *> keys;
+		for (auto &copy : copies.expressions) {
+			if (!IsCall(*copy)) {
+				keys.push_back(copy.get());
+			}
 		}
-		auto ranked = SplitAll(limit);
-		auto groups = splitter.Finish();
-		if (!splitter.declined.empty()) {
-			return splitter.declined;
+		auto is_exact = [](const Expression *key) { return EqualsByBytes(key->return_type); };
+		if (!options.may_split_exactly || !IsPlainAggregate() || IsRemote() || !splitter.declined.empty() ||
+		    !std::all_of(keys.begin(), keys.end(), is_exact)) {
+			return false;
 		}
+		auto groups = splitter.EstimateGroups(keys);
+		return groups.in_all > MERGED_GROUPS_MAX && !Admit(groups).empty();
+	}
+
+	// Once the terms are there. Returns why they cannot stand in the place of the scan.
+	string CheckTerms() {
 		if (splitter.is_null_filled && (aggregate->is_computed_elsewhere || !SuitsFillingJoin())) {
 			return "an outer join fills its columns with NULLs, and an expression would see them";
 		}
@@ -138,28 +185,33 @@ public:
 			return NOT_AT_HOLDERS;
 		}
 		aggregate->Finish();
-		if (!scan && aggregate->key_count == 0 && !IsTotal()) {
+		if (aggregate->is_computed_elsewhere && aggregate->key_count == 0 && (!IsTotal() || splitter.reads_groups)) {
 			return "a branch without rows would give a group";
 		}
-		PlanKernel(limit, ranked);
-		if (is_split_exactly && !aggregate->kernel) {
-			return "the scan kernels cannot compute it";
+		auto reads_merged = [&](const Bound &copy) { return ReadsInexactKey(*copy, true); };
+		if (aggregate->is_computed_elsewhere &&
+		    std::any_of(copies.expressions.begin(), copies.expressions.end(), reads_merged)) {
+			return "an expression would read one of several values that are equal but not identical";
 		}
-		auto reason = Admit(groups);
-		if (reason.empty()) {
-			aggregate->slice_groups = MinValue<double>(groups, dataset->RowCount());
-			aggregate->estimated_rows = EstimateRows(groups);
-			if (IsRemote() && !aggregate->NeedsKernel()) {
-				// It served for the estimates. Each holder plans its own.
-				aggregate->kernel = nullptr;
-			}
-			Commit();
-		}
-		return reason;
+		auto needs_merge = [](const Bound &copy) {
+			return IsCall(*copy) && !FinishCall(copy->Cast<BoundAggregateExpression>());
+		};
+		bool is_finished =
+			!aggregate->is_final || std::none_of(copies.expressions.begin(), copies.expressions.end(), needs_merge);
+		return is_finished ? "" : "a measure needs its groups merged";
 	}
 
-private:
-	static bool IsCall(const Expression &copy) { return copy.GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE; }
+	// `is_compared`: only the expression's equality or order counts, as a group's or a join condition's does.
+	bool ReadsInexactKey(const Expression &expression, bool is_compared) const {
+		if (auto column = ColumnOf(expression)) {
+			return !is_compared && column->binding.table_index == table && !EqualsByBytes(column->return_type) &&
+			       aggregate->terms[column->binding.column_index].role == LBX_KEY;
+		}
+		bool reads = false;
+		ExpressionIterator::EnumerateChildren(
+			expression, [&](const Expression &child) { reads |= ReadsInexactKey(child, IsCall(expression)); });
+		return reads;
+	}
 
 	// Whether the holders of a spread dataset compute the partials.
 	bool IsRemote() const { return dataset->IsSpread() && !state.declares; }
@@ -170,12 +222,12 @@ private:
 	}
 
 	// Of the partials together. The kernels give one row for each group where the slices would give many.
-	idx_t EstimateRows(double slice_groups) const {
+	idx_t EstimateRows(GroupEstimate groups) const {
 		constexpr double TOP_ROWS = 4096;
 		auto slices = IsRemote() ? EpochCount(*dataset) : aggregate->slices.size();
-		auto rows = MinValue<double>(slice_groups * slices, dataset->RowCount());
+		auto rows = MinValue<double>(groups.in_slice * slices, dataset->RowCount());
 		if (aggregate->kernel) {
-			rows = MinValue(rows, aggregate->top.count > 0 ? aggregate->top.count + TOP_ROWS : kernel_groups);
+			rows = MinValue(rows, aggregate->top.count > 0 ? aggregate->top.count + TOP_ROWS : groups.in_all);
 		}
 		return MaxValue(rows, 1.0);
 	}
@@ -187,19 +239,22 @@ private:
 
 	// One GROUP BY over the dataset alone, so that the copies are its groups and calls.
 	bool IsPlainAggregate() const {
-		if (top.type != Op::LOGICAL_AGGREGATE_AND_GROUP_BY || aggregate->has_joins ||
-		    aggregate->is_computed_elsewhere || aggregate->is_declaration) {
+		if (aggregate->has_joins || aggregate->is_computed_elsewhere || aggregate->is_declaration) {
 			return false;
+		}
+		if (top.type != Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+			return options.is_distinct && places.size() == top.expressions.size();
 		}
 		auto &own = top.Cast<LogicalAggregate>();
 		auto &sets = own.grouping_sets;
-		return (sets.empty() || (sets.size() == 1 && sets[0].size() == own.groups.size())) &&
+		return own.grouping_functions.empty() &&
+		       (sets.empty() || (sets.size() == 1 && sets[0].size() == own.groups.size())) &&
 		       places.size() == own.groups.size() + own.expressions.size();
 	}
 
 	// Returns the term by which the limit orders.
 	optional_idx SplitAll(const Limit &limit) {
-		bool is_ranked = limit.count > 0 && limit.column && IsPlainAggregate() &&
+		bool is_ranked = limit.count > 0 && limit.column && IsPlainAggregate() && !options.is_distinct &&
 		                 limit.column->table_index == top.Cast<LogicalAggregate>().aggregate_index;
 		optional_idx ranked;
 		for (idx_t i = 0; i < places.size(); i++) {
@@ -230,7 +285,6 @@ private:
 			return;
 		}
 		aggregate->kernel = KernelPlan::Of(context, *aggregate);
-		kernel_groups = aggregate->kernel ? splitter.AllGroups() : 0;
 		// A holder's best groups bound its others only where nothing is negative or NULL.
 		bool is_bounded = ranked.IsValid() && aggregate->terms[ranked.GetIndex()].role == LBX_COUNT &&
 		                  !limit.is_ascending && !aggregate->HasSets();
@@ -262,13 +316,14 @@ private:
 	}
 
 	// Above an outer join a row without a partner has NULL for each term. That is right for a column, its sum and its
-	// extremes; and counts are set apart. Projections below the join would have computed their own values.
+	// extremes; and counts are set apart. Projections below any such join would have computed their own values.
 	bool SuitsFillingJoin() const {
 		auto is_column = [](const Bound &expression) { return ColumnOf(*expression); };
-		for (idx_t i = 1; i < filling_join; i++) {
+		for (idx_t i = 1, last = LastFillingJoin(path); i < last; i++) {
 			auto &op = **path[i];
-			if (op.children.size() > 1 || (op.type == Op::LOGICAL_PROJECTION &&
-			                               !std::all_of(op.expressions.begin(), op.expressions.end(), is_column))) {
+			if ((op.children.size() > 1 && i < filling_join) ||
+			    (op.type == Op::LOGICAL_PROJECTION &&
+			     !std::all_of(op.expressions.begin(), op.expressions.end(), is_column))) {
 				return false;
 			}
 		}
@@ -282,7 +337,7 @@ private:
 	// DuckDB takes the outer values of a correlated subquery from columns alone.
 	bool ComputesCorrelatedColumn() const {
 		for (auto place : path) {
-			if ((*place)->type != Op::LOGICAL_DELIM_JOIN) {
+			if ((*place)->type != Op::LOGICAL_DELIM_JOIN || tree.IsLookup(**place)) {
 				continue;
 			}
 			for (auto &column : (*place)->Cast<LogicalComparisonJoin>().duplicate_eliminated_columns) {
@@ -302,7 +357,7 @@ private:
 			for (idx_t i = filling_join + 1; i < path.size(); i++) {
 				auto &op = **path[i];
 				for (idx_t k = 0; op.type == Op::LOGICAL_FILTER && k < op.expressions.size(); k++) {
-					auto condition = Inline(*op.expressions[k]);
+					auto condition = tree.Inline(*op.expressions[k]);
 					rejects |= splitter.IsOfDataset(*condition) && RejectsNulls(*condition);
 				}
 			}
@@ -313,7 +368,7 @@ private:
 		}
 	}
 
-	string Admit(double groups) {
+	string Admit(GroupEstimate groups) {
 		idx_t rows = dataset->RowCount(), epochs = MaxValue<idx_t>(EpochCount(*dataset), 1);
 		auto slice_rows = MinValue<idx_t>(rows / epochs, LBX_ROW_GROUP_ROWS);
 		// A table's row groups are epochs only by name: its rows lie in no useful order.
@@ -321,57 +376,27 @@ private:
 		                      rows,
 		                      dataset->IsOfTable() && !dataset->IsSpread() ? 1 : epochs,
 		                      slice_rows,
-		                      idx_t(MinValue<double>(groups, slice_rows)),
+		                      idx_t(MinValue<double>(groups.in_slice, slice_rows)),
 		                      aggregate->has_joins};
 		if (aggregate->kernel) {
 			// With a limit few groups are returned, but all are computed. Below a join they lose the join's filters.
-			auto all = kernel_groups * (aggregate->has_joins ? 2 : 1);
+			auto all = groups.in_all * (aggregate->has_joins ? 2 : 1);
 			estimate.kernel_groups = 1 + (aggregate->top.count > 0 && aggregate->key_count == 1 ? all / 16 : all);
+			bool is_filtered =
+				aggregate->lacks_filter || aggregate->range.is_set || !aggregate->kernel->filters.empty();
+			if (aggregate->is_final && (is_filtered || all < MaxValue(UNFILTERED_GROUPS_MAX, rows / 2))) {
+				estimate.kernel_groups = 1;
+			}
 		}
 		std::unique_ptr<char, decltype(&free)> reason(state.admit(state.admit_context, &estimate), free);
 		auto name = !scan ? "the UNION ALL" : (scan->facts ? "table " : "dataset ") + scan->name;
 		return reason ? StringUtil::Replace(reason.get(), "the dataset", name) : "";
 	}
 
-	// A copy without the projections of the path.
-	Bound Inline(const Expression &expression) {
-		auto copy = expression.Copy();
-		ReplaceColumns(copy, [&](auto &column) -> Bound {
-			auto [source, index] = column.binding;
-			if (++inlined > INLINED_COLUMNS_MAX) {
-				splitter.declined = "its expressions are too large";
-				return nullptr;
-			}
-			if (source == input_table && !scan) {
-				return splitter.Column(index);
-			}
-			if (source == input_table) {
-				auto &id = (*path[0])->Cast<LogicalGet>().GetColumnIds()[index];
-				if (id.GetPrimaryIndex() < dataset->ColumnCount() && !id.HasChildren()) {
-					return splitter.Column(id.GetPrimaryIndex());
-				}
-				splitter.declined = "it reads rowid";
-			}
-			for (auto &dimension : dimensions) {
-				if (dimension.Provides(column)) {
-					auto looked_up = dimension.Column(context, column);
-					return looked_up ? std::move(looked_up) : (DeclineLookup(), nullptr);
-				}
-			}
-			for (auto op : path) {
-				if ((*op)->type == Op::LOGICAL_PROJECTION && (*op)->Cast<LogicalProjection>().table_index == source) {
-					return Inline(*(*op)->expressions[index]);
-				}
-			}
-			return nullptr;
-		});
-		return copy;
-	}
-
 	string CollectSimplified(const vector<Bound> &implied) {
 		Collect(implied);
-		if (!splitter.declined.empty()) {
-			return splitter.declined;
+		if (!tree.declined.empty()) {
+			return tree.declined;
 		}
 		// Terms are compared, and run, in the form that the optimizer would give them.
 		optimizer.rewriter.VisitOperator(filters);
@@ -385,22 +410,15 @@ private:
 
 	// The conditions that hold for the input without standing in a filter of the path.
 	void CollectImplied(const vector<Bound> &implied) {
-		// A shard's plan is optimized already.
-		if (scan) {
-			for (auto &[column, filter] : (*path[0])->Cast<LogicalGet>().table_filters.filters) {
-				if (filter->filter_type != TableFilterType::OPTIONAL_FILTER) {
-					filters.expressions.push_back(filter->ToExpression(*splitter.Column(column)));
-				}
-			}
-		}
+		filters.expressions = tree.ScanConditions();
 		for (auto &condition : implied) {
-			if (auto copy = Inline(*condition); splitter.IsOfDataset(*copy) && !splitter.is_null_filled) {
+			if (auto copy = tree.Inline(*condition); splitter.IsOfDataset(*copy) && !splitter.is_null_filled) {
 				filters.expressions.push_back(std::move(copy));
 			}
 		}
-		for (auto &dimension : dimensions) {
-			for (auto &condition : dimension.Conditions(context, *dataset)) {
-				condition ? filters.expressions.push_back(std::move(condition)) : DeclineLookup();
+		for (auto place : path) {
+			for (auto &condition : tree.IsLookup(**place) ? tree.JoinConditions(**place) : vector<Bound>()) {
+				filters.expressions.push_back(std::move(condition));
 			}
 		}
 	}
@@ -423,11 +441,10 @@ private:
 		auto supplied = EndOfMarkedFilter();
 		auto collect = [&](LogicalOperator &op, bool is_filled, bool is_supplied) {
 			LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *place) {
-				auto is_its_equality = [&](auto &dimension) { return dimension.equality == place; };
-				if (std::any_of(dimensions.begin(), dimensions.end(), is_its_equality)) {
+				if (tree.IsSettled(**place)) {
 					return moved.push_back(place);
 				}
-				auto copy = Inline(**place);
+				auto copy = tree.Inline(**place);
 				bool moves = op.type == Op::LOGICAL_FILTER && !is_filled && splitter.IsOfDataset(*copy);
 				has_left_condition |= op.type == Op::LOGICAL_FILTER && !moves;
 				if (!(moves && is_supplied)) {
@@ -437,41 +454,12 @@ private:
 			});
 		};
 		for (idx_t i = 1; i < path.size(); i++) {
-			if ((*path[i])->type != Op::LOGICAL_PROJECTION && !IsLookup(**path[i])) {
+			if ((*path[i])->type != Op::LOGICAL_PROJECTION && !tree.IsLookup(**path[i])) {
 				collect(**path[i], i > filling_join, i < supplied);
 			}
 			aggregate->lacks_filter |= i + 1 == supplied && !has_left_condition;
 		}
 		collect(top, true, false);
-	}
-
-	idx_t JoinCount() const {
-		return std::count_if(path.begin() + 1, path.end(), [](auto op) { return (*op)->children.size() > 1; });
-	}
-
-	bool IsLookup(const LogicalOperator &op) const {
-		return std::any_of(dimensions.begin(), dimensions.end(),
-		                   [&](auto &dimension) { return dimension.join == &op; });
-	}
-
-	void DeclineLookup() { splitter.declined = "it reads a nested column of a dimension"; }
-
-	// From the scan upwards, so that a dimension's key can be a column of an earlier one.
-	bool FindDimensions() {
-		auto over_fact = [&](const Expression &expression) {
-			auto copy = Inline(expression);
-			return splitter.IsOfDataset(*copy) ? std::move(copy) : nullptr;
-		};
-		bool may_look_up =
-			!aggregate->is_computed_elsewhere && !IsRemote() && !state.declares && !splitter.is_null_filled;
-		for (idx_t i = 1; may_look_up && i < path.size(); i++) {
-			if (auto dimension = Dimension::Of(context, path, i, dataset->RowCount(), over_fact)) {
-				dimension_keys *= dimension->rows->RowCount();
-				dimensions.push_back(std::move(*dimension));
-			}
-		}
-		aggregate->has_joins = JoinCount() > dimensions.size();
-		return !dimensions.empty();
 	}
 
 	// The operator that gives the partials, in the place of the input.
@@ -491,6 +479,10 @@ private:
 	}
 
 	void Commit() {
+		vector<bool> are_lookups;
+		for (auto place : path) {
+			are_lookups.push_back(tree.IsLookup(**place));
+		}
 		auto source = Source();
 		source->ResolveOperatorTypes();
 		auto bindings = source->GetColumnBindings();
@@ -511,7 +503,7 @@ private:
 		for (idx_t i = 1; i < path.size(); i++) {
 			auto place = path[i];
 			auto &op = **place;
-			if (IsLookup(op)) {
+			if (are_lookups[i]) {
 				*place = std::move(*path[i - 1]);
 				continue;
 			}
@@ -529,11 +521,6 @@ private:
 		}
 	}
 
-	unique_ptr<LogicalOperator> LocalSource() {
-		state.facts->aggregates.push_back(aggregate);
-		return MakePartialSource(context, state.facts->aggregates.size() - 1, table);
-	}
-
 	Optimizer &optimizer;
 	ClientContext &context;
 	FactsState &state;
@@ -547,10 +534,7 @@ private:
 	const idx_t table;
 	const shared_ptr<EpochAggregate> aggregate;
 	TermSplitter splitter;
-	vector<Dimension> dimensions;
-	double dimension_keys = 1;
-	idx_t inlined = 0;
-	double kernel_groups = 0;
+	JoinTree tree;
 	idx_t filling_join = FirstFillingJoin(path);
 	// Conditions on the dataset alone, and where they stood.
 	LogicalFilter filters;
@@ -563,15 +547,18 @@ private:
 
 } // namespace
 
-RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, LogicalOperator &top, const Path &path,
-                               const vector<Bound> &implied, const Limit &limit, RewriteOptions options) {
+RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, JoinSearch &search, LogicalOperator &top,
+                               const Path &path, const vector<Bound> &implied, const Limit &limit,
+                               RewriteOptions options) {
 	auto rows = PlanningRows(optimizer.context, *path[0]);
 	if (!rows) {
 		return {"its table could not be read while it was planned"};
 	}
-	AggregateRewrite rewrite(optimizer, state, top, path, std::move(rows), options);
+	search.Restart();
+	AggregateRewrite rewrite(optimizer, state, search, top, path, std::move(rows), options);
 	auto declined = state.part == LBX_PLAN_FILTER ? rewrite.TakeFilter() : rewrite.Run(implied, limit);
-	return {std::move(declined), rewrite.is_split_exactly, std::move(rewrite.branches)};
+	bool is_final = declined.empty() && rewrite.IsFinal();
+	return {std::move(declined), rewrite.is_split_exactly, is_final, std::move(rewrite.branches)};
 }
 
 } // namespace lbx

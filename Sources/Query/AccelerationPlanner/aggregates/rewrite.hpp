@@ -10,29 +10,34 @@
 // A join repeats or drops a group exactly as it would each of the group's rows, so joined relations need no keys, and
 // are read at the statement's snapshot however old a cached partial is.
 #pragma once
-#include "paths.hpp"
+#include "../joins/join_tree.hpp"
 
 namespace lbx {
 
 struct RewriteOptions {
-	// Whether the groups may be taken as they are, for the sake of a distinct count or a quantile.
+	// Whether the groups may be taken as they are: for the sake of a distinct count or a quantile, or since they are
+	// many.
 	bool may_split_exactly = false;
-	// Which star joins become lookups (star_joins.hpp). Grouping by the keys of small dimensions is as fast, and lets
-	// rollups serve, so they are first left alone unless a measure cannot be merged.
+	// Which to-one joins become lookups (join_tree.hpp). Grouping by the keys of small dimensions is as fast, and its
+	// partials outlast their changes. So they are first left alone, unless they filter or a measure cannot be merged.
 	enum class Lookups { NONE, WHERE_NEEDED, ALL } lookups = Lookups::NONE;
+	// `top` is the projection of a SELECT DISTINCT.
+	bool is_distinct = false;
 };
 
 struct RewriteResult {
 	// Why nothing was changed.
 	string declined;
 	bool was_split_exactly = false;
+	// Each row below `top` is one of its groups already.
+	bool is_final = false;
 	// The aggregates that it has put into the branches of a UNION ALL.
 	vector<duckdb::LogicalOperator *> branches;
 };
 
 // `implied` are conditions on the input of `top` that filters above it repeat.
-RewriteResult RewriteAggregate(duckdb::Optimizer &optimizer, FactsState &state, duckdb::LogicalOperator &top,
-                               const Path &path, const vector<Bound> &implied, const Limit &limit,
-                               RewriteOptions options);
+RewriteResult RewriteAggregate(duckdb::Optimizer &optimizer, FactsState &state, JoinSearch &search,
+                               duckdb::LogicalOperator &top, const Path &path, const vector<Bound> &implied,
+                               const Limit &limit, RewriteOptions options);
 
 } // namespace lbx

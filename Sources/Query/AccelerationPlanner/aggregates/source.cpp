@@ -14,6 +14,8 @@ namespace {
 
 // Fewer rows are read before a second thread has woken up.
 constexpr idx_t ROWS_PER_THREAD = 250000;
+// What the plan does with a group of a final aggregate takes as long as scanning so many rows.
+constexpr idx_t FINAL_GROUP_COST = 16;
 
 struct SourceData final : TableFunctionData {
 	SourceData(ClientContext &context, idx_t index)
@@ -93,6 +95,9 @@ unique_ptr<SourceState> StartSteps(ClientContext &context, const shared_ptr<Epoc
 	}
 	state->from_kernels = state->dataset->IsSpread() ? AskHolders(context, aggregate)
 	                                                 : RunKernelSteps(context, aggregate, *state->assignment);
+	for (auto &result : state->from_kernels) {
+		state->rows += aggregate.is_final ? result.partial->rows.size() * FINAL_GROUP_COST : 0;
+	}
 	for (auto &step : state->assignment->steps) {
 		if (step.is_kernel) {
 			continue;
@@ -185,6 +190,14 @@ void ReadSource(ClientContext &context, TableFunctionInput &input, DataChunk &ou
 		}
 		auto &rows = thread.partial->rows;
 		auto count = MinValue(rows.size() - thread.position, STANDARD_VECTOR_SIZE - output.size());
+		// No cache has a final aggregate's rows, so the plan may have them as they are.
+		if (output.size() == 0 && input.global_state->Cast<SourceState>().aggregate->is_final) {
+			for (idx_t i = 0; i < rows.ColumnCount(); i++) {
+				output.data[i].Slice(rows.data[i], thread.position, thread.position + count);
+			}
+			thread.position += count;
+			return output.SetCardinality(count);
+		}
 		for (idx_t i = 0; i < rows.ColumnCount(); i++) {
 			VectorOperations::Copy(rows.data[i], output.data[i], thread.position + count, thread.position,
 			                       output.size());

@@ -1,7 +1,7 @@
 #include "splitter.hpp"
+#include "../joins/passing_keys.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "column_values.hpp"
-#include "lookups.hpp"
 #include "measures.hpp"
 
 #include "duckdb/function/aggregate/distributive_function_utils.hpp"
@@ -13,7 +13,7 @@ namespace lbx {
 using namespace duckdb;
 
 // An expression over columns with more values than this is grouped by itself: floor(amount / 250), and not amount.
-static constexpr idx_t FEW_VALUES = 256;
+static constexpr idx_t FEW_VALUES = 256, LOOKUP_KEY_VALUES_MAX = 8192;
 // DuckDB turns sum(x + 1), sum(x + 2), … into one sum and one count.
 static constexpr int64_t ADDITION_SUMS_MAX = 3;
 
@@ -84,7 +84,7 @@ void TermSplitter::AddFilters(vector<Bound> conditions, const vector<Bound> &oth
 		aggregate.time_term = aggregate.Add(LBX_COLUMN, Column(aggregate.time_column.GetIndex()));
 	}
 	auto calendar = ALL_TIMES;
-	for (auto &condition : conditions) {
+	for (auto &[condition, keys, share] : MoveFiltersToKeys(context, std::move(conditions), *dataset)) {
 		lbx_time_range range;
 		auto column = RangeOf(*condition, aggregate.settings.IsUTC(), range);
 		auto constant = ConstantOf(*condition);
@@ -92,7 +92,8 @@ void TermSplitter::AddFilters(vector<Bound> conditions, const vector<Bound> &oth
 			aggregate.written_range = Intersection(aggregate.written_range, range);
 		} else if (!constant) {
 			if (!IsCalendarRange(*condition, calendar)) {
-				aggregate.Add(LBX_FILTER, std::move(condition));
+				auto index = aggregate.Add(LBX_FILTER, std::move(condition));
+				std::tie(aggregate.terms[index].keys, aggregate.terms[index].share) = std::tie(keys, share);
 			}
 		} else if (constant->IsNull() || !BooleanValue::Get(*constant)) {
 			declined = "no row can pass the filter";
@@ -135,9 +136,8 @@ void TermSplitter::FindInputs(const Expression &expression, std::set<column_t> &
 }
 
 bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter) const {
-	if (HasLookup(expression)) {
-		return true;
-	}
+	// A rollup by the fact's key serves every lookup by it.
+	auto values_max = HasLookup(expression) ? LOOKUP_KEY_VALUES_MAX : FEW_VALUES;
 	auto kind = expression.GetExpressionType();
 	// A filter that picks values has other constants next time, so only its column is of use to a rollup.
 	bool picks_values = false;
@@ -151,8 +151,16 @@ bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter) const 
 	FindInputs(expression, columns, grain);
 	return std::any_of(columns.begin(), columns.end(), [&](column_t column) {
 		return dataset->types[column].IsNested() || aggregate.time_column == column ||
-		       (!picks_values && Distinct(column) > FEW_VALUES);
+		       (!picks_values && Distinct(column) > values_max);
 	});
+}
+
+// A lookup cannot stand above the partials. And DuckDB's own aggregate, which a shard or a branch runs, would merge
+// values that are equal but not identical before the expression reads them.
+bool TermSplitter::StaysWhole(const Expression &expression) const {
+	bool is_exact = true;
+	EachColumn(expression, [&](auto &column) { is_exact &= EqualsByBytes(column.return_type); });
+	return HasLookup(expression) || (aggregate.is_computed_elsewhere && !is_exact) || IsOpaque(expression, false);
 }
 
 // Groups by the columns and time buckets of an expression, which is then computed once for each group.
@@ -171,7 +179,7 @@ void TermSplitter::Split(Bound &expression) {
 		SplitCall(expression);
 	} else if (!IsOfDataset(*expression)) {
 		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { Split(child); });
-	} else if (IsOpaque(*expression, false)) {
+	} else if (StaysWhole(*expression)) {
 		expression = Reference(aggregate.Add(LBX_KEY, std::move(expression)));
 	} else {
 		SplitColumns(expression);
@@ -291,11 +299,24 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 		encoded_rows += group.columns[column].encoding == LBX_STRINGS ? 0 : group.rows;
 	}
 	if (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias()) {
-		return encoded_rows * 2 > dataset->RowCount() - absent_rows &&
+		// Below a join the kernels cannot count them instead.
+		return (aggregate.has_joins || encoded_rows * 2 > dataset->RowCount() - absent_rows) &&
 		       dataset->ColumnStatistics(column)->GetDistinctCount() <= StringIds::COUNT_MAX;
 	}
 	auto zone = PlannedZone(*dataset, column);
 	return type.IsIntegral() && Measure::Supports(type) && __int128(zone.max) - zone.min <= UINT32_MAX;
+}
+
+// A text or a truth with few values is grouped by instead, so that rollups with that dimension serve.
+bool TermSplitter::IsExtreme(const BoundAggregateExpression &call) const {
+	auto &name = call.function.name;
+	auto &type = call.children[0]->return_type;
+	if (name != "min" && name != "max") {
+		return splits_exactly && (name == "bool_and" || name == "bool_or");
+	}
+	// Workers of an earlier release have no measure of texts.
+	bool is_text = type.id() == LogicalTypeId::VARCHAR && EqualsByBytes(type) && !dataset->sharding;
+	return Measure::Supports(type) || (is_text && (splits_exactly || IsOpaque(*call.children[0], false)));
 }
 
 void TermSplitter::SplitCall(Bound &expression) {
@@ -315,8 +336,9 @@ void TermSplitter::SplitCall(Bound &expression) {
 		expression = SplitCount(argument());
 	} else if (is_plain && (sums.count(name) || averages.count(name)) && type.IsNumeric() && Measure::Supports(type)) {
 		expression = SplitSum(call, sums.count(name) ? MergeOptions::SUM : MergeOptions::AVERAGE);
-	} else if (is_single && (name == "min" || name == "max") && Measure::Supports(type)) {
-		call.children[0] = Reference(aggregate.Add(name == "min" ? LBX_MIN : LBX_MAX, argument()));
+	} else if (is_single && IsExtreme(call)) {
+		call.children[0] =
+			Reference(aggregate.Add(name == "min" || name == "bool_and" ? LBX_MIN : LBX_MAX, argument()));
 		call.filter = nullptr;
 	} else if (is_single && name == "count" && FitsBitmap(*call.children[0])) {
 		ranked_term = aggregate.Add(LBX_BITMAP, argument());
@@ -325,6 +347,7 @@ void TermSplitter::SplitCall(Bound &expression) {
 	} else if (call.IsDistinct() || (of_distinct_values.count(name) && call.children.size() == 1) ||
 	           call.GetAlias() == "__collated_group") {
 		// Duplicates do not change it, so it runs over the groups of its arguments.
+		reads_groups = true;
 		ExpressionIterator::EnumerateChildren(call, [&](Bound &child) { Split(child); });
 	} else {
 		declined = name + "() cannot be merged from sums and counts";
@@ -334,14 +357,15 @@ void TermSplitter::SplitCall(Bound &expression) {
 bool TermSplitter::NeedsSet(const Expression &expression) const {
 	auto &call = expression.Cast<BoundAggregateExpression>();
 	if (call.function.name == "count" && call.IsDistinct()) {
-		// A dimension's values have numbers already, so grouping by them is cheap.
-		return call.children.size() == 1 && IsOfDataset(call) && !LookupOf(*call.children[0]) &&
-		       IsOpaque(*call.children[0], false);
+		return call.children.size() == 1 && IsOfDataset(call) &&
+		       (LookupOf(*call.children[0]) ? LookupOf(*call.children[0])->ValueCount() > FEW_VALUES
+		                                    : IsOpaque(*call.children[0], false));
 	}
 	return IsOfDataset(call) && Statistic::Of(*dataset, call);
 }
 
 void TermSplitter::SplitExactly(Bound &expression) {
+	splits_exactly = true;
 	if (expression->GetExpressionClass() != ExpressionClass::BOUND_AGGREGATE) {
 		expression = Reference(aggregate.Add(LBX_KEY, std::move(expression)));
 		return;
@@ -359,7 +383,7 @@ void TermSplitter::SplitExactly(Bound &expression) {
 		expression = make_uniq<BoundAggregateExpression>(FirstFunctionGetter::GetFunction(call.return_type),
 		                                                 Arguments(Reference(term)), nullptr, nullptr,
 		                                                 AggregateType::NON_DISTINCT);
-	} else if (counts_distinct && (call.order_bys || !FitsBitmap(*call.children[0]))) {
+	} else if (counts_distinct && (call.order_bys || aggregate.is_final || !FitsBitmap(*call.children[0]))) {
 		ranked_term = aggregate.Add(LBX_DISTINCT, OnlyWhere(call.filter, std::move(call.children[0])));
 		Bound scale = make_uniq<BoundConstantExpression>(Value::INTEGER(0));
 		auto arguments = Arguments(EveryRow(), Reference(ranked_term.GetIndex()), std::move(scale));
@@ -369,19 +393,51 @@ void TermSplitter::SplitExactly(Bound &expression) {
 	}
 }
 
-double TermSplitter::AllGroups() const {
-	double product = 1;
+GroupEstimate TermSplitter::EstimateKey(const Term &key) {
+	auto [known, is_new] = estimates.try_emplace(key.signature);
+	if (!is_new) {
+		return known->second;
+	}
+	double in_slice = MaxValue(EstimateValues(key), 1.0), in_all = in_slice;
+	auto columns = ColumnsOf(*key.expression);
+	if (ColumnOf(*key.expression) && !key.is_bucket) {
+		in_all = EstimateColumnValues(*dataset, *columns.begin(), sample);
+	} else if (!LookupOf(*key.expression) &&
+	           (in_slice > FEW_VALUES ||
+	            (aggregate.time_column.IsValid() && columns.count(aggregate.time_column.GetIndex())))) {
+		// Each row group has times of its own.
+		in_all *= MaxValue(EpochCount(*dataset), dataset->GroupCount());
+	}
+	return known->second = {in_slice, in_all};
+}
+
+GroupEstimate TermSplitter::Combine(const vector<GroupEstimate> &keys) const {
+	double product = 1, largest = 1, all = 1;
+	for (auto &key : keys) {
+		product *= key.in_slice;
+		largest = MaxValue(largest, key.in_slice);
+		all *= key.in_all;
+	}
+	// Keys are seldom independent.
+	return {largest * std::pow(product / largest, 0.8), MinValue<double>(all, dataset->RowCount())};
+}
+
+GroupEstimate TermSplitter::EstimateGroups() {
+	vector<GroupEstimate> keys;
 	for (auto &term : aggregate.terms) {
-		auto column = term.is_bucket ? nullptr : ColumnOf(*term.expression);
-		if (term.role == LBX_KEY && column) {
-			product *= EstimateColumnValues(*dataset, column->binding.column_index, sample);
-		} else if (term.role == LBX_KEY && HasLookup(*term.expression)) {
-			product *= EstimateValues(term);
-		} else if (term.role == LBX_KEY) {
-			product *= MaxValue(EstimateValues(term), 1.0) * EpochCount(*dataset);
+		if (term.role == LBX_KEY) {
+			keys.push_back(EstimateKey(term));
 		}
 	}
-	return MinValue<double>(product, dataset->RowCount());
+	return Combine(keys);
+}
+
+GroupEstimate TermSplitter::EstimateGroups(const vector<const Expression *> &expressions) {
+	vector<GroupEstimate> keys;
+	for (auto expression : expressions) {
+		keys.push_back(EstimateKey(aggregate.MakeTerm(LBX_KEY, expression->Copy())));
+	}
+	return Combine(keys);
 }
 
 double TermSplitter::EstimateValues(const Term &key) const {
@@ -390,13 +446,14 @@ double TermSplitter::EstimateValues(const Term &key) const {
 		return Distinct(column->binding.column_index);
 	}
 	if (auto lookup = LookupOf(*key.expression)) {
-		return lookup->Load(context)->value_count + 1;
+		return lookup->ValueCount() + 1;
 	}
 	if (dataset->IsSpread() && aggregate.time_column == dataset->sharding->key && EpochCount(*dataset) > 0) {
 		auto &usual = dataset->sharding->periods[EpochCount(*dataset) / 2].second;
 		auto function = TimeFunction::Of(context, *key.expression, dataset->sharding->key, aggregate.settings.IsUTC());
-		if (auto grain = key.is_bucket ? key.grain : function ? function->grain : 0) {
-			return (double(usual.max) - double(usual.min)) / grain + !key.is_bucket;
+		if (key.is_bucket || function) {
+			return key.is_bucket ? (double(usual.max) - double(usual.min)) / key.grain
+			                     : function->StepCount(context, usual.min, usual.max);
 		}
 	}
 	if (dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
@@ -413,8 +470,9 @@ double TermSplitter::EstimateValues(const Term &key) const {
 	                        ? TimeFunction::Of(context, *key.expression, time.GetIndex(), aggregate.settings.IsUTC())
 	                        : nullptr) {
 		auto zone = ZoneOf(group, time.GetIndex());
-		if (auto buckets = (double(zone.max) - double(zone.min)) / function->grain + 1; buckets <= SAMPLE_ROWS) {
-			return buckets;
+		if (auto buckets = function->StepCount(context, zone.min, zone.max);
+		    buckets <= SAMPLE_ROWS || function->grain == 0) {
+			return MinValue<double>(buckets, group.rows);
 		}
 	}
 	// An expression is tried on a few rows. If nearly all differ, it does not reduce.
@@ -440,7 +498,7 @@ double TermSplitter::EstimateValues(const Term &key) const {
 	return numbering.Count() + 2 >= SAMPLE_ROWS ? group.rows : numbering.Count();
 }
 
-double TermSplitter::Finish() {
+void TermSplitter::Finish() {
 	auto &terms = aggregate.terms;
 	if (aggregate.is_declaration ||
 	    std::none_of(terms.begin(), terms.end(), [](auto &term) { return term.IsMeasure(); })) {
@@ -451,18 +509,10 @@ double TermSplitter::Finish() {
 		declined = "DuckDB computes its many sums of additions from a few";
 	}
 	NoteInputs();
-	double product = 1, largest = 1;
-	for (idx_t i = 0; i < terms.size() && declined.empty(); i++) {
-		if (terms[i].role == LBX_KEY && terms[i].Type().IsNested()) {
-			declined = "it groups by a nested value";
-		} else if (terms[i].role == LBX_KEY) {
-			auto values = MaxValue(EstimateValues(terms[i]), 1.0);
-			product *= values;
-			largest = MaxValue(largest, values);
-		}
+	auto is_nested = [](auto &term) { return term.role == LBX_KEY && term.Type().IsNested(); };
+	if (declined.empty() && std::any_of(terms.begin(), terms.end(), is_nested)) {
+		declined = "it groups by a nested value";
 	}
-	// Keys are seldom independent.
-	return largest * std::pow(product / largest, 0.8);
 }
 
 void TermSplitter::NoteInputs() {

@@ -5,6 +5,11 @@
 
 namespace lbx {
 
+struct GroupEstimate {
+	// In one slice, and in all rows together.
+	double in_slice = 1, in_all = 1;
+};
+
 class TermSplitter {
 public:
 	// Columns of the dataset are bound to `dataset_table`. The results refer to terms by `partial_table`.
@@ -24,16 +29,20 @@ public:
 	void AddFilters(vector<Bound> conditions, const vector<Bound> &others);
 	// Rewrites an expression or an aggregate call over rows into one over partials.
 	void Split(Bound &expression);
-	// Last. Returns the estimated number of groups in a slice.
-	double Finish();
+	// Last.
+	void Finish();
 	// The part of Finish that an instance needs: from which columns its keys and filters can be computed.
 	void NoteInputs();
 
-	// The groups of all rows together, after Finish.
-	double AllGroups() const;
+	// By the keys that there are.
+	GroupEstimate EstimateGroups();
+	// If these expressions became the keys as they are. After AddFilters.
+	GroupEstimate EstimateGroups(const vector<const Expression *> &keys);
 
 	// An outer join above the partials adds rows in which all terms are NULL.
 	bool is_null_filled = false;
+	// Some call runs over the groups of its arguments, so a group must have rows.
+	bool reads_groups = false;
 	// The term whose order is that of the call which was split last, if it is a count or a plain sum.
 	duckdb::optional_idx ranked_term;
 	// Why the aggregate cannot be split.
@@ -52,9 +61,13 @@ private:
 	int64_t Grain(const Expression &expression) const;
 	void FindInputs(const Expression &expression, std::set<column_t> &columns, int64_t &grain) const;
 	bool IsOpaque(const Expression &expression, bool is_filter) const;
+	bool StaysWhole(const Expression &expression) const;
 	bool FitsBitmap(const Expression &argument) const;
 	idx_t Distinct(column_t column) const;
 	double EstimateValues(const Term &key) const;
+	GroupEstimate EstimateKey(const Term &key);
+	GroupEstimate Combine(const vector<GroupEstimate> &keys) const;
+	bool IsExtreme(const duckdb::BoundAggregateExpression &call) const;
 
 	ClientContext &context;
 	EpochAggregate &aggregate;
@@ -62,6 +75,9 @@ private:
 	const idx_t dataset_table, partial_table;
 	// The largest row group, which estimates look at.
 	idx_t sample = 0;
+	bool splits_exactly = false;
+	// By signature, since they take a look at the rows.
+	std::map<string, GroupEstimate> estimates;
 };
 
 } // namespace lbx

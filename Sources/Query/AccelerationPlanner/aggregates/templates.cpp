@@ -2,6 +2,7 @@
 // of the aggregate, with keys and measures alone, and each execution makes an instance of it:
 //
 // - over a table, with the row groups that its snapshot sees;
+// - with lookups in tables, bound to the rows that its snapshot sees;
 // - for statements that differ in their WHERE clauses, with the conditions of each (lbx_plan_part in lbx_facts.h).
 //
 // An instance is what matching the whole statement would have given, so both share partials, rollups and results.
@@ -17,19 +18,29 @@ namespace {
 	throw BinderException("lbx:replan relation \"%s\" has changed after the statement was planned", relation);
 }
 
-// Null where the conditions would have led to other keys, or cannot be terms.
+// Null where the conditions would have led to other keys, or cannot be terms; and where a join is no longer to-one.
 shared_ptr<EpochAggregate> Instantiate(ClientContext &context, const shared_ptr<EpochAggregate> &origin,
-                                       const EpochAggregate *filter, const shared_ptr<Snapshot> &rows) {
+                                       const EpochAggregate *filter, const shared_ptr<Snapshot> &rows,
+                                       const shared_ptr<DimensionTables> &tables) {
 	auto instance = make_shared_ptr<EpochAggregate>(rows, origin->settings);
 	instance->origin = origin;
 	instance->relation = origin->relation;
-	std::tie(instance->has_joins, instance->has_exact_keys, instance->slice_groups, instance->top) =
-		std::tie(origin->has_joins, origin->has_exact_keys, origin->slice_groups, origin->top);
+	std::tie(instance->has_joins, instance->has_exact_keys, instance->is_final, instance->slice_groups, instance->top) =
+		std::tie(origin->has_joins, origin->has_exact_keys, origin->is_final, origin->slice_groups, origin->top);
+	instance->held_dimensions = origin->table_lookups.empty() ? nullptr : tables;
+	LookupRebinder rebinder(context, origin->settings, *tables);
+	for (auto &lookup : origin->table_lookups) {
+		if (auto copy = lookup->Copy(); !rebinder.Rebind(copy)) {
+			return nullptr;
+		}
+	}
 	TermSplitter splitter(context, *instance, 0, 0);
 	vector<Bound> conditions, grouped;
 	for (auto source : {filter, static_cast<const EpochAggregate *>(origin.get())}) {
 		for (idx_t i = 0; source && i < source->conditions.size(); i++) {
-			conditions.push_back(source->conditions[i]->Copy());
+			if (!rebinder.Rebind(conditions.emplace_back(source->conditions[i]->Copy()))) {
+				return nullptr;
+			}
 		}
 	}
 	if (origin->time_column.IsValid()) {
@@ -40,8 +51,8 @@ shared_ptr<EpochAggregate> Instantiate(ClientContext &context, const shared_ptr<
 		if (term.is_bucket && !(instance->time_column == origin->time_column)) {
 			return nullptr;
 		}
-		if (term.role == LBX_KEY || term.IsMeasure()) {
-			instance->terms.push_back(term.Copy());
+		if ((term.role == LBX_KEY || term.IsMeasure()) && !instance->AddRebound(term, rebinder)) {
+			return nullptr;
 		}
 	}
 	splitter.NoteInputs();
@@ -53,17 +64,18 @@ shared_ptr<EpochAggregate> Instantiate(ClientContext &context, const shared_ptr<
 	return instance->kernel || !origin->kernel ? instance : nullptr;
 }
 
-// `rows` are those of the table that the statement sees.
+// `tables` has the rows that the statement sees.
 shared_ptr<EpochAggregate> InstantiateOverTable(ClientContext &context, const shared_ptr<EpochAggregate> &origin,
                                                 const EpochAggregate *filter, shared_ptr<LiveRows> table,
-                                                const shared_ptr<Snapshot> &rows) {
+                                                const shared_ptr<DimensionTables> &tables) {
+	auto rows = tables->RowsOf(table);
 	for (auto part : {filter, static_cast<const EpochAggregate *>(origin.get())}) {
 		if (part && rows->statistics_version > part->table_facts->statistics_version) {
 			ThrowOutdated(origin->relation);
 		}
 	}
 	auto viewed = Snapshot::WithFacts(rows, origin->table_facts);
-	auto instance = Instantiate(context, origin, filter, viewed);
+	auto instance = Instantiate(context, origin, filter, viewed, tables);
 	if (instance) {
 		instance->held_rows = std::move(viewed);
 		instance->held_table = std::move(table);
@@ -74,6 +86,12 @@ shared_ptr<EpochAggregate> InstantiateOverTable(ClientContext &context, const sh
 shared_ptr<LiveRows> TableOf(const EpochAggregate &origin) {
 	auto table = origin.table.lock();
 	return table ? table : (ThrowOutdated(origin.relation), nullptr);
+}
+
+shared_ptr<EpochAggregate> InstantiateAny(ClientContext &context, const shared_ptr<EpochAggregate> &origin,
+                                          const EpochAggregate *filter, const shared_ptr<DimensionTables> &tables) {
+	return origin->table_facts ? InstantiateOverTable(context, origin, filter, TableOf(*origin), tables)
+	                           : Instantiate(context, origin, filter, origin->Dataset(), tables);
 }
 
 // Whether the rows that the filter selects are those that the template aggregates.
@@ -100,15 +118,12 @@ unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &
 	}
 	auto conditions = filter ? filter->aggregates[0].get() : nullptr;
 	// Not through the ScanContext, which would keep the rows for the next statement if this one does not run.
-	std::map<LiveRows *, shared_ptr<Snapshot>> snapshots;
+	auto tables = make_shared_ptr<DimensionTables>(
+		[&context](auto &table) { return table->Scan(ScanContext::Of(context)->token); });
 	for (auto &aggregate : facts->aggregates) {
-		if (aggregate->table_facts && !is_description) {
-			auto table = TableOf(*aggregate);
-			auto &rows = snapshots[table.get()];
-			rows = rows ? rows : table->Scan(ScanContext::Of(context)->token);
-			aggregate = InstantiateOverTable(context, aggregate, conditions, table, rows);
-		} else if (!aggregate->table_facts && aggregate->lacks_filter) {
-			aggregate = Instantiate(context, aggregate, conditions, aggregate->Dataset());
+		bool reads_tables = aggregate->table_facts || !aggregate->table_lookups.empty();
+		if (aggregate->IsTemplate() && !(reads_tables && is_description)) {
+			aggregate = InstantiateAny(context, aggregate, conditions, tables);
 		}
 		if (!aggregate) {
 			return nullptr;
@@ -126,9 +141,9 @@ shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<E
 			return instance;
 		}
 	}
-	auto table = aggregate->lacks_filter ? nullptr : TableOf(*aggregate);
-	auto rows = table ? ScanContext::Of(context)->Scan(table) : nullptr;
-	auto instance = table ? InstantiateOverTable(context, aggregate, nullptr, table, rows) : nullptr;
+	auto tables =
+		make_shared_ptr<DimensionTables>([&context](auto &table) { return ScanContext::Of(context)->Scan(table); });
+	auto instance = aggregate->lacks_filter ? nullptr : InstantiateAny(context, aggregate, nullptr, tables);
 	return instance ? instance : (ThrowOutdated(aggregate->relation), nullptr);
 }
 

@@ -37,9 +37,13 @@ Zone PlannedZone(const Snapshot &dataset, column_t column) {
 		}
 		return {IntegerOf(NumericStats::Min(*known)), IntegerOf(NumericStats::Max(*known)), known->CanHaveNull()};
 	}
+	return ZoneOfRows(dataset, column);
+}
+
+Zone ZoneOfRows(const Snapshot &rows, column_t column) {
 	Zone all{INT64_MAX, INT64_MIN, false};
-	for (idx_t group = 0; group < dataset.GroupCount(); group++) {
-		auto zone = dataset.IsAbsent(group) ? all : ZoneOf(dataset.Group(group), column);
+	for (idx_t group = 0; group < rows.GroupCount(); group++) {
+		auto zone = rows.IsAbsent(group) ? all : ZoneOf(rows.Group(group), column);
 		all = {MinValue(all.min, zone.min), MaxValue(all.max, zone.max), all.has_nulls || zone.has_nulls};
 	}
 	return all;
@@ -231,11 +235,21 @@ static int64_t AlignmentOf(const Expression &expression, column_t time, bool is_
 	return CommonGrain(AlignmentOf(*arguments[0], time, is_utc), IntervalGrain(*arguments.back()));
 }
 
-bool ShowsDateOnly(string format) {
-	for (auto field : {"YYYY", "Month", "Mon", "MM", "DD", "FM", "%Y", "%m", "%d", "%b", "%B"}) {
-		format = StringUtil::Replace(format, field, "-");
+int64_t TemplateMicros(string format) {
+	static const std::pair<int64_t, vector<const char *>> units[] = {
+		{DAY_MICROS,
+	     {"YYYY", "IYYY", "Month", "Mon", "MM", "DD", "Day", "Dy", "IW", "FM", "%Y", "%m", "%d", "%b", "%B"}},
+		{Interval::MICROS_PER_HOUR, {"HH24", "%H", "\"T\"", "\"Z\""}},
+		{Interval::MICROS_PER_MINUTE, {"MI", "%M"}}};
+	for (auto &[micros, fields] : units) {
+		for (auto field : fields) {
+			format = StringUtil::Replace(format, field, "-");
+		}
+		if (!format.empty() && format.find_first_not_of("-/.,: 0") == string::npos) {
+			return micros;
+		}
 	}
-	return !format.empty() && format.find_first_not_of("-/., ") == string::npos;
+	return 0;
 }
 
 int64_t GrainOf(const Expression &expression, column_t time, bool is_utc) {
@@ -260,7 +274,7 @@ int64_t GrainOf(const Expression &expression, column_t time, bool is_utc) {
 		return arguments.size() == 1 ? over(0, UnitMicros(name)) : 0;
 	}
 	if (name == "to_char" || name == "strftime") {
-		return over(0, ShowsDateOnly(ConstantText(*arguments[1])) ? DAY_MICROS : 0);
+		return over(0, TemplateMicros(ConstantText(*arguments[1])));
 	}
 	if (name == "time_bucket") {
 		return over(1, IntervalGrain(*arguments[0]));

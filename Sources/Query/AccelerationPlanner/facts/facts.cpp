@@ -1,5 +1,6 @@
 #include "../aggregates/aggregate.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "../rows/rows.hpp"
 #include "../small_results/small_results.hpp"
 
 #include "duckdb/planner/filter/conjunction_filter.hpp"
@@ -192,7 +193,7 @@ static bool HasFoldedArguments(LogicalOperator &op) {
 
 static bool HasAggregate(LogicalOperator &op) {
 	return op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY ||
-	       op.type == LogicalOperatorType::LOGICAL_DISTINCT ||
+	       op.type == LogicalOperatorType::LOGICAL_DISTINCT || op.type == LogicalOperatorType::LOGICAL_WINDOW ||
 	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasAggregate(*child); });
 }
 
@@ -233,6 +234,10 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 		return;
 	}
 	PlanLatestRows(*plan);
+	if (state->admit && facts.volatility != LBX_VOLATILE && state->part == LBX_PLAN_WHOLE &&
+	    LimitBeforeOuterJoins(input.context, *state, *plan)) {
+		PlanLatestRows(*plan);
+	}
 	if (!facts.reads_datasets && !facts.aggregates_tables) {
 		return;
 	}

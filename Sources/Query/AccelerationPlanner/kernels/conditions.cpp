@@ -21,13 +21,14 @@ int64_t IntegerOf(const Value &value) {
 
 namespace {
 
-// One test of one column, before its constants are stored in the plan.
+// One test of one column, or a combination of such, before its constants are stored in the plan.
 struct ColumnTest {
 	column_t column;
 	lbx_filter_kind kind;
 	bool is_negated = false;
 	int64_t low = INT64_MIN, high = INT64_MAX;
 	vector<Value> values;
+	std::vector<ColumnTest> parts;
 };
 using Test = std::optional<ColumnTest>;
 
@@ -38,9 +39,42 @@ const Value *Comparable(const Expression &column, const Expression &constant) {
 	return fits && !value->IsNull() ? value : nullptr;
 }
 
+// A double's bits as an integer of the same order, in which NaN is the greatest.
+int64_t SortKey(double value) {
+	auto bits = std::isnan(value) ? 0x7FF8'0000'0000'0000 : Load<int64_t>(const_data_ptr_cast(&value));
+	return bits ^ (bits >> 63 & INT64_MAX);
+}
+
+Test TestOfReal(const Expression &left, ExpressionType kind, const Value &constant) {
+	// The kernels widen floats themselves.
+	bool widens = left.GetExpressionClass() == ExpressionClass::BOUND_CAST && left.return_type == LogicalType::DOUBLE;
+	auto column = ColumnOf(widens ? *left.Cast<BoundCastExpression>().child : left);
+	if (!column || KindOf(column->return_type) != LBX_VALUE_REAL || constant.IsNull() ||
+	    constant.type() != left.return_type) {
+		return {};
+	}
+	auto value = constant.type() == LogicalType::FLOAT ? FloatValue::Get(constant) : DoubleValue::Get(constant);
+	// The two zeros are equal, and have neighbouring keys.
+	ColumnTest test{column->binding.column_index, LBX_FILTER_RANGE, false, SortKey(value == 0 ? -0.0 : value),
+	                SortKey(value == 0 ? 0.0 : value)};
+	test.is_negated = kind == ExpressionType::COMPARE_NOTEQUAL || kind == ExpressionType::COMPARE_GREATERTHAN ||
+	                  kind == ExpressionType::COMPARE_LESSTHAN;
+	if (kind == ExpressionType::COMPARE_GREATERTHAN || kind == ExpressionType::COMPARE_LESSTHANOREQUALTO) {
+		test.low = INT64_MIN;
+	} else if (kind == ExpressionType::COMPARE_LESSTHAN || kind == ExpressionType::COMPARE_GREATERTHANOREQUALTO) {
+		test.high = INT64_MAX;
+	} else if (kind != ExpressionType::COMPARE_EQUAL && !test.is_negated) {
+		return {};
+	}
+	return test;
+}
+
 Test TestOfComparison(const Expression &left, ExpressionType kind, const Expression &right) {
 	if (ConstantOf(left) && !ConstantOf(right)) {
 		return TestOfComparison(right, FlipComparisonExpression(kind), left);
+	}
+	if (ConstantOf(right) && KindOf(left.return_type) == LBX_VALUE_REAL) {
+		return TestOfReal(left, kind, *ConstantOf(right));
 	}
 	auto value = Comparable(left, right);
 	if (!value) {
@@ -135,6 +169,24 @@ Test TestOf(const Expression &condition, bool is_utc) {
 	return test;
 }
 
+bool CollectTests(const Expression &condition, bool is_utc, vector<Test> &tests);
+
+// Any other OR. It takes NULL for false, so it cannot stand under NOT.
+Test TestOfAny(const vector<Bound> &alternatives, bool is_utc) {
+	ColumnTest any{0, LBX_FILTER_ANY};
+	for (auto &alternative : alternatives) {
+		vector<Test> tests;
+		if (!CollectTests(*alternative, is_utc, tests)) {
+			return {};
+		}
+		auto &all = any.parts.emplace_back(ColumnTest{0, LBX_FILTER_ALL});
+		for (auto &test : tests) {
+			all.parts.push_back(std::move(*test));
+		}
+	}
+	return any;
+}
+
 bool CollectTests(const Expression &condition, bool is_utc, vector<Test> &tests) {
 	if (condition.GetExpressionType() == ExpressionType::CONJUNCTION_AND) {
 		for (auto &child : condition.Cast<BoundConjunctionExpression>().children) {
@@ -149,7 +201,10 @@ bool CollectTests(const Expression &condition, bool is_utc, vector<Test> &tests)
 		auto &comparison = condition.Cast<BoundComparisonExpression>();
 		tests.push_back(TestOfComparison(*comparison.left, ExpressionType::COMPARE_EQUAL, *comparison.right));
 	} else {
-		tests.push_back(TestOf(condition, is_utc));
+		auto &test = tests.emplace_back(TestOf(condition, is_utc));
+		if (!test && condition.GetExpressionType() == ExpressionType::CONJUNCTION_OR) {
+			test = TestOfAny(condition.Cast<BoundConjunctionExpression>().children, is_utc);
+		}
 	}
 	return std::all_of(tests.begin(), tests.end(), [](auto &test) { return test.has_value(); });
 }
@@ -169,6 +224,22 @@ lbx_kernel_value Stored(const Value &value, KernelPlan &plan) {
 	}
 }
 
+lbx_kernel_filter Stored(const ColumnTest &test, const std::function<uint32_t(column_t)> &slot_of, KernelPlan &plan) {
+	auto &values = plan.value_lists.emplace_back();
+	for (auto &value : test.values) {
+		values.push_back(Stored(value, plan));
+	}
+	auto &parts = plan.condition_lists.emplace_back();
+	for (auto &part : test.parts) {
+		parts.push_back(Stored(part, slot_of, plan));
+	}
+	return {test.kind,       parts.empty() ? slot_of(test.column) : 0,
+	        test.is_negated, test.low,
+	        test.high,       values.data(),
+	        values.size(),   parts.data(),
+	        parts.size()};
+}
+
 } // namespace
 
 bool AddConditions(const Expression &condition, bool is_utc, const std::function<uint32_t(column_t)> &slot_of,
@@ -178,12 +249,7 @@ bool AddConditions(const Expression &condition, bool is_utc, const std::function
 		return false;
 	}
 	for (auto &test : tests) {
-		auto &values = plan.value_lists.emplace_back();
-		for (auto &value : test->values) {
-			values.push_back(Stored(value, plan));
-		}
-		filters.push_back(
-			{test->kind, slot_of(test->column), test->is_negated, test->low, test->high, values.data(), values.size()});
+		filters.push_back(Stored(*test, slot_of, plan));
 	}
 	return true;
 }

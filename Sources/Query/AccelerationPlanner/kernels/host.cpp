@@ -15,6 +15,7 @@ static_assert(LBX_BLOCK_ROWS <= STANDARD_VECTOR_SIZE && sizeof(sel_t) == sizeof(
 
 // A time function is evaluated for at most so many buckets, or one for so many rows.
 constexpr idx_t TIME_STEPS_MIN = 8192, ROWS_PER_TIME_STEP = 256;
+constexpr idx_t FINAL_PART_GROUPS = 16384;
 
 class WorkerTask final : public BaseExecutorTask {
 public:
@@ -28,15 +29,9 @@ private:
 
 // One worker's state of one expression.
 struct Evaluator {
-	Evaluator(ClientContext &context, const KernelPlan::Computed &computed, const Snapshot &dataset)
-		: executor(context, *computed.expression),
-		  by_lookup(computed.is_filter ? LookupCondition::Of(context, *computed.expression) : nullptr) {
-		vector<LogicalType> types;
-		for (auto column : computed.columns) {
-			types.push_back(dataset.types[column]);
-		}
-		if (!types.empty()) {
-			input.Initialize(context, types);
+	Evaluator(ClientContext &context, const KernelPlan::Computed &computed) : executor(context, *computed.expression) {
+		if (!computed.operands.empty()) {
+			input.Initialize(context, computed.operand_types);
 		}
 		output.Initialize(context, {computed.expression->return_type});
 	}
@@ -53,7 +48,6 @@ struct Evaluator {
 	}
 
 	ExpressionExecutor executor;
-	const unique_ptr<LookupCondition> by_lookup;
 	DataChunk input, output;
 	std::optional<std::tuple<size_t, size_t, size_t>> last;
 	vector<uint32_t> last_rows;
@@ -88,6 +82,42 @@ void CopyValues(const UnifiedVectorFormat &format, PhysicalType type, idx_t coun
 		return;
 	default:
 		return CopyWidened<int64_t, int64_t>(format, count, values);
+	}
+}
+
+template <class STORED, class WIDE>
+void CopyNarrowed(const void *values, idx_t count, Vector &result) {
+	std::copy_n(static_cast<const WIDE *>(values), count, reinterpret_cast<STORED *>(FlatVector::GetData(result)));
+}
+
+// The inverse of CopyValues. Texts are copied, since the expression that made them may run again meanwhile.
+void ReadArgument(const lbx_kernel_argument &argument, idx_t count, Vector &result) {
+	for (idx_t row = 0; argument.nulls && row < count; row++) {
+		if (argument.nulls[row]) {
+			FlatVector::Validity(result).SetInvalid(row);
+		}
+	}
+	switch (result.GetType().InternalType()) {
+	case PhysicalType::BOOL:
+	case PhysicalType::INT8:
+		return CopyNarrowed<int8_t, int64_t>(argument.values, count, result);
+	case PhysicalType::INT16:
+		return CopyNarrowed<int16_t, int64_t>(argument.values, count, result);
+	case PhysicalType::INT32:
+		return CopyNarrowed<int32_t, int64_t>(argument.values, count, result);
+	case PhysicalType::INT128:
+		return CopyNarrowed<hugeint_t, hugeint_t>(argument.values, count, result);
+	case PhysicalType::FLOAT:
+		return CopyNarrowed<float, double>(argument.values, count, result);
+	case PhysicalType::VARCHAR:
+		for (idx_t row = 0; row < count; row++) {
+			auto &text = static_cast<const lbx_kernel_value *>(argument.values)[row];
+			FlatVector::GetData<string_t>(result)[row] =
+				StringVector::AddStringOrBlob(result, string_t(reinterpret_cast<const char *>(text.low), text.high));
+		}
+		return;
+	default:
+		return CopyNarrowed<int64_t, int64_t>(argument.values, count, result);
 	}
 }
 
@@ -163,6 +193,9 @@ private:
 		lbx_kernel_request request{Callbacks(),         plan.columns.data(),  scans.data(),        plan.filters.data(),
 		                           keys.data(),         plan.measures.data(), plan.columns.size(), scans.size(),
 		                           plan.filters.size(), keys.size(),          plan.measures.size()};
+		auto expressions = Expressions();
+		std::tie(request.expressions, request.expression_count) = std::tuple(expressions.data(), expressions.size());
+		request.dataset_rows = dataset->RowCount();
 		request.time_column = plan.time_column;
 		request.filter_signature = plan.filter_signature.c_str();
 		request.wants_steps = wants_steps;
@@ -196,41 +229,46 @@ private:
 		}
 	}
 
-	unique_ptr<TimeSteps> StepsOf(const TimeFunction &function) {
+	// Without steps if there is no function, or it has too many.
+	lbx_kernel_steps StepsOf(const TimeFunction *function, uint32_t slot) {
 		Zone all{INT64_MAX, INT64_MIN, false};
 		idx_t rows = 0;
-		for (idx_t i = 0; i < scans.size(); i++) {
-			auto zone = ZoneOf(dataset->Group(groups[i]), aggregate.time_column.GetIndex());
+		for (idx_t i = 0; function && i < scans.size(); i++) {
+			auto zone = ZoneOf(dataset->Group(groups[i]), plan.read[slot]);
 			auto &scan = scans[i];
-			all.min = MinValue(all.min, MaxValue(zone.min, scan.has_range ? scan.low : INT64_MIN));
-			all.max = MaxValue(all.max, MinValue(zone.max, scan.has_range ? scan.high : INT64_MAX));
-			all.has_nulls |= zone.has_nulls && !scan.has_range;
+			bool has_range = scan.has_range && slot == plan.time_column;
+			all.min = MinValue(all.min, MaxValue(zone.min, has_range ? scan.low : INT64_MIN));
+			all.max = MaxValue(all.max, MinValue(zone.max, has_range ? scan.high : INT64_MAX));
+			all.has_nulls |= zone.has_nulls && !has_range;
 			rows += scan.rows;
 		}
 		auto count_max = MaxValue(TIME_STEPS_MIN, rows / ROWS_PER_TIME_STEP);
-		return TimeSteps::Of(context, function, all.min, all.max, all.has_nulls, count_max);
+		auto &steps = time_steps.emplace_back(
+			function ? TimeSteps::Of(context, *function, all.min, all.max, all.has_nulls, count_max) : nullptr);
+		return steps ? lbx_kernel_steps{steps->starts.data(), steps->ids.data(), steps->starts.size()}
+		             : lbx_kernel_steps{};
 	}
 
 	vector<lbx_kernel_key> Keys() {
 		vector<lbx_kernel_key> keys;
 		for (auto &key : plan.keys) {
-			if (auto &steps = time_steps.emplace_back(key.time ? StepsOf(*key.time) : nullptr)) {
-				keys.push_back({{LBX_INPUT_COLUMN, LBX_VALUE_INTEGER, plan.time_column},
-				                steps->starts.data(),
-				                steps->ids.data(),
-				                steps->starts.size()});
-				numbered.push_back(&steps->Values());
-			} else if (key.lookup) {
-				auto &array = *lookups.emplace_back(key.lookup->Load(context));
-				keys.push_back({key.input, nullptr, nullptr, 0, array.ids.data(), array.ids.size(), array.first_key,
-				                array.value_count});
-				numbered.push_back(array.values.get());
-			} else {
-				keys.push_back({key.input});
-				numbered.push_back(nullptr);
-			}
+			auto steps = StepsOf(key.time.get(), plan.time_column);
+			keys.push_back(
+				{steps.count ? lbx_kernel_input{LBX_INPUT_COLUMN, LBX_VALUE_INTEGER, plan.time_column} : key.input,
+			     steps});
+			numbered.push_back(steps.count ? &time_steps.back()->Values() : nullptr);
 		}
 		return keys;
+	}
+
+	vector<lbx_kernel_expression> Expressions() {
+		vector<lbx_kernel_expression> expressions;
+		for (auto &own : plan.computed) {
+			expressions.push_back({own.kind, own.operands.data(), own.operands.size(),
+			                       StepsOf(own.time.get(), own.time ? own.operands[0].source : 0),
+			                       own.signature.empty() ? nullptr : own.signature.c_str(), own.may_fail});
+		}
+		return expressions;
 	}
 
 	template <auto METHOD, class... ARGUMENTS>
@@ -292,26 +330,25 @@ private:
 	}
 
 	bool Evaluate(size_t worker, size_t expression, size_t scan, size_t start, const uint32_t *rows, size_t count,
-	              void *values, bool *nulls) {
+	              const lbx_kernel_argument *arguments, void *values, bool *nulls) {
 		auto &computed = plan.computed[expression];
 		auto &own = evaluators[worker * plan.computed.size() + expression];
 		if (!own) {
-			own = make_uniq<Evaluator>(context, computed, *dataset);
+			own = make_uniq<Evaluator>(context, computed);
 		}
 		bool is_known = computed.is_shared && own->Repeats(scan, start, rows, count);
 		if (!is_known) {
 			own->input.Reset();
-			for (idx_t i = 0; i < computed.columns.size(); i++) {
-				Decode(*dataset, groups[scan], computed.columns[i], {start, rows, count}, own->input.data[i]);
+			for (idx_t i = 0; i < computed.operands.size(); i++) {
+				auto [is_expression, source] = computed.operands[i];
+				is_expression
+					? ReadArgument(*arguments++, count, own->input.data[i])
+					: Decode(*dataset, groups[scan], plan.read[source], {start, rows, count}, own->input.data[i]);
 			}
 			own->input.SetCardinality(count);
 		}
 		auto integers = static_cast<int64_t *>(values);
 		std::fill_n(nulls, count, false);
-		if (own->by_lookup) {
-			own->by_lookup->Evaluate(own->input, integers);
-			return true;
-		}
 		if (computed.is_filter) {
 			sel_t passing[LBX_BLOCK_ROWS];
 			SelectionVector selection(passing);
@@ -347,9 +384,20 @@ private:
 			               [](auto &value) { return uint32_t(value.low); });
 			return true;
 		}
-		auto partial = PartialOf(context, aggregate, numbered, columns, count);
-		std::lock_guard<std::mutex> guard(lock);
-		results.push_back({step < 0 ? optional_idx() : optional_idx(step), std::move(partial)});
+		// Threads take a final aggregate's groups part by part. Only a statistic has extras.
+		auto has_extras = [](const Term &term) { return term.statistic.has_value(); };
+		bool is_cut = aggregate.is_final && std::none_of(aggregate.terms.begin(), aggregate.terms.end(), has_extras);
+		vector<lbx_kernel_result> rest(columns, columns + plan.keys.size() + plan.measures.size());
+		do {
+			auto own = is_cut ? MinValue<idx_t>(count, FINAL_PART_GROUPS) : count;
+			auto partial = PartialOf(context, aggregate, numbered, rest.data(), own);
+			for (auto &column : rest) {
+				column = {column.values + own, column.nulls + own, column.extras};
+			}
+			count -= own;
+			std::lock_guard<std::mutex> guard(lock);
+			results.push_back({step < 0 ? optional_idx() : optional_idx(step), std::move(partial)});
+		} while (count > 0);
 		return true;
 	}
 
@@ -365,7 +413,6 @@ private:
 	vector<idx_t> groups;
 	vector<lbx_kernel_chunk> chunks;
 	vector<unique_ptr<TimeSteps>> time_steps;
-	vector<shared_ptr<LookupArray>> lookups;
 	vector<Vector *> numbered;
 	std::atomic<int64_t> reserved{0};
 	std::mutex lock;

@@ -1,4 +1,5 @@
 #include "../aggregates/aggregate.hpp"
+#include "virtual_columns.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -62,7 +63,8 @@ const Expression &WithoutWidening(const Expression &expression, ToDouble to_doub
 class KernelPlanner {
 public:
 	KernelPlanner(ClientContext &context, const EpochAggregate &aggregate, KernelPlan &plan)
-		: context(context), aggregate(aggregate), dataset(aggregate.Dataset()), plan(plan) {}
+		: context(context), aggregate(aggregate), dataset(aggregate.Dataset()), plan(plan),
+		  virtuals(context, aggregate, plan) {}
 
 	bool Run() {
 		if (aggregate.time_column.IsValid()) {
@@ -76,72 +78,57 @@ public:
 	}
 
 private:
-	uint32_t Slot(column_t column) {
-		auto found = std::find(plan.read.begin(), plan.read.end(), column);
-		if (found != plan.read.end()) {
-			return found - plan.read.begin();
-		}
-		auto &type = dataset->types[column];
-		auto &name = plan.texts.emplace_back(dataset->names[column]);
-		BoundColumnRefExpression reference(name, type, ColumnBinding(0, column));
-		auto &signature = plan.texts.emplace_back(Signature(reference, aggregate.settings));
-		auto distinct = dataset->ColumnStatistics(column)->GetDistinctCount();
-		plan.columns.push_back(
-			{KindOf(type), signature.c_str(), name.c_str(), distinct ? distinct : dataset->RowCount()});
-		plan.read.push_back(column);
-		return plan.read.size() - 1;
-	}
+	using Use = VirtualColumns::Use;
+
+	uint32_t Slot(column_t column) { return virtuals.Slot(column); }
 
 	bool Conditions(const Expression &condition, vector<lbx_kernel_filter> &filters) {
 		auto slot_of = [&](column_t column) { return Slot(column); };
 		return AddConditions(condition, aggregate.settings.IsUTC(), slot_of, plan, filters);
 	}
 
-	lbx_kernel_input Compute(const Expression &expression, lbx_value_kind kind) {
-		KernelPlan::Computed computed{expression.Copy(), {}, kind};
-		ReplaceColumns(computed.expression, [&](auto &column) -> Bound {
-			auto &columns = computed.columns;
-			auto found = std::find(columns.begin(), columns.end(), column.binding.column_index);
-			if (found == columns.end()) {
-				Slot(column.binding.column_index);
-				found = columns.insert(found, column.binding.column_index);
-			}
-			return make_uniq<BoundReferenceExpression>(column.return_type, found - columns.begin());
-		});
-		plan.computed.push_back(std::move(computed));
-		return {LBX_INPUT_EXPRESSION, kind, uint32_t(plan.computed.size() - 1)};
+	lbx_kernel_input Compute(const Expression &expression, Use use, lbx_value_kind kind) {
+		return {LBX_INPUT_EXPRESSION, kind, virtuals.Add(expression, use, kind)};
 	}
 
-	// Measures of one expression share its evaluation. Signatures decide, as they do for terms and caches.
-	lbx_kernel_input ComputeForMeasure(const Expression &expression, lbx_value_kind kind) {
-		auto signature = Signature(expression, aggregate.settings);
-		if (auto known = measured.find(signature); known != measured.end() && !signature.empty()) {
-			auto &computed = plan.computed[known->second];
-			computed.is_shared = true;
-			computed.kind = kind == LBX_VALUE_OPAQUE ? computed.kind : kind;
-			return {LBX_INPUT_EXPRESSION, kind, known->second};
+	lbx_kernel_filter ExpressionFilter(const Expression &condition) {
+		return {LBX_FILTER_EXPRESSION, virtuals.Add(condition, Use::FILTER, LBX_VALUE_INTEGER)};
+	}
+
+	lbx_kernel_filter KeyFilter(const Term &term) {
+		auto &values = plan.value_lists.emplace_back();
+		values.reserve(term.keys->size());
+		for (auto key : *term.keys) {
+			values.push_back({uint64_t(key), 0});
 		}
-		auto input = Compute(expression, kind);
-		measured.emplace(std::move(signature), input.source);
-		return input;
+		return {LBX_FILTER_VALUES, Slot(*ColumnsOf(*term.expression).begin()), false, 0, 0, values.data(),
+		        values.size()};
 	}
 
-	// Expressions come last, for the rows that the others have left.
+	// A set of keys costs something for each row that is left, so those come after the comparisons, the smallest first.
 	void AddFilters() {
 		vector<string> signatures;
-		vector<const Expression *> others;
+		vector<const Term *> by_keys;
+		vector<vector<Bound>> others;
 		for (auto &term : aggregate.terms) {
-			if (term.role == LBX_FILTER) {
-				signatures.push_back(term.signature);
-				if (!Conditions(*term.expression, plan.filters)) {
-					others.push_back(term.expression.get());
-				}
+			if (term.role != LBX_FILTER) {
+				continue;
+			}
+			signatures.push_back(term.signature);
+			if (term.keys) {
+				by_keys.push_back(&term);
+			} else if (!Conditions(*term.expression, plan.filters) && !aggregate.outputs.empty()) {
+				// A lookup in an index leaves expressions to its scan.
+				bool joins_last = !others.empty() && virtuals.ShareMemo(*others.back()[0], *term.expression);
+				(joins_last ? others.back() : others.emplace_back()).push_back(term.expression->Copy());
 			}
 		}
-		// A lookup leaves them to its scan.
-		for (auto condition : aggregate.outputs.empty() ? vector<const Expression *>() : others) {
-			plan.filters.push_back({LBX_FILTER_EXPRESSION, Compute(*condition, LBX_VALUE_INTEGER).source});
-			plan.computed.back().is_filter = true;
+		std::sort(by_keys.begin(), by_keys.end(), [](auto a, auto b) { return a->share < b->share; });
+		for (auto term : by_keys) {
+			plan.filters.push_back(KeyFilter(*term));
+		}
+		for (auto &conditions : others) {
+			plan.filters.push_back(ExpressionFilter(*AllOf(std::move(conditions))));
 		}
 		std::sort(signatures.begin(), signatures.end());
 		plan.filter_signature = aggregate.outputs.empty() ? "" : StringUtil::Join(signatures, ",");
@@ -159,9 +146,17 @@ private:
 			auto otherwise = ConstantOf(*choice.else_expr);
 			otherwise_zero = otherwise && role == LBX_SUM && conditions.empty() && !otherwise->IsNull() &&
 			                 *otherwise == Value::INTEGER(0).DefaultCastAs(otherwise->type());
-			if (choice.case_checks.size() != 1 || !otherwise || !(otherwise->IsNull() || otherwise_zero) ||
-			    !Conditions(*choice.case_checks[0].when_expr, conditions)) {
+			if (choice.case_checks.size() != 1 || !otherwise || !(otherwise->IsNull() || otherwise_zero)) {
 				break;
+			}
+			auto &check = choice.case_checks[0];
+			if (!Conditions(*check.when_expr, conditions)) {
+				// Only the outermost condition is evaluated for every row.
+				auto &chosen = WithoutWidening(*check.then_expr, to_double);
+				if (!conditions.empty() || role == LBX_KEY || !(ColumnOf(chosen) || ConstantOf(chosen))) {
+					break;
+				}
+				conditions.push_back(ExpressionFilter(*check.when_expr));
 			}
 			value = &WithoutWidening(*choice.case_checks[0].then_expr, to_double);
 		}
@@ -178,7 +173,8 @@ private:
 		} else {
 			auto &computed = WithoutWidening(whole, to_double);
 			type = computed.return_type;
-			return role == LBX_KEY ? Compute(computed, KindOf(type)) : ComputeForMeasure(computed, input_kind(type));
+			bool needs_ids = role == LBX_KEY || role == LBX_DISTINCT || role == LBX_BITMAP;
+			return Compute(computed, needs_ids ? Use::KEY : Use::MEASURE, input_kind(type));
 		}
 		input.conditions = conditions.data();
 		input.condition_count = conditions.size();
@@ -188,13 +184,6 @@ private:
 
 	bool AddKey(const Term &term) {
 		KernelPlan::Key key;
-		if (auto lookup = LookupOf(*term.expression)) {
-			if (auto column = ColumnOf(WithoutWidening(KeyOfLookup(*term.expression), ToDouble::NONE))) {
-				plan.keys.push_back(
-					{{LBX_INPUT_COLUMN, LBX_VALUE_INTEGER, Slot(column->binding.column_index)}, nullptr, lookup});
-				return true;
-			}
-		}
 		if (term.is_bucket && term.grain > 1) {
 			key.time = make_uniq<TimeFunction>(TimeFunction{term.Type(), term.grain});
 		} else if (aggregate.time_column.IsValid() && !ColumnOf(*term.expression)) {
@@ -202,15 +191,22 @@ private:
 			                            aggregate.settings.IsUTC());
 		}
 		LogicalType type;
-		key.input = key.time ? Compute(*term.expression, KindOf(term.Type())) : Input(*term.expression, LBX_KEY, type);
-		if (key.time && term.is_bucket) {
-			plan.computed.back().bucket = term.grain;
+		if (key.time) {
+			// It is evaluated only if the steps are too many, so it shares nothing with other expressions.
+			auto &computed = plan.computed.emplace_back();
+			std::tie(computed.expression, computed.kind) = std::tuple(term.expression->Copy(), KindOf(term.Type()));
+			ReplaceColumns(computed.expression, [](auto &column) -> Bound {
+				return make_uniq<BoundReferenceExpression>(column.return_type, 0);
+			});
+			computed.operands = {{false, plan.time_column}};
+			computed.operand_types = {dataset->types[aggregate.time_column.GetIndex()]};
+			computed.bucket = term.is_bucket ? term.grain : 0;
+			key.input = {LBX_INPUT_EXPRESSION, computed.kind, uint32_t(plan.computed.size() - 1)};
+		} else {
+			key.input = Input(*term.expression, LBX_KEY, type);
 		}
-		// StepRunner looks at a computed text once for each entry of a dictionary, and the kernels at each row's.
-		bool is_slower = !key.time && key.input.kind == LBX_INPUT_EXPRESSION &&
-		                 key.input.value_kind == LBX_VALUE_TEXT && !aggregate.HasSets();
 		plan.keys.push_back(std::move(key));
-		return !is_slower && KindOf(term.Type()) != LBX_VALUE_OPAQUE;
+		return KindOf(term.Type()) != LBX_VALUE_OPAQUE;
 	}
 
 	void AddStatistic(const Term &term, LogicalType &type) {
@@ -269,7 +265,7 @@ private:
 		case LBX_DISTINCT:
 			return aggregate.has_exact_keys && EqualsByBytes(term.expression->return_type);
 		default:
-			return is_narrow;
+			return input.value_kind != LBX_VALUE_OPAQUE;
 		}
 	}
 
@@ -277,8 +273,7 @@ private:
 	const EpochAggregate &aggregate;
 	const shared_ptr<Snapshot> dataset;
 	KernelPlan &plan;
-	// By the signature of a measure's expression: its place in `plan.computed`.
-	std::map<string, uint32_t> measured;
+	VirtualColumns virtuals;
 };
 
 } // namespace

@@ -4,7 +4,7 @@
 #include "Native/CScanKernels/include/lbx_kernel_request.h"
 #include "../aggregates/expressions.hpp"
 #include "Query/DuckDBScan/index_lookup.hpp"
-#include "../aggregates/lookups.hpp"
+#include "../joins/lookups.hpp"
 #include "../aggregates/numbering.hpp"
 
 #include <deque>
@@ -30,19 +30,25 @@ struct Kernels final : duckdb::ClientContextState {
 	const lbx_kernels given;
 };
 
-// time_steps.cpp: an expression over the time column alone that is constant within each bucket of some local time.
+// time_steps.cpp: an expression over the time column alone that is constant within each bucket of some local time, or
+// between the changes of its monotone parts (monotone.hpp).
 struct TimeFunction {
 	// Null for any other expression.
 	static unique_ptr<TimeFunction> Of(ClientContext &context, const Expression &expression, column_t time,
 	                                   bool is_utc);
 
+	// Estimated.
+	double StepCount(ClientContext &context, int64_t low, int64_t high) const;
+
 	LogicalType time_type;
+	// 0: it has monotone parts instead.
 	int64_t grain = 0;
 	// Both over a reference to the time. Without `value` it is the bucket's start; without `to_local` the time is
 	// local.
 	Bound value, to_local;
 	// Days are added to the time first.
 	bool is_shifted = false;
+	vector<Bound> monotone;
 };
 
 // Its values between two times.
@@ -88,11 +94,16 @@ bool NarrowByCalendar(ClientContext &context, const Expression &condition, colum
 
 struct KernelPlan {
 	struct Computed {
-		// Over references to `columns`.
+		// Over references to `operands`.
 		Bound expression;
-		vector<column_t> columns;
 		lbx_value_kind kind;
-		bool is_filter = false;
+		vector<lbx_kernel_operand> operands;
+		vector<LogicalType> operand_types;
+		// Set if it is such a function of its only operand.
+		unique_ptr<TimeFunction> time;
+		// Empty unless its values are worth keeping.
+		string signature;
+		bool is_filter = false, may_fail = true;
 		// Several measures read it, as the sum and the count of an average do.
 		bool is_shared = false;
 		// Above 0: the value is rounded down to a multiple.
@@ -102,11 +113,9 @@ struct KernelPlan {
 		// With a time function this evaluates each row, for when it has too many steps.
 		lbx_kernel_input input;
 		unique_ptr<TimeFunction> time;
-		// If the key is a lookup by a column, the input is that column. It points into the term.
-		const Lookup *lookup = nullptr;
 	};
 
-	// Null if the kernels cannot compute it, or would be no faster than StepRunner.
+	// Null if the kernels cannot compute it.
 	static unique_ptr<KernelPlan> Of(ClientContext &context, const EpochAggregate &aggregate);
 
 	shared_ptr<Kernels> kernels;

@@ -6,6 +6,7 @@
 // time, and DuckDB evaluates the expression once between each two. No zone changes its offset twice in one day.
 #include "SQL/DuckDBPostgres/functions/time/local_clock.hpp"
 #include "kernel_plan.hpp"
+#include "monotone.hpp"
 
 #include <numeric>
 
@@ -215,7 +216,77 @@ bool AddValues(ClientContext &context, const TimeFunction &function, int64_t hig
 	return !function.is_shifted || HoldsToTheEnds(evaluator, high, steps);
 }
 
+unique_ptr<TimeFunction> WithMonotoneParts(unique_ptr<TimeFunction> function, const Expression &expression,
+                                           column_t time, bool is_utc) {
+	auto found = FindMonotoneParts(expression, time, is_utc);
+	if (!found) {
+		return nullptr;
+	}
+	function->grain = 0;
+	function->value = OverReference(expression);
+	function->to_local = found->to_local ? OverReference(*found->to_local) : nullptr;
+	for (auto part : found->parts) {
+		auto own = OverReference(*part);
+		auto is_same = [&](const Bound &other) { return other->Equals(*own); };
+		if (own->return_type.IsNested()) {
+			return nullptr;
+		}
+		if (std::none_of(function->monotone.begin(), function->monotone.end(), is_same)) {
+			function->monotone.push_back(std::move(own));
+		}
+	}
+	return function;
+}
+
+Sampler SamplerOf(ClientContext &context, const Expression &part, const LogicalType &time_type) {
+	auto evaluator = std::make_shared<TimeEvaluator>(context, part, time_type);
+	return [evaluator, numbering = std::make_shared<ColumnNumbering>()](const std::vector<int64_t> &times) {
+		std::vector<uint32_t> numbers(times.size());
+		for (idx_t i = 0; i < times.size(); i += STANDARD_VECTOR_SIZE) {
+			auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, times.size() - i);
+			numbering->Number(evaluator->Run(&times[i], count).data[0], count, &numbers[i]);
+		}
+		return numbers;
+	};
+}
+
+// Far from today, and at the infinities, calendars have other rules.
+bool AreOrdinary(int64_t low, int64_t high, const LogicalType &type) {
+	auto limit = 290 * 365 * TicksPerDay(type);
+	return low <= high && low >= -limit / 2 && high <= limit && __int128(high) - low < INT64_MAX / 2;
+}
+
+// Adds `low`, and the times up to `high` at which a monotone part changes. False if they get more than `count_max`.
+bool AddChanges(ClientContext &context, const TimeFunction &function, int64_t low, int64_t high, idx_t count_max,
+                std::vector<int64_t> &starts) {
+	starts.push_back(low);
+	for (auto &part : function.monotone) {
+		if (!FindChanges(SamplerOf(context, *part, function.time_type), low, high, count_max, starts)) {
+			return false;
+		}
+	}
+	std::sort(starts.begin(), starts.end());
+	starts.erase(std::unique(starts.begin(), starts.end()), starts.end());
+	return true;
+}
+
 } // namespace
+
+double TimeFunction::StepCount(ClientContext &context, int64_t low, int64_t high) const {
+	if (grain > 0) {
+		return (double(high) - double(low)) / grain + 1;
+	}
+	double count = AreOrdinary(low, high, time_type) ? 0 : LBX_ROW_GROUP_ROWS;
+	try {
+		for (idx_t i = 0; i < monotone.size() && count < LBX_ROW_GROUP_ROWS; i++) {
+			count += EstimateSteps(SamplerOf(context, *monotone[i], time_type), low, high);
+		}
+	} catch (const Exception &error) {
+		RethrowUnlessOfValue(error);
+		return LBX_ROW_GROUP_ROWS;
+	}
+	return count;
+}
 
 unique_ptr<TimeFunction> TimeFunction::Of(ClientContext &context, const Expression &expression, column_t time,
                                           bool is_utc) {
@@ -230,7 +301,8 @@ unique_ptr<TimeFunction> TimeFunction::Of(ClientContext &context, const Expressi
 	// Within a day a shifted time's hours can be skipped and come back, which the ends would not show.
 	bool is_too_fine = local.is_shifted && function->grain != Interval::MICROS_PER_DAY;
 	if (!is_covered || function->grain == 0 || local.has_several_zones || is_too_fine) {
-		return nullptr;
+		return TicksPerDay(function->time_type) ? WithMonotoneParts(std::move(function), expression, time, is_utc)
+		                                        : nullptr;
 	}
 	function->value = OverReference(expression);
 	function->is_shifted = local.is_shifted;
@@ -240,9 +312,8 @@ unique_ptr<TimeFunction> TimeFunction::Of(ClientContext &context, const Expressi
 
 unique_ptr<TimeSteps> TimeSteps::Of(ClientContext &context, const TimeFunction &function, int64_t low, int64_t high,
                                     bool has_nulls, idx_t count_max) {
-	// Far from today, and at the infinities, calendars have other rules.
-	auto limit = 290 * 365 * TicksPerDay(function.time_type);
-	if (low > high || low < -limit / 2 || high > limit || (__int128(high) - low) / function.grain > count_max) {
+	if (!AreOrdinary(low, high, function.time_type) ||
+	    (function.grain > 0 && (__int128(high) - low) / function.grain > count_max)) {
 		return nullptr;
 	}
 	auto steps = make_uniq<TimeSteps>(function.value ? function.value->return_type : function.time_type);
@@ -250,8 +321,15 @@ unique_ptr<TimeSteps> TimeSteps::Of(ClientContext &context, const TimeFunction &
 		auto offsets = OffsetsOf(context, function, low, high);
 		for (idx_t i = 0; i < offsets.size(); i++) {
 			auto [from, micros] = offsets[i];
-			auto start = BucketOf(from + micros, function.grain) - micros;
-			for (; start <= (i + 1 < offsets.size() ? offsets[i + 1].from - 1 : high); start += function.grain) {
+			auto last = i + 1 < offsets.size() ? offsets[i + 1].from - 1 : high;
+			if (function.grain == 0) {
+				if (!AddChanges(context, function, from, last, count_max, steps->starts)) {
+					return nullptr;
+				}
+				continue;
+			}
+			for (auto start = BucketOf(from + micros, function.grain) - micros; start <= last;
+			     start += function.grain) {
 				steps->starts.push_back(function.value ? MaxValue(start, from) : start);
 			}
 		}

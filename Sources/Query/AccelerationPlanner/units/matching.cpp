@@ -9,7 +9,6 @@
 #include "../aggregates/paths.cpp"
 #include "../aggregates/rewrite.cpp"
 #include "../aggregates/splitter.cpp"
-#include "../aggregates/star_joins.cpp"
 #include "../aggregates/templates.cpp"
 #include "../aggregates/time.cpp"
 #include "../aggregates/totals.cpp"

@@ -5,7 +5,6 @@
 #include "../aggregates/holder_results.cpp"
 #include "../aggregates/index_lookup.cpp"
 #include "../aggregates/interface.cpp"
-#include "../aggregates/lookups.cpp"
 #include "../aggregates/numbering.cpp"
 #include "../aggregates/plain_partials.cpp"
 #include "../aggregates/remote.cpp"

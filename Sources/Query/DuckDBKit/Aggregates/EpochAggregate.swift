@@ -96,6 +96,9 @@ package final class EpochAggregate: @unchecked Sendable {
 
     deinit { unsafe lbx_aggregate_release(handle) }
 
+    /// The plan merges nothing above it, so the kernels must compute all its rows together.
+    package var isFinal: Bool { unsafe lbx_aggregate_read(handle).is_final }
+
     /// A term's expression for people, without its constants.
     package func label(ofTerm index: Int) -> String {
         unsafe Self.text(taking: lbx_aggregate_label(handle, index)) ?? ""

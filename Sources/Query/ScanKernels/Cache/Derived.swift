@@ -32,9 +32,9 @@ struct Derived<Element: Sized>: Sendable {
     }
 }
 
-/// All that is derived from one column.
+/// All that is derived from one column, or computed of one expression.
 struct ColumnCache: Sendable {
-    enum Kind: CaseIterable { case ids, index, bounds }
+    enum Kind: CaseIterable { case ids, index, bounds, values }
 
     var name: String
     var ids: Derived<GroupIds> = Derived()
@@ -53,6 +53,7 @@ struct ColumnCache: Sendable {
     var indexHits: Int = 0
     var isIndexDeclared: Bool = false
     var bounds: Derived<BlockBounds> = Derived()
+    var values: KeptValues = KeptValues()
 
     init(name: String) { self.name = name }
 
@@ -63,6 +64,7 @@ struct ColumnCache: Sendable {
         case .ids: ids.bytes + dictionaryBytes
         case .index: index.bytes
         case .bounds: bounds.bytes
+        case .values: values.bytes
         }
     }
 
@@ -70,6 +72,7 @@ struct ColumnCache: Sendable {
     func benefit(of kind: Kind, at run: Int) -> Double {
         switch kind {
         case .bounds: .infinity
+        case .values: values.benefit.value(at: run)
         case .ids: ids.benefit.value(at: run)
         case .index: isIndexDeclared ? .greatestFiniteMagnitude : index.benefit.value(at: run)
         }
@@ -85,6 +88,7 @@ struct ColumnCache: Sendable {
             index.keep(epochs: [])
             indexDemand = 0
         case .bounds: bounds.keep(epochs: [])
+        case .values: values.evict()
         }
     }
 
@@ -92,6 +96,8 @@ struct ColumnCache: Sendable {
         ids.keep(epochs: epochs)
         index.keep(epochs: epochs)
         bounds.keep(epochs: epochs)
+        values.byRow.keep(epochs: epochs)
+        if epochs.isEmpty { values.evict() }
         // A dictionary cannot forget values, so it starts again once most of its row groups have retired.
         if internedGroups > 2 * ids.groups.count { evict(.ids) }
     }

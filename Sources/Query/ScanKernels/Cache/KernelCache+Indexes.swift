@@ -12,7 +12,8 @@ extension KernelCache {
             return (state.selections.groups(of: signature), columns.map { state.indexed($0) })
         }
         for scan in scans {
-            guard let selection = selections[scan.group] else { continue }
+            guard let selection = selections[scan.group], selection.cut?.contains(TimeCut(scan, of: request)) ?? true
+            else { continue }
             (scan.selection, scan.rowsRead, scan.isSelected) = (selection.rows, selection.rowsRead, true)
         }
         var due = [[Int]](repeating: [], count: scans.count)
@@ -46,7 +47,7 @@ extension KernelCache {
     /// Caches the selections that a run has computed, and counts what indexes saved or would have saved.
     func noteSelections(of request: Request) {
         let scans = request.scans.filter { !$0.isSelected }
-        guard !request.filters.isEmpty, !scans.isEmpty else { return }
+        guard request.filters.count + request.expressionFilters.count > 0, !scans.isEmpty else { return }
         var seen = [(rows: Int, before: Int, after: Int)](repeating: (0, 0, 0), count: request.columns.count)
         // The open row group is filtered by every tile, which an index would not change.
         for scan in scans where !scan.group.isOpen {
@@ -54,7 +55,7 @@ extension KernelCache {
                 seen[column] = (seen[column].rows + scan.rows, seen[column].before + before, seen[column].after + after)
             }
         }
-        let found = scans.compactMap { scan in scan.reusable.map { (scan.group, ($0, scan.rowsRead)) } }
+        let found = scans.compactMap { scan in scan.reusable.map { (scan.group, $0) } }
         if !found.isEmpty {
             let selections = SelectionCache.Groups(found) { $1 }
             state.withLock { [signature = request.filterSignature] in $0.selections.add(selections, to: signature) }

@@ -1,5 +1,5 @@
-// What the kernels derive from one dataset: ids, indexes, bounds of blocks, and selections. All of it is keyed by the
-// content of a row group, so nothing is ever stale, and an append adds to it without a rebuild.
+// What the kernels derive from one dataset: ids, indexes, bounds of blocks, selections and the memos of virtual
+// columns. All of it is keyed by content, so nothing is ever stale, and an append adds to it without a rebuild.
 //
 // Queries build what they find missing, on their own threads. Ids and indexes compete for the budget by saved work ÷
 // bytes, and something new displaces only what is worth less than half as much.
@@ -26,7 +26,9 @@ package final class KernelCache: Sendable {
         var declared: Set<String> = []
 
         var bytes: Int {
-            columns.values.reduce(selections.bytes) { $0 + $1.bytes(of: .ids) + $1.index.bytes + $1.bounds.bytes }
+            columns.values.reduce(selections.bytes) {
+                $0 + $1.bytes(of: .ids) + $1.index.bytes + $1.bounds.bytes + $1.values.bytes
+            }
         }
 
         subscript(column: Column) -> ColumnCache {

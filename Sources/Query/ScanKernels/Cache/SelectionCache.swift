@@ -1,6 +1,31 @@
+/// A range of one time column.
+struct TimeCut: Sendable {
+    private let column: String
+    private let low: Int64
+    private let high: Int64
+
+    /// nil for a scan without a range.
+    init?(_ scan: Scan, of request: Request) {
+        guard let range = scan.range else { return nil }
+        (column, low, high) = (request.columns[request.timeColumn].signature, range.low, range.high)
+    }
+
+    func contains(_ other: TimeCut?) -> Bool {
+        other.map { $0.column == column && low <= $0.low && $0.high <= high } ?? false
+    }
+}
+
+struct CachedSelection: Sendable {
+    let rows: Selection
+    /// Those that were looked at to find them.
+    let rowsRead: Int
+    /// If set, only the rows in it were tested.
+    var cut: TimeCut?
+}
+
 /// The rows that recent filters selected, for the other tiles of their pages.
 struct SelectionCache: Sendable {
-    typealias Groups = [GroupKey: (rows: Selection, rowsRead: Int)]
+    typealias Groups = [GroupKey: CachedSelection]
 
     /// The least recently used first.
     private var entries: [(signature: String, groups: Groups, bytes: Int)] = []

@@ -13,7 +13,7 @@ final class Grouping {
     init(_ part: Part) throws(KernelError) {
         var keys: [Numbering] = []
         for key in part.run.request.keys {
-            keys.append(try Numbering(key.input, steps: key.steps, lookup: key.lookup, part))
+            keys.append(try Numbering(key.input, steps: key.steps, part))
         }
         self.keys = keys
         let possible = keys.reduce(1) { min($0 * $1.count, KernelLimits.directGroupsMax + 1) }

@@ -123,6 +123,8 @@ final class Interner<Key: InternedKey> {
         fileprivate let stored: Storage<Key>
         fileprivate let count: UInt32
 
+        var keys: Buffer<Key> { stored.buffer.prefix(Int(count)) }
+
         /// Sets each key's hash, and its id or else `absent`. Returns how many are absent.
         func find(_ keys: Buffer<Key>, hashes: Buffer<UInt64>, into ids: Buffer<UInt32>) -> Int {
             defer { extendLifetime(self) }

@@ -2,15 +2,14 @@
 // the last id. The cheapest source that applies is taken:
 //
 // - time: the number of a time bucket, from precomputed boundaries.
-// - lookup: the number of a dimension's value, from an array that the column's integers index.
 // - offset: an integer minus the least, where the column's range is small.
 // - stored: the ids that the cache keeps for each row group, in one space for the whole dataset.
-// - listed: the values of just these rows are interned beforehand, and their ids kept in the order of the rows.
+// - listed: the ids of just these rows are found beforehand, and kept in the order of the rows. A virtual column has
+//   them in its memo; other values are interned.
 
 final class Numbering {
     private enum Source {
         case time(TimeSteps, column: Int)
-        case lookup(Lookup, column: Int)
         case offset(column: Int)
         case stored(ValueDictionary, column: Int)
         case listed(ValueDictionary, Buffer<UInt32>)
@@ -32,7 +31,7 @@ final class Numbering {
         return Int128(bounds.upperBound) - Int128(bounds.lowerBound) < limit ? bounds : nil
     }
 
-    init(_ input: Input, steps: TimeSteps? = nil, lookup: Lookup? = nil, _ part: Part) throws(KernelError) {
+    init(_ input: Input, steps: TimeSteps? = nil, _ part: Part) throws(KernelError) {
         (self.input, run) = (input, part.run)
         var (least, greatest) = (Int64.max, Int64.min)
         if let steps, let column = input.column {
@@ -43,8 +42,9 @@ final class Numbering {
                     (least, greatest) = (min(least, id), max(greatest, id))
                 }
             }
-        } else if let lookup, let column = input.column {
-            (source, least, greatest) = (.lookup(lookup, column: column), 0, Int64(lookup.nullId) - 1)
+        } else if case .expression(let index) = input.source, let virtual = run.virtuals[index], virtual.hasMemo {
+            source = .listed(virtual.dictionary, try Self.list(virtual, part))
+            (least, greatest) = (0, Int64(virtual.dictionary.size.count) - 1)
         } else if let column = input.column, let bounds = Self.denseBounds(of: column, run.request, part.pieces) {
             (source, least, greatest) = (.offset(column: column), bounds.lowerBound, bounds.upperBound)
         } else if let column = input.column, let dictionary = run.dictionaries[column] {
@@ -73,6 +73,17 @@ final class Numbering {
         return all
     }
 
+    private static func list(_ virtual: VirtualColumn, _ part: Part) throws(KernelError) -> Buffer<UInt32> {
+        let all = try part.arena.allocate(UInt32.self, count: part.rowCount)
+        try part.forEachBlock { (block, piece, worker, _) throws(KernelError) in
+            let codes = try virtual.codes(block, of: piece.scan, worker)
+            let ids = all.slice(piece.offset + block.position, count: block.count)
+            // The code of NULL wraps around to the greatest id.
+            for index in ids.indices { ids[index] = codes[index] &- VirtualColumn.firstCode }
+        }
+        return all
+    }
+
     /// Returns whether all rows are known to have the same id.
     func read(_ block: Block, of piece: Piece, _ worker: Worker, into result: Buffer<UInt32>) throws(KernelError)
         -> Bool
@@ -84,12 +95,6 @@ final class Numbering {
         case .listed(_, let all):
             Block(start: piece.offset + block.position, count: block.count).gather(all, into: ids) { min($0, nullId) }
             return false
-        case .lookup(let lookup, let column):
-            chunk = piece.scan.chunks[column]
-            chunk.mapIntegers(block, into: ids) { key in
-                let place = UInt64(truncatingIfNeeded: key &- lookup.firstKey)
-                return place < UInt64(lookup.ids.count) ? lookup.ids[Int(truncatingIfNeeded: place)] : nullId
-            }
         case .offset(let column):
             chunk = piece.scan.chunks[column]
             // A page that cannot be read is seen as zeros until the run ends with an error.
@@ -126,7 +131,7 @@ final class Numbering {
             times: worker.tested.integers)
     }
 
-    /// The values that ids stand for. For time buckets and lookups they are the host's numbers.
+    /// The values that ids stand for. For time buckets they are the host's numbers.
     func values(of ids: Buffer<UInt32>, _ arena: Arena) throws(KernelError) -> ResultColumn {
         let column = try ResultColumn(count: ids.count, arena)
         for index in ids.indices {
@@ -134,7 +139,7 @@ final class Numbering {
         }
         switch source {
         case .stored(let dictionary, _), .listed(let dictionary, _): dictionary.resolve(column)
-        case .time, .lookup, .offset: break
+        case .time, .offset: break
         }
         return column
     }

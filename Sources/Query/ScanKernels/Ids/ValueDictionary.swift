@@ -50,6 +50,25 @@ final class ValueDictionary: @unchecked Sendable {
         }
     }
 
+    /// The values of codes, which are ids plus `first`, and NULL below that. Texts live as long as the dictionary.
+    func gather(_ codes: Buffer<UInt32>, from first: UInt32, into values: inout Values) {
+        var least = UInt32.max
+        for index in codes.indices { least = min(least, codes[index]) }
+        values.hasNulls = least < first
+        if values.hasNulls { for index in codes.indices { values.nulls[index] = codes[index] < first } }
+        func read<Key>(_ interner: Interner<Key>, into result: Buffer<Key>, zero: Key) {
+            let view = mutex.withLock { _ in interner.view }
+            defer { extendLifetime(view) }
+            let keys = view.keys
+            for index in codes.indices { result[index] = codes[index] < first ? zero : keys[id: codes[index] &- first] }
+        }
+        switch table {
+        case .integers(let own): read(own, into: values.integers, zero: 0)
+        case .wide(let own): read(own, into: values.memory, zero: 0)
+        case .texts(let own): read(own, into: values.texts, zero: Text())
+        }
+    }
+
     /// Replaces each id that is not NULL by its value. Texts live as long as the dictionary.
     func resolve(_ column: ResultColumn) {
         mutex.withLock { _ in

@@ -97,6 +97,20 @@ enum Greatest: FoldOperation {
     static func result(_ state: Int64) -> Int128 { Int128(state) }
 }
 
+enum WideLeast: FoldOperation {
+    static var initial: Int128? { .max }
+    static func lift(_ element: Int128) -> Int128 { element }
+    static func combine(_ a: Int128, _ b: Int128, _: inout Bool) -> Int128 { min(a, b) }
+    static func result(_ state: Int128) -> Int128 { state }
+}
+
+enum WideGreatest: FoldOperation {
+    static var initial: Int128? { .min }
+    static func lift(_ element: Int128) -> Int128 { element }
+    static func combine(_ a: Int128, _ b: Int128, _: inout Bool) -> Int128 { max(a, b) }
+    static func result(_ state: Int128) -> Int128 { state }
+}
+
 final class Fold<Operation: FoldOperation>: Accumulator {
     private let input: Input
     private let usesSortKeys: Bool

@@ -26,10 +26,15 @@ struct Host: @unchecked Sendable {
 
     func reserve(_ bytes: Int) throws(KernelError) { try require(unsafe native.reserve(native.context, Int64(bytes))) }
 
-    func evaluate(_ expression: Int, _ block: Block, scan: Int, worker: Int, into values: Values) throws(KernelError) {
+    func evaluate(_ expression: Int, _ block: Block, scan: Int, worker: Int, arguments: [Values], into values: Values)
+        throws(KernelError)
+    {
+        let given = unsafe arguments.map {
+            unsafe lbx_kernel_argument(values: $0.memory.base, nulls: $0.hasNulls ? $0.nulls.base : nil)
+        }
         try require(
             unsafe native.evaluate(
-                native.context, worker, expression, scan, block.start, block.list?.base, block.count,
+                native.context, worker, expression, scan, block.start, block.list?.base, block.count, given,
                 values.memory.base, values.nulls.base))
     }
 

@@ -2,7 +2,7 @@
 //
 // 1. Each row group's rows are selected: from the cache, through an index, or by the filters. Indexes that are due are
 //    built on the way, a few row groups in each run.
-// 2. The number of rows is now known, and decides how keys get their ids.
+// 2. The number of rows is now known, and decides how keys get their ids, and expressions their memos.
 // 3. The rows are divided into parts, whose groups are computed and handed to the host.
 
 final class KernelRun {
@@ -10,12 +10,16 @@ final class KernelRun {
     let cache: KernelCache
     /// By column: the dictionary of the ids that all scans with rows have.
     private(set) var dictionaries: [ValueDictionary?]
-    private let team: Team
-    private let selector: Selector
-    private let arena: Arena
+    /// By expression, for those that have a memo or arguments.
+    var virtuals: [VirtualColumn?]
+    var prepared: Set<Int> = []
+    let team: Team
+    let selector: Selector
+    let arena: Arena
 
     init(_ request: Request, cache: KernelCache) {
         (self.request, self.cache, dictionaries) = (request, cache, request.columns.map { _ in nil })
+        virtuals = request.expressions.map { _ in nil }
         let (host, rowsMax) = (request.host, request.scans.reduce(0) { max($0, $1.rows) })
         let count = min(host.workers, 1 + request.scans.reduce(0) { $0 + $1.rows } / KernelLimits.rowsPerWorker)
         team = Team(host: host, workers: (0..<count).map { Worker(host, number: $0, groupRowsMax: rowsMax) })
@@ -23,12 +27,20 @@ final class KernelRun {
     }
 
     func run() throws(KernelError) {
+        defer {
+            for (expression, virtual) in zip(request.expressions, virtuals) {
+                if let virtual { cache.noteValues(of: expression, in: virtual.dictionary) }
+            }
+        }
         try select()
         let pieces = request.scans.map { Piece($0, rows: $0.inRange) }
         let inputs =
-            request.keys.filter { $0.steps == nil && $0.lookup == nil }.map(\.input)
+            request.keys.filter { $0.steps == nil }.map(\.input)
             + request.measures.filter { $0.kind == .distinct || $0.kind == .values }.map(\.input)
-        for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, pieces.filter { $0.rows.count > 0 }) }
+        let withRows = pieces.filter { $0.rows.count > 0 }
+        for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, withRows) }
+        let read = request.keys.map(\.input) + request.measures.flatMap { [$0.input, $0.second].compactMap(\.self) }
+        try prepare(expressions: read.flatMap(\.expressions), withRows)
         let steps = (request.scans.last?.step ?? -1) + 1
         if request.wantsSteps,
             steps <= KernelLimits.cheapStepsMax || pieces.rowCount >= steps * KernelLimits.stepRowsMin
@@ -68,6 +80,9 @@ final class KernelRun {
                 try selector.select(scan, worker)
                 try arena.charge(scan.selection.bytes)
             }
+            if !scan.isSelected, !scan.group.isOpen {
+                scan.reusable = CachedSelection(rows: scan.selection, rowsRead: scan.rowsRead)
+            }
             if let visible = scan.visible {
                 scan.selection = scan.selection.intersection(visible, rows: scan.rows, worker)
                 try arena.charge(scan.selection.bytes)
@@ -77,11 +92,13 @@ final class KernelRun {
                 scan.inRange = try selector.cut(scan, low: range.low, high: range.high, worker)
             }
         }
+        if !request.expressionFilters.isEmpty { try applyExpressionFilters() }
         cache.noteSelections(of: request)
     }
 
-    private func findIds(of column: Int, _ pieces: [Piece]) throws(KernelError) {
-        guard Numbering.denseBounds(of: column, request, pieces) == nil,
+    /// Later calls for a column must be for rows that the first had too.
+    func findIds(of column: Int, _ pieces: [Piece]) throws(KernelError) {
+        guard dictionaries[column] == nil, Numbering.denseBounds(of: column, request, pieces) == nil,
             let dictionary = cache.ids(of: column, request, pieces)
         else { return }
         let missing = pieces.map(\.scan).filter { $0.ids[column] == nil }

@@ -27,20 +27,37 @@ struct Input {
         guard case .column(let column) = source, !isZeroOtherwise else { return nil }
         return column
     }
+
+    /// Those that it and its conditions evaluate.
+    var expressions: [Int] {
+        let tested = conditions.filter(\.isExpression).map(\.source)
+        if case .expression(let own) = source { return tested + [own] }
+        return tested
+    }
 }
 
 struct Key {
     let input: Input
     let steps: TimeSteps?
-    var lookup: Lookup?
 }
 
-/// A column of a dimension: the number of its value for each key.
-struct Lookup {
-    let ids: Buffer<UInt32>
-    let firstKey: Int64
-    /// Stands for NULL, and for keys outside the array.
-    let nullId: UInt32
+/// What the host can evaluate. Rows whose operands are identical have identical values.
+struct HostExpression {
+    enum Operand {
+        case column(Int)
+        case expression(Int)
+    }
+
+    let kind: ValueKind
+    let operands: [Operand]
+    /// Of its only operand.
+    let steps: TimeSteps?
+    /// nil unless its values are worth keeping for later runs.
+    let signature: String?
+    let mayFail: Bool
+
+    /// The operands whose values the host is given.
+    var arguments: [Int] { operands.compactMap { if case .expression(let index) = $0 { index } else { nil } } }
 }
 
 struct Measure {
@@ -64,7 +81,11 @@ struct Request {
     let host: Host
     let columns: [Column]
     let scans: [Scan]
+    /// Those that the kernels evaluate themselves, and the others.
     let filters: [Filter]
+    let expressionFilters: [Filter]
+    let expressions: [HostExpression]
+    let datasetRows: Int
     let keys: [Key]
     let measures: [Measure]
     let timeColumn: Int
@@ -81,17 +102,12 @@ struct Request {
         }
         self.columns = columns
         scans = unsafe (0..<native.scan_count).map { unsafe Scan(native.scans[$0], index: $0, columns) }
-        filters = unsafe (0..<native.filter_count).map { unsafe Filter(native.filters[$0], columns) }
-        keys = unsafe (0..<native.key_count).map { index in
-            let key = unsafe native.keys[index]
-            let steps = unsafe TimeSteps(
-                starts: Buffer(key.starts, count: key.interval_count), ids: Buffer(key.ids, count: key.interval_count))
-            let lookup = unsafe Lookup(
-                ids: Buffer(key.by_value, count: key.by_value_count), firstKey: key.first_value, nullId: key.value_count
-            )
-            return unsafe Key(
-                input: Input(key.input, columns), steps: steps.starts.count > 0 ? steps : nil,
-                lookup: lookup.ids.count > 0 ? lookup : nil)
+        let all = unsafe (0..<native.filter_count).map { unsafe Filter(native.filters[$0], columns) }
+        (filters, expressionFilters) = (all.filter { !$0.isExpression }, all.filter(\.isExpression))
+        expressions = unsafe (0..<native.expression_count).map { unsafe HostExpression(native.expressions[$0]) }
+        datasetRows = unsafe Int(native.dataset_rows)
+        keys = unsafe (0..<native.key_count).map {
+            unsafe Key(input: Input(native.keys[$0].input, columns), steps: TimeSteps(native.keys[$0].steps))
         }
         measures = unsafe (0..<native.measure_count).map { index in
             let measure = unsafe native.measures[index]
@@ -111,6 +127,24 @@ extension ValueKind {
     fileprivate init(_ native: lbx_value_kind) { self = ValueKind(rawValue: native.rawValue) ?? .opaque }
 }
 
+extension TimeSteps {
+    fileprivate init?(_ native: lbx_kernel_steps) {
+        guard unsafe native.count > 0 else { return nil }
+        unsafe self.init(
+            starts: Buffer(native.starts, count: native.count), ids: Buffer(native.ids, count: native.count))
+    }
+}
+
+extension HostExpression {
+    fileprivate init(_ native: lbx_kernel_expression) {
+        (kind, steps, mayFail) = unsafe (ValueKind(native.kind), TimeSteps(native.steps), native.may_fail)
+        signature = unsafe native.signature.map { unsafe String(cString: $0) }
+        operands = unsafe Buffer<lbx_kernel_operand>(native.operands, count: native.operand_count).map {
+            $0.is_expression ? .expression(Int($0.source)) : .column(Int($0.source))
+        }
+    }
+}
+
 extension Input {
     fileprivate init(_ native: lbx_kernel_input, _ columns: [Column]) {
         switch unsafe native.kind {
@@ -128,13 +162,20 @@ extension Filter {
         (source, isNegated) = unsafe (Int(native.source), native.is_negated)
         let values = unsafe Buffer<lbx_kernel_value>(native.values, count: native.value_count)
         switch unsafe native.kind {
+        case LBX_FILTER_ANY, LBX_FILTER_ALL:
+            let parts = unsafe (0..<native.part_count).map { unsafe Filter(native.parts[$0], columns) }
+            test = unsafe native.kind == LBX_FILTER_ANY ? .any(parts) : .all(parts)
+        case LBX_FILTER_RANGE where columns[source].kind == .real:
+            test = unsafe .realRange(low: native.low, high: native.high)
         case LBX_FILTER_RANGE: test = unsafe .range(low: native.low, high: native.high)
         case LBX_FILTER_NOT_NULL: test = .notNull
         case LBX_FILTER_VALUES where columns[source].kind == .text:
             test = .texts(ValueSet(values.viewed(as: Text.self).map { $0 }))
         case LBX_FILTER_VALUES where columns[source].kind == .wide:
             test = .wide(ValueSet(values.map { Int128(Int64(bitPattern: $0.high)) << 64 | Int128($0.low) }))
-        case LBX_FILTER_VALUES: test = .integers(ValueSet(values.map { Int64(bitPattern: $0.low) }))
+        case LBX_FILTER_VALUES:
+            let keys = values.map { Int64(bitPattern: $0.low) }
+            test = IntegerTable(keys).map { .members($0) } ?? .integers(ValueSet(keys))
         default: test = .expression
         }
     }

@@ -23,10 +23,10 @@ final class Scan {
 
     /// The rows that the snapshot sees; nil for all.
     var visible: Bitmap?
-    /// The visible rows that pass the filters, whatever their time.
+    /// The visible rows that pass the filters. Unless one of those is an expression, whatever their time.
     var selection: Selection
     /// The same with the hidden ones, which is what holds for every snapshot; nil unless this run has found them.
-    var reusable: Selection?
+    var reusable: CachedSelection?
     /// The rows that were looked at to find them.
     var rowsRead: Int
     var isSelected: Bool = false

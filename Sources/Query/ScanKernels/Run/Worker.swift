@@ -3,7 +3,9 @@ internal import Platform
 /// One thread's scratch memory. Each buffer has one use, so that no step overwrites what its caller holds.
 final class Worker {
     private let host: Host
-    private let number: Int
+    let number: Int
+    /// By expression: the run's virtual columns.
+    var virtuals: [VirtualColumn?] = []
     private let memory: Storage<UInt8>
 
     /// An input's values, and those that a filter tests.
@@ -44,8 +46,20 @@ final class Worker {
     func enter(_ scan: Scan, rows: Int = 0) throws(KernelError) { try host.enter(scan: scan.index, rows: rows) }
 
     func evaluate(_ expression: Int, _ block: Block, of scan: Scan, into values: inout Values) throws(KernelError) {
-        try host.evaluate(expression, block, scan: scan.index, worker: number, into: values)
-        values.hasNulls = (0..<block.count).contains { values.nulls[$0] }
+        guard let virtual = virtuals[expression] else {
+            return try askHost(expression, block, of: scan, arguments: [], into: &values)
+        }
+        try virtual.read(block, of: scan, self, into: &values)
+    }
+
+    func askHost(_ expression: Int, _ block: Block, of scan: Scan, arguments: [Values], into values: inout Values)
+        throws(KernelError)
+    {
+        try host.evaluate(expression, block, scan: scan.index, worker: number, arguments: arguments, into: values)
+        let nulls = values.nulls.prefix(block.count).viewed(as: UInt8.self)
+        var any: UInt8 = 0
+        for index in nulls.indices { any |= nulls[index] }
+        values.hasNulls = any != 0
     }
 
     func read(_ input: Input, _ block: Block, of scan: Scan) throws(KernelError) -> Values {

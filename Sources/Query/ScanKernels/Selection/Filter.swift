@@ -1,4 +1,4 @@
-// A condition on one column, or an expression that the host evaluates.
+// A condition on one column, a combination of such, or an expression that the host evaluates.
 //
 // Over a whole row group a condition becomes a few ranges of the stored values or dictionary codes, which vector
 // instructions compare without decoding. Where it cannot, and for lists of rows, values are decoded and tested.
@@ -7,11 +7,16 @@ internal import CScanKernels
 struct Filter {
     enum Test {
         case range(low: Int64, high: Int64)
+        /// Of sort keys.
+        case realRange(low: Int64, high: Int64)
         case integers(ValueSet<Int64>)
+        case members(IntegerTable)
         case wide(ValueSet<Int128>)
         case texts(ValueSet<Text>)
         case notNull
         case expression
+        case any([Filter])
+        case all([Filter])
     }
 
     let test: Test
@@ -28,13 +33,22 @@ struct Filter {
         case .integers(let set): return set.keys.map(\.hash)
         case .wide(let set): return set.keys.map(\.hash)
         case .texts(let set): return set.keys.map(\.hash)
-        case .range, .notNull, .expression: return nil
+        case .members(let table):
+            return table.keys.count <= KernelLimits.indexedValuesMax ? table.keys.map(\.hash) : nil
+        case .range, .realRange, .notNull, .expression, .any, .all: return nil
         }
     }
 
     /// Clears the bits of the rows that fail.
     func apply(to bits: Bitmap, _ scan: Scan, _ worker: Worker) throws(KernelError) {
-        if case .expression = test { return try applyByBlocks(to: bits, scan, worker) }
+        switch test {
+        case .expression: return try applyByBlocks(to: bits, scan, worker)
+        case .any(let parts): return try Self.apply(anyOf: parts, to: bits, scan, worker)
+        case .all(let parts):
+            for part in parts { try part.apply(to: bits, scan, worker) }
+            return
+        default: break
+        }
         let chunk = scan.chunks[source]
         if case .notNull = test {
             for index in bits.indices {
@@ -48,9 +62,34 @@ struct Filter {
         if let validity = chunk.validity { for index in bits.indices { bits[index] &= validity[index] } }
     }
 
+    /// Each part tests only the rows that those before it have failed.
+    private static func apply(anyOf parts: [Filter], to bits: Bitmap, _ scan: Scan, _ worker: Worker)
+        throws(KernelError)
+    {
+        let memory = Storage<UInt64>(count: 2 * bits.count)
+        defer { extendLifetime(memory) }
+        let (failed, passing) = (memory.buffer.prefix(bits.count), memory.buffer.slice(bits.count, count: bits.count))
+        failed.copy(from: bits)
+        for part in parts {
+            passing.copy(from: failed)
+            try part.apply(to: passing, scan, worker)
+            for word in failed.indices { failed[word] &= ~passing[word] }
+        }
+        for word in bits.indices { bits[word] &= ~failed[word] }
+    }
+
     private func applyByBlocks(to bits: Bitmap, _ scan: Scan, _ worker: Worker) throws(KernelError) {
         try bits.forEachBlock(worker) { (block) throws(KernelError) in
             let passing = try passing(block, scan, worker)
+            if block.list == nil {
+                // The product has the low bit of each of eight bytes in its highest byte.
+                let eights = passing.viewed(as: UInt64.self)
+                let bytes = bits.viewed(as: UInt8.self).slice(block.start / 8, count: eights.count)
+                for index in eights.indices {
+                    bytes[index] = UInt8(truncatingIfNeeded: (eights[index] &* 0x0102_0408_1020_4080) >> 56)
+                }
+                return
+            }
             for index in passing.indices {
                 let row = block.row(index)
                 bits[row >> 6] &= ~((passing[index] ? 0 : 1) &<< UInt64(truncatingIfNeeded: row))
@@ -85,6 +124,18 @@ struct Filter {
             let integers = values.integers
             for index in passing.indices { passing[index] = min(max(integers[index], low), high) == integers[index] }
             if low > high { passing.fill(false) }
+        case .realRange(let low, let high):
+            scan.chunks[source].decode(block, as: .real, into: &values)
+            let reals = values.reals
+            for index in passing.indices {
+                let key = sortKey(reals[index])
+                passing[index] = key >= low && key <= high
+            }
+        case .members(let table):
+            table.test(block, of: scan.chunks[source], into: passing)
+            values.hasNulls = scan.chunks[source].decodeNulls(block, into: values.nulls)
+        case .any(let parts): return try Self.passing(parts, needsAll: false, block, scan, worker)
+        case .all(let parts): return try Self.passing(parts, needsAll: true, block, scan, worker)
         case .integers(let set):
             scan.chunks[source].decode(block, as: .integer, into: &values)
             set.test(values.integers, into: passing)
@@ -100,6 +151,21 @@ struct Filter {
         if isNegated { for index in passing.indices { passing[index].toggle() } }
         if values.hasNulls { for index in passing.indices { passing[index] = passing[index] && !values.nulls[index] } }
         return passing
+    }
+
+    private static func passing(_ parts: [Filter], needsAll: Bool, _ block: Block, _ scan: Scan, _ worker: Worker)
+        throws(KernelError) -> Buffer<Bool>
+    {
+        let memory = Storage<Bool>(count: block.count)
+        defer { extendLifetime(memory) }
+        let result = memory.buffer
+        result.fill(needsAll)
+        for part in parts {
+            let own = try part.passing(block, scan, worker)
+            for index in own.indices { result[index] = own[index] == needsAll ? result[index] : own[index] }
+        }
+        worker.passing.copy(from: result)
+        return worker.passing.prefix(block.count)
     }
 
     private func test(

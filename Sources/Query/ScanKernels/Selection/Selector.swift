@@ -31,17 +31,13 @@ struct Selector {
 
     /// Sets the scan's selection, and the rows that each filter alone was seen to keep.
     func select(_ scan: Scan, _ worker: Worker) throws(KernelError) {
-        // An expression may fail on a hidden row, so it must not see one, and its selection is then this snapshot's alone.
-        let visible = request.filters.contains(where: \.isExpression) ? scan.visible : nil
-        defer { scan.reusable = visible == nil && !scan.group.isOpen ? scan.selection : nil }
-        if visible == nil, let rows = try lookUp(scan, worker) {
+        if let rows = try lookUp(scan, worker) {
             scan.selection = Selection(copying: rows)
             return
         }
         try worker.enter(scan, rows: scan.rows)
         let bits = worker.bitmap(rows: scan.rows)
         bits.setAll(bits: scan.rows)
-        if let visible { for word in bits.indices { bits[word] &= visible[word] } }
         var remaining = scan.rows
         for (index, filter) in request.filters.enumerated() where remaining > 0 {
             try filter.apply(to: bits, scan, worker)
@@ -49,6 +45,25 @@ struct Selector {
             if hashes[index] != nil { scan.filtered.append((filter.source, before, remaining)) }
         }
         scan.selection = Selection(copying: bits, rows: scan.rows)
+    }
+
+    /// Those of some rows that pass more filters.
+    func keep(_ filters: [Filter], among rows: Selection, of scan: Scan, _ worker: Worker) throws(KernelError)
+        -> Selection
+    {
+        guard rows.count > 0 else { return rows }
+        defer { extendLifetime(rows) }
+        try worker.enter(scan)
+        if let list = rows.list {
+            var kept = worker.candidates.prefix(list.count)
+            kept.copy(from: list)
+            for filter in filters { kept = try filter.apply(to: kept, scan, worker) }
+            return Selection(copying: kept)
+        }
+        let bits = worker.bitmap(rows: scan.rows)
+        rows.write(to: bits)
+        for filter in filters { try filter.apply(to: bits, scan, worker) }
+        return Selection(copying: bits, rows: scan.rows)
     }
 
     /// The candidates of the index that has the fewest, if they are few.
@@ -73,19 +88,11 @@ struct Selector {
             if bounds.lowerBound >= low, bounds.upperBound <= high, !chunk.hasNulls { return selection }
         }
         let filter = Filter(test: .range(low: low, high: high), source: request.timeColumn)
-        if let list = selection.list {
-            let rows = worker.candidates.prefix(list.count)
-            rows.copy(from: list)
-            return Selection(copying: try filter.apply(to: rows, scan, worker))
-        }
+        guard selection.list == nil, chunk.encoding == .plain || chunk.encoding == .frame,
+            let stored = chunk.storedRange(low: low, high: high)
+        else { return try keep([filter], among: selection, of: scan, worker) }
         let bits = worker.bitmap(rows: scan.rows)
         selection.write(to: bits)
-        guard chunk.encoding == .plain || chunk.encoding == .frame,
-            let stored = chunk.storedRange(low: low, high: high)
-        else {
-            try filter.apply(to: bits, scan, worker)
-            return Selection(copying: bits, rows: scan.rows)
-        }
         let blocks = cache.blockBounds(of: request.columns[request.timeColumn], chunk, scan, worker)
         for (block, bounds) in blocks.bounds.enumerated() where bounds.lowerBound < low || bounds.upperBound > high {
             let start = block * KernelLimits.blockRows

@@ -1,0 +1,270 @@
+#include "join_index.hpp"
+#include "../kernels/kernel_plan.hpp"
+
+#include "duckdb/storage/buffer_manager.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+// An array takes four bytes for each integer between the least key and the greatest.
+constexpr idx_t DENSE_SLOTS_MIN = 1 << 18, DENSE_SLOTS_PER_ROW = 8;
+// An index may take this part of the memory limit.
+constexpr idx_t MEMORY_SHARE = 4;
+// The conditions of a dimension can have other constants in each statement, so those indexes share so many entries.
+constexpr idx_t FILTERED_INDEXES_MAX = 256;
+
+// The keys of some rows, each as bytes that are equal exactly where the keys are.
+class EncodedKeys {
+public:
+	EncodedKeys(DataChunk &values, const vector<bool> &matches_null) {
+		vector<UnifiedVectorFormat> formats(matches_null.size());
+		for (idx_t i = 0; i < formats.size(); i++) {
+			values.data[i].ToUnifiedFormat(values.size(), formats[i]);
+		}
+		for (idx_t row = 0; row < values.size(); row++) {
+			can_match[row] = true;
+			for (idx_t i = 0; i < formats.size(); i++) {
+				auto index = formats[i].sel->get_index(row);
+				bool is_valid = formats[i].validity.RowIsValid(index);
+				if (matches_null[i]) {
+					bytes += char(is_valid);
+				}
+				can_match[row] &= is_valid || matches_null[i];
+				if (is_valid) {
+					Append(values.data[i].GetType().InternalType(), formats[i].data, index, i + 1 == formats.size());
+				}
+			}
+			ends[row] = bytes.size();
+			hashes[row] = HashOf((*this)[row]);
+		}
+	}
+
+	std::string_view operator[](idx_t row) const {
+		auto start = row == 0 ? 0 : ends[row - 1];
+		return {bytes.data() + start, ends[row] - start};
+	}
+
+	static uint64_t HashOf(std::string_view key) { return Hash(key.data(), key.size()); }
+
+	bool can_match[STANDARD_VECTOR_SIZE];
+	uint64_t hashes[STANDARD_VECTOR_SIZE];
+
+private:
+	void Append(PhysicalType type, const_data_ptr_t data, idx_t index, bool is_last) {
+		if (type != PhysicalType::VARCHAR) {
+			bytes.append(const_char_ptr_cast(data) + index * GetTypeIdSize(type), GetTypeIdSize(type));
+			return;
+		}
+		auto &text = reinterpret_cast<const string_t *>(data)[index];
+		uint32_t length = text.GetSize();
+		bytes.append(const_char_ptr_cast(&length), is_last ? 0 : sizeof(length));
+		bytes.append(text.GetData(), length);
+	}
+
+	std::string bytes;
+	idx_t ends[STANDARD_VECTOR_SIZE];
+};
+
+// The least or greatest point that the bound lets pass. Nothing if none does.
+std::optional<int64_t> PointOf(const ValidityBound &bound, const Integers &values, idx_t row, bool is_lower) {
+	if (values.IsNull(row)) {
+		return bound.is_open_if_null ? std::optional(is_lower ? INT64_MIN : INT64_MAX) : std::nullopt;
+	}
+	int64_t point;
+	bool overflows = __builtin_add_overflow(values[row], bound.is_inclusive ? 0 : is_lower ? 1 : -1, &point);
+	return overflows ? std::nullopt : std::optional(point);
+}
+
+} // namespace
+
+shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dimension) {
+	auto &cache = ObjectCache::GetObjectCache(context);
+	auto name = dimension.definition + " at " + dimension.version;
+	// A newer version takes the place of the one before.
+	bool is_fixed = dimension.conditions.empty() && !dimension.has_nested_table;
+	auto entry = is_fixed ? dimension.definition
+	                      : std::to_string(EncodedKeys::HashOf(dimension.definition) % FILTERED_INDEXES_MAX);
+	auto index = cache.GetWithTypePrefix<JoinIndex>(entry);
+	if (!index || index->name != name) {
+		index = make_shared_ptr<JoinIndex>();
+		if (!(index->is_usable = index->Build(context, dimension))) {
+			index = make_shared_ptr<JoinIndex>();
+		}
+		index->name = name;
+		cache.PutWithTypePrefix<JoinIndex>(entry, index);
+	}
+	return index->is_usable ? index : nullptr;
+}
+
+optional_idx JoinIndex::GetEstimatedCacheMemory() const {
+	return 512 + 2 * name.size() + (key_places.capacity() + slots.capacity()) * sizeof(uint32_t) +
+	       key_ends.capacity() * sizeof(uint64_t) + key_bytes.capacity() + periods.capacity() * sizeof(Period);
+}
+
+bool JoinIndex::Build(ClientContext &context, const Dimension &dimension) {
+	auto rows = dimension.Rows();
+	std::tie(matches_null, has_validity) = std::tuple(dimension.matches_null, dimension.HasValidity());
+	auto bytes_max = BufferManager::GetBufferManager(context).GetMaxMemory() / MEMORY_SHARE;
+	auto column = dimension.keys.size() == 1 ? ColumnOf(WithoutIntegerWidening(*dimension.keys[0])) : nullptr;
+	if (column && KindOf(dimension.keys[0]->return_type) == LBX_VALUE_INTEGER && !has_validity && !matches_null[0]) {
+		auto zone = ZoneOfRows(*rows, column->binding.column_index);
+		auto count = __int128(zone.max) - zone.min + 1;
+		is_dense = count > 0 && count <= MaxValue(DENSE_SLOTS_MIN, rows->RowCount() * DENSE_SLOTS_PER_ROW) &&
+		           count * sizeof(uint32_t) <= bytes_max;
+		first_key = zone.min;
+		key_places.assign(is_dense ? count : 0, NO_PLACE);
+	}
+	slots.assign(is_dense ? 0 : 64, 0);
+	vector<const Expression *> outputs;
+	for (auto &key : dimension.keys) {
+		outputs.push_back(key.get());
+	}
+	if (has_validity) {
+		outputs.insert(outputs.end(), {dimension.from.value.get(), dimension.until.value.get()});
+	}
+	bool fits = rows->GroupCount() < NO_PLACE / Dimension::GROUP_PLACES;
+	try {
+		dimension.Scan(context, {}, outputs, [&](DataChunk &values, const uint32_t *places) {
+			fits = fits && (is_dense ? AddDense(dimension, values, places) : Add(dimension, values, places));
+			return fits = fits && GetEstimatedCacheMemory().GetIndex() <= bytes_max;
+		});
+	} catch (const std::exception &error) {
+		// The plain plan reports it, if it evaluates that row at all.
+		RethrowUnlessOfValue(error);
+		return false;
+	}
+	key_bytes.shrink_to_fit();
+	key_ends.shrink_to_fit();
+	return fits && (!has_validity || SortPeriods());
+}
+
+bool JoinIndex::AddDense(const Dimension &dimension, DataChunk &values, const uint32_t *places) {
+	Integers keys(values.data[0], values.size());
+	for (idx_t row = 0; row < values.size(); row++) {
+		if (keys.IsNull(row)) {
+			continue;
+		}
+		auto slot = uint64_t(keys[row]) - uint64_t(first_key);
+		if (slot >= key_places.size() || (key_places[slot] != NO_PLACE && !dimension.allows_duplicates)) {
+			return false;
+		}
+		key_count += std::exchange(key_places[slot], places[row]) == NO_PLACE;
+	}
+	return true;
+}
+
+bool JoinIndex::Add(const Dimension &dimension, DataChunk &values, const uint32_t *places) {
+	EncodedKeys keys(values, matches_null);
+	std::optional<Integers> from, until;
+	if (has_validity) {
+		from.emplace(values.data[matches_null.size()], values.size());
+		until.emplace(values.data[matches_null.size() + 1], values.size());
+	}
+	while (2 * (key_count + values.size()) > slots.size()) {
+		Grow();
+	}
+	for (idx_t row = 0; row < values.size(); row++) {
+		if (!keys.can_match[row]) {
+			continue;
+		}
+		__builtin_prefetch(&slots[keys.hashes[MinValue(row + 8, values.size() - 1)] & (slots.size() - 1)]);
+		auto &slot = slots[Probe(keys[row], keys.hashes[row])];
+		if (slot == 0) {
+			key_bytes += keys[row];
+			key_ends.push_back(key_bytes.size());
+			key_places.push_back(places[row]);
+			slot = ++key_count;
+		} else if (!has_validity && !dimension.allows_duplicates) {
+			return false;
+		}
+		auto first = from ? PointOf(dimension.from, *from, row, true) : std::nullopt;
+		auto last = until ? PointOf(dimension.until, *until, row, false) : std::nullopt;
+		if (first && last && *first <= *last) {
+			periods.push_back({*first, *last, slot - 1, places[row]});
+		}
+	}
+	return true;
+}
+
+bool JoinIndex::SortPeriods() {
+	std::sort(periods.begin(), periods.end(),
+	          [](auto &a, auto &b) { return std::tie(a.key, a.first) < std::tie(b.key, b.first); });
+	key_places.assign(key_count + 1, 0);
+	for (auto &period : periods) {
+		key_places[period.key + 1]++;
+	}
+	std::partial_sum(key_places.begin(), key_places.end(), key_places.begin());
+	auto overlap = [](auto &a, auto &b) { return a.key == b.key && a.last >= b.first; };
+	return std::adjacent_find(periods.begin(), periods.end(), overlap) == periods.end();
+}
+
+std::string_view JoinIndex::KeyAt(uint32_t number) const {
+	auto start = number == 0 ? 0 : key_ends[number - 1];
+	return {key_bytes.data() + start, key_ends[number] - start};
+}
+
+idx_t JoinIndex::Probe(std::string_view key, uint64_t hash) const {
+	auto slot = hash & (slots.size() - 1);
+	while (slots[slot] != 0 && KeyAt(slots[slot] - 1) != key) {
+		slot = (slot + 1) & (slots.size() - 1);
+	}
+	return slot;
+}
+
+void JoinIndex::Grow() {
+	slots.assign(slots.size() * (slots.size() < 1 << 20 ? 4 : 2), 0);
+	for (uint32_t number = 0; number < key_count; number++) {
+		auto slot = EncodedKeys::HashOf(KeyAt(number)) & (slots.size() - 1);
+		while (slots[slot] != 0) {
+			slot = (slot + 1) & (slots.size() - 1);
+		}
+		slots[slot] = number + 1;
+	}
+}
+
+void JoinIndex::Find(DataChunk &arguments, uint32_t *places) const {
+	auto count = arguments.size();
+	if (is_dense) {
+		Integers keys(arguments.data[0], count);
+		for (idx_t row = 0; row < count; row++) {
+			auto slot = keys.IsNull(row) ? UINT64_MAX : uint64_t(keys[row]) - uint64_t(first_key);
+			places[row] = slot < key_places.size() ? key_places[slot] : NO_PLACE;
+		}
+		return;
+	}
+	if (!has_validity) {
+		FindKeys(arguments, places);
+		std::transform(places, places + count, places,
+		               [&](uint32_t key) { return key == NO_PLACE ? key : key_places[key]; });
+		return;
+	}
+	Integers keys(arguments.data[0], count), points(arguments.data[1], count);
+	for (idx_t row = 0; row < count; row++) {
+		places[row] = NO_PLACE;
+		if (!keys.IsNull(row) && !points.IsNull(row) && idx_t(keys[row]) < key_count) {
+			auto point = points[row];
+			auto end = periods.begin() + key_places[keys[row] + 1];
+			auto period = std::partition_point(periods.begin() + key_places[keys[row]], end,
+			                                   [&](auto &own) { return own.last < point; });
+			places[row] = period != end && period->first <= point ? period->place : NO_PLACE;
+		}
+	}
+}
+
+void JoinIndex::FindKeys(DataChunk &given, uint32_t *numbers) const {
+	EncodedKeys keys(given, matches_null);
+	auto count = given.size();
+	for (idx_t row = 0; row < count; row++) {
+		__builtin_prefetch(&slots[keys.hashes[MinValue(row + 8, count - 1)] & (slots.size() - 1)]);
+		numbers[row] = keys.can_match[row] ? slots[Probe(keys[row], keys.hashes[row])] - 1 : NO_PLACE;
+	}
+}
+
+bool JoinIndex::HasAll(const Zone &zone) const {
+	return is_dense && key_count == key_places.size() && !zone.has_nulls && zone.min >= first_key &&
+	       __int128(zone.max) - first_key < __int128(key_count);
+}
+
+} // namespace lbx

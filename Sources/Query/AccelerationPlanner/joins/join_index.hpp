@@ -1,0 +1,60 @@
+// From a key to the dimension's row that has it. Building it checks that no key has two rows, or with a validity range
+// that no two rows of a key overlap. It copies the keys, so it holds on to no snapshot.
+#pragma once
+#include "dimension.hpp"
+
+#include "duckdb/storage/object_cache.hpp"
+
+namespace lbx {
+
+// Immutable. The instance's object cache keeps it, counts it against the memory limit, and evicts it when it must.
+class JoinIndex final : public duckdb::ObjectCacheEntry {
+public:
+	static constexpr uint32_t NO_PLACE = UINT32_MAX;
+
+	// Builds it unless it is cached. Null if the join is not to-one, or an expression of the dimension fails.
+	static shared_ptr<JoinIndex> Of(ClientContext &context, const Dimension &dimension);
+
+	// `arguments` begin with the keys; with a validity range, with their number and a time.
+	void Find(DataChunk &arguments, uint32_t *places) const;
+	// The numbers of keys, which are the same whenever it is built from the same rows. NO_PLACE for those that it
+	// lacks.
+	void FindKeys(DataChunk &keys, uint32_t *numbers) const;
+	// Whether its only key has every integer of the zone.
+	bool HasAll(const Zone &zone) const;
+
+	static string ObjectType() { return "lbx_join_index"; }
+	string GetObjectType() override { return ObjectType(); }
+	duckdb::optional_idx GetEstimatedCacheMemory() const override;
+
+private:
+	struct Period {
+		int64_t first, last;
+		uint32_t key, place;
+	};
+
+	bool Build(ClientContext &context, const Dimension &dimension);
+	bool Add(const Dimension &dimension, DataChunk &values, const uint32_t *places);
+	bool AddDense(const Dimension &dimension, DataChunk &values, const uint32_t *places);
+	bool SortPeriods();
+	// The slot that has the key, or the empty one where it belongs.
+	idx_t Probe(std::string_view key, uint64_t hash) const;
+	std::string_view KeyAt(uint32_t number) const;
+	void Grow();
+
+	string name;
+	bool is_usable = false, is_dense = false, has_validity = false;
+	vector<bool> matches_null;
+	// Dense: the place for each integer from `first_key` on. Otherwise the place for each key, by its number.
+	std::vector<uint32_t> key_places;
+	int64_t first_key = 0;
+	idx_t key_count = 0;
+	// A hash table of the keys' numbers plus one, and the keys' bytes.
+	std::vector<uint32_t> slots;
+	std::vector<uint64_t> key_ends;
+	std::string key_bytes;
+	// Sorted by key and time. `key_places` then has where each key's begin, and where the last one's end.
+	std::vector<Period> periods;
+};
+
+} // namespace lbx

@@ -1,0 +1,181 @@
+#include "lookups.hpp"
+#include "join_index.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+constexpr const char *LOOKUP = "lbx_lookup";
+
+struct LookupState final : FunctionLocalState {
+	shared_ptr<JoinIndex> index;
+	// The strings of a result point into it.
+	shared_ptr<Snapshot> rows;
+	optional_idx column;
+	bool numbers_key;
+};
+
+// Reads the column at the places, one row group at a time.
+void Fetch(const Snapshot &rows, column_t column, const uint32_t *places, idx_t count, Vector &result) {
+	std::vector<uint32_t> starts(rows.GroupCount() + 2);
+	auto group_of = [&](uint32_t place) { return MinValue<idx_t>(place / Dimension::GROUP_PLACES, rows.GroupCount()); };
+	for (idx_t row = 0; row < count; row++) {
+		starts[group_of(places[row]) + 1]++;
+	}
+	std::partial_sum(starts.begin(), starts.end(), starts.begin());
+	sel_t targets[STANDARD_VECTOR_SIZE], sources[STANDARD_VECTOR_SIZE];
+	auto ends = starts;
+	for (idx_t row = 0; row < count; row++) {
+		auto next = ends[group_of(places[row])]++;
+		std::tie(targets[next], sources[next]) = std::tuple(row, places[row] % Dimension::GROUP_PLACES);
+	}
+	auto &type = result.GetType();
+	auto width = GetTypeIdSize(type.InternalType());
+	auto data = FlatVector::GetData(result);
+	for (idx_t group = 0; group <= rows.GroupCount(); group++) {
+		idx_t first = starts[group], found = starts[group + 1] - first;
+		if (found == 0) {
+			continue;
+		}
+		Vector values(type, found);
+		if (group < rows.GroupCount()) {
+			rows.Verify(group, {column});
+			DecodeCopy(type, rows.Group(group).columns[column], {0, sources + first, found}, values);
+			rows.CheckMemory(group);
+		}
+		for (idx_t i = 0; i < found; i++) {
+			auto target = targets[first + i];
+			if (group == rows.GroupCount() || FlatVector::IsNull(values, i)) {
+				memset(data + target * width, 0, width);
+				FlatVector::Validity(result).SetInvalid(target);
+			} else {
+				memcpy(data + target * width, FlatVector::GetData(values) + i * width, width);
+			}
+		}
+	}
+}
+
+void LookUp(DataChunk &arguments, ExpressionState &state, Vector &result) {
+	auto &own = ExecuteFunctionState::GetFunctionState(state)->Cast<LookupState>();
+	uint32_t places[STANDARD_VECTOR_SIZE];
+	own.numbers_key ? own.index->FindKeys(arguments, places) : own.index->Find(arguments, places);
+	result.SetVectorType(VectorType::FLAT_VECTOR);
+	FlatVector::Validity(result).Reset();
+	if (own.numbers_key) {
+		for (idx_t row = 0; row < arguments.size(); row++) {
+			FlatVector::GetData<int32_t>(result)[row] = places[row];
+			FlatVector::Validity(result).Set(row, places[row] != JoinIndex::NO_PLACE);
+		}
+	} else if (own.column.IsValid()) {
+		Fetch(*own.rows, own.column.GetIndex(), places, arguments.size(), result);
+	} else {
+		std::transform(places, places + arguments.size(), FlatVector::GetData<bool>(result),
+		               [](uint32_t place) { return place != JoinIndex::NO_PLACE; });
+	}
+	if (arguments.AllConstant()) {
+		result.SetVectorType(VectorType::CONSTANT_VECTOR);
+	}
+}
+
+unique_ptr<FunctionLocalState> StartLookup(ExpressionState &state, const BoundFunctionExpression &,
+                                           FunctionData *data) {
+	auto &lookup = data->Cast<Lookup>();
+	auto local = make_uniq<LookupState>();
+	local->rows = lookup.dimension->Rows();
+	std::tie(local->column, local->numbers_key) = std::tie(lookup.column, lookup.numbers_key);
+	// It was usable when the plan was made, but the memory limit may have been lowered since.
+	if (!(local->index = JoinIndex::Of(state.GetContext(), *lookup.dimension))) {
+		throw BinderException("lbx:replan the join with \"%s\" has no index", lookup.dimension->relation);
+	}
+	return std::move(local);
+}
+
+bool AnyLookup(const Expression &expression, bool (*test)(const Lookup &)) {
+	bool is_found = LookupOf(expression) && test(*LookupOf(expression));
+	ExpressionIterator::EnumerateChildren(expression,
+	                                      [&](const Expression &child) { is_found |= AnyLookup(child, test); });
+	return is_found;
+}
+
+} // namespace
+
+// A snapshot's serial starts again with the process, as does everything that is cached under a signature with it.
+Lookup::Lookup(shared_ptr<const Dimension> given, optional_idx column, bool numbers_key)
+	: dimension(std::move(given)), column(column), numbers_key(numbers_key),
+	  name(dimension->definition + " at " + dimension->version + (numbers_key ? " key" : "")) {
+	if (column.IsValid()) {
+		auto rows = dimension->Rows();
+		name += " " + VersionOf(*rows, {column.GetIndex()}) + " " + rows->names[column.GetIndex()];
+	}
+}
+
+// The last argument is not read. It puts the name into the call's signature.
+Bound Lookup::Call(vector<Bound> arguments) const {
+	auto type = column.IsValid() ? dimension->Rows()->types[column.GetIndex()]
+	                             : LogicalType(numbers_key ? LogicalTypeId::INTEGER : LogicalTypeId::BOOLEAN);
+	arguments.push_back(BoundText(name));
+	vector<LogicalType> types;
+	for (auto &argument : arguments) {
+		types.push_back(argument->return_type);
+	}
+	ScalarFunction function(LOOKUP, std::move(types), type, LookUp);
+	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	function.init_local_state = StartLookup;
+	return make_uniq<BoundFunctionExpression>(type, std::move(function), std::move(arguments), Copy());
+}
+
+idx_t Lookup::ValueCount() const {
+	return column.IsValid() ? dimension->distinct[column.GetIndex()] : 2;
+}
+
+const Lookup *LookupOf(const Expression &expression) {
+	bool is_lookup = FunctionName(expression) == LOOKUP;
+	return is_lookup ? dynamic_cast<const Lookup *>(expression.Cast<BoundFunctionExpression>().bind_info.get())
+	                 : nullptr;
+}
+
+bool HasLookup(const Expression &expression) {
+	return AnyLookup(expression, [](const Lookup &) { return true; });
+}
+
+bool LooksUpTable(const Expression &expression) {
+	return AnyLookup(expression, [](const Lookup &lookup) { return lookup.dimension->ReadsTable(); });
+}
+
+const Expression &KeyOfLookup(const Expression &call) {
+	return *call.Cast<BoundFunctionExpression>().children[0];
+}
+
+shared_ptr<const Dimension> LookupRebinder::Rebound(const Dimension &planned) {
+	if (auto known = dimensions.find(planned.definition); known != dimensions.end()) {
+		return known->second;
+	}
+	auto table = planned.table.lock();
+	if (planned.is_table && !table) {
+		return nullptr;
+	}
+	auto copy = planned.Copy();
+	bool fits = true;
+	copy->EachExpression([&](Bound &expression) { fits &= Rebind(expression); });
+	fits = fits && copy->Seal(table ? tables.RowsOf(table) : planned.Rows(), settings) && JoinIndex::Of(context, *copy);
+	return dimensions[planned.definition] = fits ? shared_ptr<const Dimension>(copy.release()) : nullptr;
+}
+
+bool LookupRebinder::Rebind(Bound &expression) {
+	bool fits = true;
+	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { fits &= Rebind(child); });
+	auto lookup = LookupOf(*expression);
+	if (!fits || !lookup || !lookup->dimension->ReadsTable()) {
+		return fits;
+	}
+	auto dimension = Rebound(*lookup->dimension);
+	if (dimension) {
+		auto arguments = std::move(expression->Cast<BoundFunctionExpression>().children);
+		arguments.pop_back();
+		expression = Lookup(dimension, lookup->column, lookup->numbers_key).Call(std::move(arguments));
+	}
+	return dimension != nullptr;
+}
+
+} // namespace lbx

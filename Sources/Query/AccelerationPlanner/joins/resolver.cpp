@@ -1,0 +1,267 @@
+// Finds the index by which one input of a join is looked up. Indexes that more statements can share are tried first:
+// those without conditions, and with one key. What an index leaves out of the join's condition is tested afterwards, on
+// the looked-up columns.
+#include "join_index.hpp"
+#include "join_inputs.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+// An index with conditions may serve one statement only, so it must cost little beside the fact.
+constexpr idx_t CHEAP_DIMENSION_ROWS = 250'000, FACT_ROWS_PER_FILTERED_ROW = 8;
+
+// To each scan whose rows pass, repeat or are dropped by their own values, and are never filled in.
+void CollectPaths(unique_ptr<LogicalOperator> &plan, vector<Path> &paths) {
+	if (ScanOf(*plan)) {
+		paths.push_back({&plan});
+		return;
+	}
+	auto first = paths.size();
+	for (idx_t side = 0; side < plan->children.size(); side++) {
+		if (PassesRows(*plan, side) && !FillsWithNulls(*plan, side)) {
+			CollectPaths(plan->children[side], paths);
+		}
+	}
+	for (auto i = first; i < paths.size(); i++) {
+		paths[i].push_back(&plan);
+	}
+}
+
+} // namespace
+
+class JoinTree::Resolver {
+public:
+	Resolver(JoinTree &fact, Input &input) : fact(fact), search(fact.search), input(input) {
+		LogicalJoin::GetTableReferences(**input.plan, input.tables);
+		auto is_of_fact = [&](const Expression &side) { return !side.IsScalar() && fact.IsOfScan(side); };
+		auto is_of_input = [&](const Expression &side) { return IsOfInput(side); };
+		for (auto &condition : input.kind == Input::INNER ? fact.common : input.conditions) {
+			if (!condition.is_settled) {
+				auto &part = parts.emplace_back(Part{&condition, fact.Inline(*condition.expression)});
+				part.comparison = ComparisonOf(*part.inlined, is_of_fact, is_of_input);
+			}
+		}
+	}
+
+	bool Run() {
+		auto compares = [](const Part &part) { return part.comparison.has_value(); };
+		vector<Path> paths;
+		if (std::any_of(parts.begin(), parts.end(), compares) && (input.kind == Input::INNER || ReadsNothingElse())) {
+			CollectPaths(*input.plan, paths);
+		}
+		return std::any_of(paths.begin(), paths.end(),
+		                   [&](Path &path) { return Open(std::move(path)) && TryIndexes(); });
+	}
+
+private:
+	struct Part {
+		Condition *condition;
+		// With the input's own bindings still in it.
+		Bound inlined;
+		std::optional<JoinComparison> comparison;
+	};
+	// Which conditions the index has: none, those inside the input, or also the join's on the input alone.
+	enum class Filters { NONE, INSIDE, ALL };
+	struct Choice {
+		vector<Part *> keys;
+		Part *from = nullptr, *until = nullptr;
+		Filters filters = Filters::NONE;
+		bool allows_duplicates = false;
+	};
+
+	bool IsOfInput(const Expression &inlined) const {
+		bool is_own = !inlined.IsScalar();
+		EachColumn(inlined, [&](auto &column) { is_own &= input.tables.count(column.binding.table_index) > 0; });
+		return is_own;
+	}
+
+	bool ReadsNothingElse() const {
+		bool is_known = true;
+		for (auto &part : parts) {
+			EachColumn(*part.inlined, [&](auto &column) {
+				is_known &= column.binding.table_index == fact.table || input.tables.count(column.binding.table_index);
+			});
+		}
+		return is_known;
+	}
+
+	// Takes the path's scan for the dimension, if all its joins are lookups from there.
+	bool Open(Path path) {
+		scan = ScanOf(**path[0]);
+		if (scan->is_virtual || search.attempts_left == 0) {
+			return false;
+		}
+		search.attempts_left--;
+		try {
+			rows = scan->facts ? search.tables.RowsOf(scan->entry->relation.live) : scan->entry->relation.snapshot;
+		} catch (const InvalidInputException &) {
+			return false;
+		}
+		if (rows->sharding || rows->is_partial || rows->IsOfTable() != (scan->facts != nullptr)) {
+			return false;
+		}
+		tree = make_uniq<JoinTree>(search, std::move(path), rows);
+		tree->FindLookups();
+		inside = tree->JoinsLeft() == 0 ? tree->AllConditions() : vector<Bound>();
+		return tree->JoinsLeft() == 0 && tree->declined.empty();
+	}
+
+	// The most that there can be of the key's values; 0 if that is unknown.
+	idx_t Values(const Part &key) {
+		auto value = tree->Inline(*key.comparison->dimension);
+		auto column = ColumnOf(WithoutIntegerWidening(*value));
+		return column ? DistinctOf(column->binding.column_index) : 0;
+	}
+
+	idx_t DistinctOf(column_t column) const {
+		auto known = scan->Known()->ColumnStatistics(column);
+		auto count = known ? known->GetDistinctCount() : 0;
+		return count > 0 ? MinValue(count, rows->RowCount()) : rows->RowCount();
+	}
+
+	// The ways to use the comparisons, the most widely shared first.
+	vector<Choice> KeyChoices() {
+		Choice all;
+		for (auto &part : parts) {
+			if (part.comparison && part.comparison->IsEquality()) {
+				all.keys.push_back(&part);
+			}
+		}
+		vector<Choice> choices;
+		if (all.keys.size() > 1) {
+			auto has_fewer = [&](Part *a, Part *b) { return Values(*a) < Values(*b); };
+			choices.push_back({{*std::max_element(all.keys.begin(), all.keys.end(), has_fewer)}});
+		}
+		if (!all.keys.empty()) {
+			choices.push_back(all);
+		}
+		for (auto &from : parts) {
+			for (auto &until : parts) {
+				if (from.comparison && until.comparison && from.comparison->IsLowerBound() &&
+				    !until.comparison->IsLowerBound() && !until.comparison->IsEquality() &&
+				    // With two open ends a row would also match where the fact's time is NULL.
+				    !(from.comparison->allows_null && until.comparison->allows_null) &&
+				    from.comparison->fact->Equals(*until.comparison->fact)) {
+					choices.push_back({all.keys, &from, &until});
+					return choices;
+				}
+			}
+		}
+		return choices;
+	}
+
+	bool TryIndexes() {
+		bool has_own = std::any_of(parts.begin(), parts.end(), [&](auto &part) { return IsOfInput(*part.inlined); });
+		// A policy stays in the index, so that no expression sees a hidden row. Its constants seldom change.
+		bool is_restricted = search.has_policies && !inside.empty();
+		bool may_filter =
+			rows->RowCount() <= MaxValue(CHEAP_DIMENSION_ROWS, fact.rows->RowCount() / FACT_ROWS_PER_FILTERED_ROW);
+		vector<Filters> levels{is_restricted ? Filters::INSIDE : Filters::NONE};
+		if (may_filter && !is_restricted && !inside.empty()) {
+			levels.push_back(Filters::INSIDE);
+		}
+		if (may_filter && has_own) {
+			levels.push_back(Filters::ALL);
+		}
+		auto choices = KeyChoices();
+		for (auto filters : levels) {
+			for (auto choice : choices) {
+				if (choice.filters = filters; Try(choice)) {
+					return true;
+				}
+			}
+		}
+		// A semi join may have any number of partners, if the index decides alone which rows they are.
+		auto whole = std::find_if(choices.rbegin(), choices.rend(), [](auto &choice) { return !choice.from; });
+		bool is_filtered = has_own || !inside.empty();
+		if (input.kind == Input::INNER || input.kind == Input::LEFT || whole == choices.rend() ||
+		    (is_filtered && !may_filter)) {
+			return false;
+		}
+		Choice any{whole->keys, nullptr, nullptr, Filters::ALL, true};
+		return std::all_of(parts.begin(), parts.end(), [&](Part &part) { return Covers(any, part); }) && Try(any);
+	}
+
+	bool Covers(const Choice &choice, Part &part) const {
+		return std::count(choice.keys.begin(), choice.keys.end(), &part) || &part == choice.from ||
+		       &part == choice.until || (choice.filters == Filters::ALL && IsOfInput(*part.inlined));
+	}
+
+	unique_ptr<Dimension> Define(const Choice &choice) {
+		auto dimension = make_uniq<Dimension>();
+		dimension->relation = scan->schema + "." + scan->name;
+		std::tie(dimension->is_table, dimension->table) = std::tuple(scan->facts != nullptr, scan->live);
+		dimension->allows_duplicates = choice.allows_duplicates;
+		for (idx_t column = 0; column < rows->ColumnCount(); column++) {
+			dimension->distinct.push_back(DistinctOf(column));
+		}
+		for (auto key : choice.keys) {
+			dimension->keys.push_back(tree->Inline(*key->comparison->dimension));
+			dimension->matches_null.push_back(key->comparison->allows_null);
+		}
+		if (choice.from) {
+			dimension->from = choice.from->comparison->AsBound(tree->Inline(*choice.from->comparison->dimension));
+			dimension->until = choice.until->comparison->AsBound(tree->Inline(*choice.until->comparison->dimension));
+		}
+		for (idx_t i = 0; choice.filters != Filters::NONE && i < inside.size(); i++) {
+			dimension->conditions.push_back(inside[i]->Copy());
+		}
+		for (auto &part : parts) {
+			if (choice.filters == Filters::ALL && IsOfInput(*part.inlined)) {
+				dimension->conditions.push_back(tree->Inline(*part.inlined));
+			}
+		}
+		return dimension;
+	}
+
+	bool Try(const Choice &choice) {
+		auto dimension = Define(choice);
+		bool is_readable = tree->declined.empty();
+		dimension->EachExpression([&](Bound &expression) { is_readable &= tree->IsOfScan(*expression); });
+		for (auto &condition : inside) {
+			EachColumn(*condition, [&](auto &column) { is_readable &= !column.return_type.IsNested(); });
+		}
+		if (!is_readable || !dimension->Seal(rows, search.settings) || !JoinIndex::Of(search.context, *dimension)) {
+			return false;
+		}
+		input.dimension = shared_ptr<const Dimension>(dimension.release());
+		input.tree = std::move(tree);
+		for (auto key : choice.keys) {
+			input.arguments.push_back(key->comparison->fact->Copy());
+		}
+		if (choice.from) {
+			input.arguments.push_back(choice.from->comparison->fact->Copy());
+		}
+		vector<Bound> residual;
+		for (idx_t i = 0; choice.filters == Filters::NONE && i < inside.size(); i++) {
+			residual.push_back(input.OverFact(std::move(inside[i])));
+		}
+		// The rest of an outer join's condition reads the columns as they are before it decides.
+		auto kind = std::exchange(input.kind, input.kind == Input::INNER ? Input::INNER : Input::SEMI);
+		for (auto &part : parts) {
+			if (!(part.condition->is_settled = Covers(choice, part)) && kind != Input::INNER) {
+				residual.push_back(fact.Inline(*part.condition->expression));
+			}
+		}
+		std::tie(input.kind, input.residual) = std::tuple(kind, std::move(residual));
+		return true;
+	}
+
+	JoinTree &fact;
+	JoinSearch &search;
+	Input &input;
+	std::deque<Part> parts;
+	// Of the scan that is being tried.
+	ScanBindData *scan = nullptr;
+	shared_ptr<Snapshot> rows;
+	unique_ptr<JoinTree> tree;
+	vector<Bound> inside;
+};
+
+bool JoinTree::Resolve(Input &input) {
+	return Resolver(*this, input).Run();
+}
+
+} // namespace lbx

@@ -1,0 +1,161 @@
+#include "virtual_columns.hpp"
+#include "../aggregates/aggregate.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+// Columns with at most so many combinations of values index a memo directly.
+constexpr double FEW_COMBINATIONS = 65536;
+
+// It trusts no function but a lookup, since not all declare their errors.
+bool CannotFail(const Expression &expression) {
+	switch (expression.GetExpressionClass()) {
+	case ExpressionClass::BOUND_FUNCTION:
+	case ExpressionClass::BOUND_CAST:
+		if (!LookupOf(expression) && &WithoutIntegerWidening(expression) == &expression) {
+			return false;
+		}
+	default:
+		bool is_safe = true;
+		ExpressionIterator::EnumerateChildren(expression,
+		                                      [&](const Expression &child) { is_safe &= CannotFail(child); });
+		return is_safe;
+	}
+}
+
+// Whether the children after the first are evaluated for some rows only, or their errors are caught.
+bool Guards(const Expression &expression) {
+	return expression.GetExpressionClass() == ExpressionClass::BOUND_CASE ||
+	       expression.GetExpressionClass() == ExpressionClass::BOUND_CONJUNCTION ||
+	       expression.GetExpressionType() == ExpressionType::OPERATOR_COALESCE;
+}
+
+} // namespace
+
+// An expression while its operands are cut out.
+struct VirtualColumns::Cut {
+	KernelPlan::Computed computed;
+	std::set<column_t> columns;
+	bool keeps_whole;
+
+	Bound Reference(lbx_kernel_operand operand, const LogicalType &type) {
+		auto &operands = computed.operands;
+		auto is_same = [&](auto &own) {
+			return own.is_expression == operand.is_expression && own.source == operand.source;
+		};
+		idx_t index = std::find_if(operands.begin(), operands.end(), is_same) - operands.begin();
+		if (index == operands.size()) {
+			operands.push_back(operand);
+			computed.operand_types.push_back(type);
+		}
+		return make_uniq<BoundReferenceExpression>(type, index);
+	}
+};
+
+VirtualColumns::VirtualColumns(ClientContext &context, const EpochAggregate &aggregate, KernelPlan &plan)
+	: context(context), aggregate(aggregate), dataset(aggregate.Dataset()), plan(plan) {}
+
+uint32_t VirtualColumns::Slot(column_t column) {
+	auto found = std::find(plan.read.begin(), plan.read.end(), column);
+	if (found != plan.read.end()) {
+		return found - plan.read.begin();
+	}
+	auto &type = dataset->types[column];
+	auto &name = plan.texts.emplace_back(dataset->names[column]);
+	BoundColumnRefExpression reference(name, type, ColumnBinding(0, column));
+	auto &signature = plan.texts.emplace_back(Signature(reference, aggregate.settings));
+	auto distinct = dataset->ColumnStatistics(column)->GetDistinctCount();
+	plan.columns.push_back({KindOf(type), signature.c_str(), name.c_str(), distinct ? distinct : dataset->RowCount()});
+	plan.read.push_back(column);
+	return plan.read.size() - 1;
+}
+
+bool VirtualColumns::HasFewValues(const std::set<column_t> &columns) {
+	double product = 1;
+	for (auto column : columns) {
+		auto slot = Slot(column);
+		product *= plan.columns[slot].distinct;
+	}
+	return product <= FEW_COMBINATIONS;
+}
+
+bool VirtualColumns::ReadsText(const std::set<column_t> &columns) const {
+	return std::any_of(columns.begin(), columns.end(),
+	                   [&](column_t column) { return KindOf(dataset->types[column]) == LBX_VALUE_TEXT; });
+}
+
+bool VirtualColumns::ShareMemo(const Expression &a, const Expression &b) {
+	auto columns = ColumnsOf(a);
+	return columns == ColumnsOf(b) && !HasLookup(a) && !HasLookup(b) && HasFewValues(columns);
+}
+
+// A date is a small integer already.
+unique_ptr<TimeFunction> VirtualColumns::TimeFunctionOf(const Expression &expression) const {
+	auto columns = ColumnsOf(expression);
+	bool is_of_time = columns.size() == 1 && TicksPerDay(dataset->types[*columns.begin()]) > 1 && !ColumnOf(expression);
+	return is_of_time ? TimeFunction::Of(context, expression, *columns.begin(), aggregate.settings.IsUTC()) : nullptr;
+}
+
+bool VirtualColumns::IsOperand(const Expression &part, const Cut &cut) {
+	if (cut.keeps_whole || KindOf(part.return_type) == LBX_VALUE_OPAQUE || ColumnOf(WithoutIntegerWidening(part))) {
+		return false;
+	}
+	if (LookupOf(part)) {
+		return true;
+	}
+	auto columns = ColumnsOf(part);
+	if (columns.size() != 1) {
+		return false;
+	}
+	// A condition has other constants next time. It is worth a memo only to spare a larger expression its column.
+	if (part.return_type == LogicalType::BOOLEAN && cut.columns.size() == 1) {
+		return false;
+	}
+	return HasLookup(part) || (ReadsText(columns) && !HasFewValues(cut.columns)) || TimeFunctionOf(part);
+}
+
+void VirtualColumns::CutOperands(Bound &expression, Cut &cut, bool is_guarded) {
+	if (auto column = ColumnOf(*expression)) {
+		expression = cut.Reference({false, Slot(column->binding.column_index)}, column->return_type);
+		return;
+	}
+	is_guarded |= expression->GetExpressionType() == ExpressionType::OPERATOR_TRY;
+	ExpressionIterator::EnumerateChildren(*expression, [&, guards = Guards(*expression)](Bound &child) {
+		if ((!is_guarded || CannotFail(*child)) && IsOperand(*child, cut)) {
+			child = cut.Reference({true, Add(*child, Use::OPERAND, KindOf(child->return_type))}, child->return_type);
+		} else {
+			CutOperands(child, cut, is_guarded);
+		}
+		is_guarded |= guards;
+	});
+}
+
+uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_kind kind) {
+	auto signature = Signature(expression, aggregate.settings);
+	auto name = (use == Use::FILTER ? "where " : "") + signature;
+	if (auto known = by_signature.find(name); known != by_signature.end() && !signature.empty()) {
+		auto &computed = plan.computed[known->second];
+		computed.is_shared = true;
+		computed.kind = kind == LBX_VALUE_OPAQUE ? computed.kind : kind;
+		return known->second;
+	}
+	Cut cut{{expression.Copy(), kind}, ColumnsOf(expression)};
+	auto &computed = cut.computed;
+	computed.is_filter = use == Use::FILTER;
+	computed.may_fail = !CannotFail(expression);
+	computed.time = TimeFunctionOf(expression);
+	// Arithmetic is cheaper than a memo by row, and a filter's rows are cached as a selection.
+	bool is_condition = use == Use::FILTER || (expression.return_type == LogicalType::BOOLEAN && !LookupOf(expression));
+	bool is_costly =
+		LookupOf(expression) || (cut.columns.size() == 1 && (HasLookup(expression) || ReadsText(cut.columns)));
+	bool is_kept = use == Use::KEY || (is_costly && !is_condition);
+	computed.signature = is_kept ? signature : "";
+	cut.keeps_whole = computed.time || (is_kept && cut.columns.size() == 1);
+	CutOperands(computed.expression, cut, false);
+	plan.computed.push_back(std::move(computed));
+	return by_signature[name] = plan.computed.size() - 1;
+}
+
+} // namespace lbx

@@ -1,0 +1,95 @@
+// DuckDB materializes a WITH item that is read twice. Its readers' filters and aggregates then never meet the scan.
+#include "rows.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+using Op = LogicalOperatorType;
+using Plan = unique_ptr<LogicalOperator>;
+
+constexpr idx_t ITEM_READERS_MAX = 16, ITEM_OPERATORS_MAX = 32;
+
+bool IsPlainItem(LogicalOperator &definition) {
+	auto op = &definition;
+	for (idx_t i = 0; i < ITEM_OPERATORS_MAX && (op->type == Op::LOGICAL_PROJECTION || op->type == Op::LOGICAL_FILTER);
+	     i++) {
+		op = op->children[0].get();
+	}
+	return ScanOf(*op) && ScanOf(*op)->IsAccelerated();
+}
+
+// `tables` maps the table indexes of the original to those of the copy.
+Plan CopyItem(Binder &binder, LogicalOperator &op, std::map<idx_t, idx_t> &tables) {
+	Plan copy;
+	if (op.type == Op::LOGICAL_GET) {
+		copy = CopyScan(binder, op.Cast<LogicalGet>());
+	} else {
+		auto input = CopyItem(binder, *op.children[0], tables);
+		copy = op.type == Op::LOGICAL_FILTER
+		           ? Plan(make_uniq<LogicalFilter>())
+		           : make_uniq<LogicalProjection>(binder.GenerateTableIndex(), vector<Bound>());
+		copy->AddChild(std::move(input));
+	}
+	for (auto &expression : op.expressions) {
+		ReplaceColumns(copy->expressions.emplace_back(expression->Copy()), [&](auto &column) {
+			auto own = column.Copy();
+			own->template Cast<BoundColumnRefExpression>().binding.table_index = tables.at(column.binding.table_index);
+			return own;
+		});
+	}
+	if (op.type != Op::LOGICAL_FILTER) {
+		tables[op.GetTableIndex()[0]] = copy->GetTableIndex()[0];
+	}
+	return copy;
+}
+
+void CollectReaders(Plan &plan, idx_t item, vector<Plan *> &readers) {
+	if (plan->type == Op::LOGICAL_CTE_REF && plan->Cast<LogicalCTERef>().cte_index == item) {
+		readers.push_back(&plan);
+	}
+	for (auto &child : plan->children) {
+		CollectReaders(child, item, readers);
+	}
+}
+
+bool InlineItem(Binder &binder, LogicalMaterializedCTE &item) {
+	auto &definition = *item.children[0];
+	vector<Plan *> readers;
+	CollectReaders(item.children[1], item.table_index, readers);
+	auto is_whole = [&](Plan *reader) {
+		return (*reader)->GetColumnBindings().size() == definition.GetColumnBindings().size();
+	};
+	if (item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS || !IsPlainItem(definition) ||
+	    readers.size() > ITEM_READERS_MAX || !std::all_of(readers.begin(), readers.end(), is_whole)) {
+		return false;
+	}
+	for (auto reader : readers) {
+		std::map<idx_t, idx_t> tables;
+		auto copy = CopyItem(binder, definition, tables);
+		*reader = make_uniq<LogicalProjection>((*reader)->GetTableIndex()[0], ColumnsOfPlan(*copy));
+		(*reader)->AddChild(std::move(copy));
+	}
+	return true;
+}
+
+} // namespace
+
+Plan CopyScan(Binder &binder, const LogicalGet &scan) {
+	auto copy = make_uniq<LogicalGet>(binder.GenerateTableIndex(), scan.function, scan.bind_data->Copy(),
+	                                  scan.returned_types, scan.names, scan.virtual_columns);
+	copy->SetColumnIds(vector<ColumnIndex>(scan.GetColumnIds()));
+	return std::move(copy);
+}
+
+void InlinePlainItems(Binder &binder, Plan &plan) {
+	while (plan->type == Op::LOGICAL_MATERIALIZED_CTE && InlineItem(binder, plan->Cast<LogicalMaterializedCTE>())) {
+		plan = std::move(plan->children[1]);
+	}
+	for (auto &child : plan->children) {
+		InlinePlainItems(binder, child);
+	}
+}
+
+} // namespace lbx

@@ -1,0 +1,4 @@
+// One translation unit for the rewrites that spare rows.
+#include "../rows/first_rows.cpp"
+#include "../rows/limits.cpp"
+#include "../rows/with_items.cpp"

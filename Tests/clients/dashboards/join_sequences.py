@@ -1,0 +1,202 @@
+"""Random statements over related tables, with changing dimensions and row policies: acceleration on against off.
+
+join_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
+"""
+
+import sys
+
+import related
+import tiles
+import visits
+from check import check, done, equal
+from lakes import psycopg
+from own_server import Server
+from related import dice
+
+program, folder = sys.argv[1:3]
+count = int(sys.argv[3]) if len(sys.argv) > 3 else 100
+seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
+dice.seed(seed)
+lake = f"{folder}/lake"
+
+
+def set_up(admin):
+    related.create(admin, lake)
+    admin.execute("CREATE USER viewer PASSWORD 'p'")
+    for name in "sales", *related.DIMENSIONS, *(f"{name}_t" for name in related.DIMENSIONS):
+        admin.execute(f"GRANT SELECT ON {name} TO viewer")
+    for name, condition in [
+        ("products", "kind <> 2"),
+        ("products_t", "maker IN (SELECT id FROM makers_t WHERE land <> 'land 1')"),
+        ("customers_t", "store < 8"),
+        ("tags", "tag <> 'tag 0'"),
+    ]:
+        if name.endswith("_t"):
+            admin.execute(f"ALTER TABLE {name} ENABLE ROW LEVEL SECURITY")
+        admin.execute(f"CREATE POLICY own ON {name} TO viewer USING ({condition})")
+
+
+def change(admin):
+    """Keys come to repeat, go missing and come back."""
+    number = dice.randrange(40)
+    if dice.random() < 0.15:
+        rows = f"SELECT * FROM ({related.DIMENSIONS['makers']}) WHERE id <> {number}"
+        visits.write(f"{lake}/makers/all.parquet", rows + dice.choice(["", " UNION ALL SELECT 3, 'land 9'"]))
+        admin.execute("REFRESH DATASET makers")
+        return
+    admin.execute(
+        dice.choice(
+            [
+                f"UPDATE products_t SET kind = {number % 7}, cost = cost + 1 WHERE id % 9 = {number % 9}",
+                f"UPDATE customers_t SET segment = 'new {number}' WHERE store = {number % 12}",
+                f"DELETE FROM products_t WHERE id = {number}",
+                "INSERT INTO products_t SELECT * FROM products WHERE id = 50",
+                "DELETE FROM products_t; INSERT INTO products_t SELECT * FROM products",
+                f"UPDATE stores_t SET id = {number % 12} WHERE region = 'region 2' AND id < 5",
+                "TRUNCATE stores_t; INSERT INTO stores_t SELECT * FROM stores",
+                f"UPDATE tiers_t SET until = since + interval '{18 + number % 4} hours'"
+                " WHERE NOT is_current AND id < '1'",
+                f"UPDATE makers_t SET land = 'land {number % 5}' WHERE id = {number}",
+            ]
+        )
+    )
+
+
+def run(server):
+    admin, viewer, known = server.connect(), server.connect("viewer"), []
+    for number in range(count):
+        if number % 30 == 0:
+            zone = dice.choice(["UTC", "Europe/Berlin"])
+            for session in admin, viewer:
+                session.execute(f"SET TimeZone = '{zone}'")
+        if dice.random() < 0.25:
+            change(admin)
+        # A statement that comes again meets its plan and its memos, with other rows in its dimensions.
+        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.3 else related.statement()]
+        try:
+            visits.judge(viewer if dice.random() < 0.25 else admin, known[-1])
+        except psycopg.Error as error:
+            raise AssertionError(f"{error}: {known[-1]}") from error
+    tiles.assert_no_hidden_failure(server)
+
+
+def has_join(session, sql):
+    visits.judge(session, sql)
+    plan = "".join(str(row[-1]) for row in session.execute("EXPLAIN " + sql).fetchall())
+    return "Join" in plan or "Nested Loop" in plan
+
+
+def look_up_to_one_joins(server):
+    session = server.connect()
+    for relation, condition, keys, _, _, needed in related.JOINS:
+        for suffix in ("", "_t") if not needed else ():
+            relation_of = relation.format(**{name: name + suffix for name in related.DIMENSIONS})
+            sql = f"SELECT {keys[0]}, median(s.amount) FROM sales s LEFT JOIN {relation_of} ON {condition} GROUP BY 1"
+            # Tags repeat their products, and BETWEEN makes two periods share an instant.
+            equal((sql, has_join(session, sql)), (sql, "tags" in relation or "BETWEEN" in condition))
+    for condition in related.FILTERS[-7:]:
+        sql = (
+            "SELECT median(amount) FROM sales s"
+            f" WHERE {condition.format(n=1, **{name: name for name in related.DIMENSIONS})}"
+        )
+        # Where the result of IN is more than a filter, it can be NULL.
+        equal((sql, has_join(session, sql)), (sql, "NOT IN" in condition or " OR " in condition))
+
+
+def follow_a_table(server):
+    session = server.connect()
+    session.execute("CREATE TABLE labels (id int, label text); INSERT INTO labels VALUES (1, 'a'), (2, 'b')")
+    sql = "SELECT label, count(*), count(DISTINCT note) FROM sales JOIN labels ON labels.id = qty GROUP BY 1 ORDER BY 1"
+
+    def labels():
+        visits.judge(session, sql)
+        return [(row[0], row[1] // 9000) for row in session.execute(sql).fetchall()]
+
+    equal(labels(), [("a", 1), ("b", 1)])
+    session.execute("BEGIN; UPDATE labels SET label = 'c' WHERE id = 1")
+    equal(labels(), [("b", 1), ("c", 1)])
+    session.execute("ROLLBACK; INSERT INTO labels VALUES (2, 'b')")
+    equal(labels(), [("a", 1), ("b", 2)])
+    # The plan has dropped a join that nothing reads, and the new row is within the table's known bounds.
+    session.execute("DELETE FROM labels WHERE id = 2")
+    unread = "SELECT count(*), count(DISTINCT note) FROM sales LEFT JOIN labels ON labels.id = qty"
+    assert not has_join(session, unread)
+    session.execute("INSERT INTO labels VALUES (1, 'a')")
+    assert visits.value(session, unread) > related.DAYS * related.DAY_ROWS
+
+
+def scanned_rows(session, sql):
+    visits.judge(session, sql)
+    return session.execute("SELECT min(scanned_rows) FROM leibrix.queries WHERE query = %s", [sql]).fetchone()[0]
+
+
+def skip_epochs(server):
+    session = server.connect()
+    session.execute(
+        "CREATE TABLE days AS SELECT DATE '2025-10-25' + i AS d, i AS number FROM generate_series(0, 2) r(i)"
+    )
+    equal(scanned_rows(session, "SELECT sum(qty) FROM sales JOIN days USING (d) WHERE number = 1"), related.DAY_ROWS)
+
+
+def evaluate_selected_rows_only(server):
+    session = server.connect()
+    for key in "code::int", "6 / qty", "code::int + store":
+        for _ in range(2):
+            visits.judge(
+                session,
+                f"SELECT {key}, median(amount + {dice.random():.2f}) FROM sales"
+                " WHERE code <> 'n/a' AND qty > 0 GROUP BY 1",
+            )
+    visits.judge(
+        session,
+        "SELECT 60 / p.kind, median(amount) FROM sales JOIN products p ON p.id = product"
+        " WHERE product % 7 > 0 GROUP BY 1",
+    )
+    tiles.assert_no_hidden_failure(server)
+
+
+def hide_rows_from_errors(server):
+    viewer = server.connect("viewer")
+    sql = "SELECT median(amount), count(*) FROM sales s JOIN products p ON p.id = s.product WHERE 10 / (p.kind - 2) > 0"
+    assert viewer.execute(sql).fetchone()[1] > 0
+    assert not has_join(viewer, sql)
+    tiles.assert_no_hidden_failure(server)
+
+
+def keep_outer_joins_and_empty_branches(server):
+    session = server.connect()
+    view = """(SELECT o.region, 1 AS line, CASE WHEN s.store IS NULL THEN 'idle' ELSE 'selling' END AS state
+        FROM (VALUES (1, 'north'), (99, 'west')) o(id, region) LEFT JOIN sales s ON s.store = o.id) v"""
+    regions = f"FROM (VALUES ('east'), ('north'), ('west')) r(region) LEFT JOIN {view} ON v.region = r.region"
+    equal(
+        [
+            visits.value(session, f"SELECT count(*) {regions} WHERE {test}")
+            for test in ("state = 'idle'", "line IS NULL")
+        ],
+        [1, 1],
+    )
+    both = (
+        "(SELECT u.*, 'EUR'::text AS unit FROM (SELECT qty, ratio FROM sales UNION ALL SELECT qty, ratio"
+        " FROM sales) u) v"
+    )
+    equal(
+        session.execute(f"SELECT count(*), count(DISTINCT unit), max(unit) FROM {both} WHERE qty * 2 = 3").fetchall(),
+        [(0, 0, None)],
+    )
+    found = session.execute(
+        f"SELECT ratio::text FROM {both} WHERE ratio = 0 GROUP BY 1 HAVING count(*) > 0 ORDER BY 1"
+    ).fetchall()
+    equal(found, [("-0",), ("0",)])
+
+
+print(f"seed {seed}")
+with Server(program, f"{folder}/server") as running:
+    set_up(running.connect())
+    check("outer joins and empty branches invent no values", lambda: keep_outer_joins_and_empty_branches(running))
+    check("every to-one join is a lookup", lambda: look_up_to_one_joins(running))
+    check("a lookup reads its table at the statement's snapshot", lambda: follow_a_table(running))
+    check("a filter on a dimension skips epochs", lambda: skip_epochs(running))
+    check("an expression sees selected rows only", lambda: evaluate_selected_rows_only(running))
+    check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
+    check(f"{count} statements agree", lambda: run(running))
+done()
